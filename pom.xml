@@ -742,6 +742,7 @@
               <legacyMode>true</legacyMode>
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
               <additionalOptions>
                 <!-- 4 MB in each jar. -->
                 <additionalOption>--no-fonts</additionalOption>
