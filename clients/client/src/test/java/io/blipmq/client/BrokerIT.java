@@ -77,14 +77,13 @@ final class BrokerIT {
 
   @Test
   void noMessageOfAKeyIsSkippedWhileTheBrokerTakesThemBack() throws InterruptedException {
-    int count = 4_000;
+    // More ranges than one REVOKED frame holds.
+    int count = 20_000;
     Topic topic = client.topic("t");
     try (Consumer consumer = topic.subscribe(SubscribeOptions.group("g").withPrefetch(count))) {
-      List<Message> messages = new ArrayList<>();
       for (int i = 0; i < count; i++) {
-        messages.add(Message.builder("m").key("k" + i % 2).build());
+        var _ = topic.publishAsync(Message.builder("m").key("k" + i % 2).build());
       }
-      topic.publishBatch(messages).join();
       assertThat(consumer.receiveMatching(one -> one.offset() == count - 1, LONG)).isPresent();
       var retried = consumer.settle(Settlement.Retry.now(List.of(next(consumer))));
       long highest = 0;

@@ -14,6 +14,7 @@ import io.blipmq.wire.ServerFrameEncoder;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -68,9 +69,6 @@ final class PushSubscription extends Feed {
         return;
       }
     }
-    if (revoked.size() == MOST_RANGES) {
-      tellRevoked();
-    }
     revoked.add(new ClientFrame.Range(cursor.id(), offset, offset));
   }
 
@@ -82,9 +80,14 @@ final class PushSubscription extends Feed {
 
   /** Before anything that was delivered since. */
   private void tellRevoked() {
-    if (!revoked.isEmpty()) {
-      ServerFrameEncoder.encode(outbound.buffer(), 0, new ServerFrame.Revoked(id, revoked));
-      revoked.clear();
+    if (revoked.size() > MOST_RANGES) {
+      // The last first: between two frames, the client must not be left with a gap in a key.
+      revoked.sort(Comparator.comparingLong(ClientFrame.Range::from).reversed());
+    }
+    while (!revoked.isEmpty()) {
+      List<ClientFrame.Range> some = revoked.subList(0, Math.min(revoked.size(), MOST_RANGES));
+      ServerFrameEncoder.encode(outbound.buffer(), 0, new ServerFrame.Revoked(id, some));
+      some.clear();
     }
   }
 
