@@ -1,6 +1,5 @@
 package io.blipmq.cluster;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.journal.MalformedRecordException;
 import io.blipmq.journal.NewerRecordException;
@@ -27,9 +26,6 @@ final class Applying implements Applier {
   private boolean failed;
   private boolean over;
   private String problem = "";
-
-  /** A copy that is not made. It fails in the end only, or it would be ordered again at once. */
-  private final CompletableFuture<LogPosition> refused = new CompletableFuture<>();
 
   Applying(Monitor monitor, Exchange exchange) {
     this.monitor = monitor;
@@ -101,15 +97,20 @@ final class Applying implements Applier {
   }
 
   @Override
+  public boolean mayJoinAnotherCluster() {
+    return monitor.locked(() -> {
+      if (log != null && log.isEmpty()) {
+        return true;
+      }
+      problem =
+          "this node's journal is not from this cluster; move it away to have the node join, or"
+              + " found the cluster anew with that journal on the node whose name comes first";
+      return false;
+    });
+  }
+
+  @Override
   public CompletableFuture<LogPosition> farBehind(String leader) {
-    ClusterLog now = monitor.locked(() -> log);
-    if (now != null && now.isForeign()) {
-      String reason =
-          "the journal is that of a single broker, and the cluster has its own; move it away to"
-              + " have this node join";
-      monitor.change(() -> problem = reason);
-      return refused;
-    }
     CompletableFuture<LogPosition> copied = exchange.order(leader);
     // A log that comes later finds the order itself.
     boolean late =
@@ -170,7 +171,6 @@ final class Applying implements Applier {
   /** The replicator is about to be closed, or is: nothing waits here any more. */
   void end() {
     monitor.change(() -> over = true);
-    refused.completeExceptionally(new BlipException.ShuttingDown("this node takes part no more"));
   }
 
   /** Why nothing is applied any more; empty if that is not so. */

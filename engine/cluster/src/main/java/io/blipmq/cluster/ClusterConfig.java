@@ -48,6 +48,14 @@ public record ClusterConfig(
     members = List.copyOf(members);
   }
 
+  /**
+   * Whether a cluster of so many nodes must not serve yet. Its founder is alone at first, and would
+   * confirm what only one disk has.
+   */
+  public boolean lacksSecondNode(int nodes) {
+    return nodes == 1 && members.size() > 1;
+  }
+
   /** The usual: 400 ms, 4 GiB for nodes that were away, 1 GiB free. */
   public static ClusterConfig of(String node, List<Member> members, String advertise, Path folder) {
     return new ClusterConfig(

@@ -117,7 +117,6 @@ final class ClusterLog implements MessageLog {
     if (leads == 0) {
       throw new BlipException.ShuttingDown("this node has ended before it led the cluster");
     }
-    store.found();
     proposals.begin(leads, owner.leads(leads), this::end);
   }
 
@@ -144,7 +143,7 @@ final class ClusterLog implements MessageLog {
   public void append(LogRecord record, Durability atLeast, AppendListener listener) {
     Optional<BlipException> full =
         shortage.isEmpty() || !Proposals.carriesMessages(record)
-            ? store.journal().refusal(record, 0)
+            ? store.journal().refusal(record)
             : Optional.of(new BlipException.StorageFull(shortage));
     if (full.isPresent()) {
       listener.failed(full.get());
@@ -258,7 +257,7 @@ final class ClusterLog implements MessageLog {
       return true;
     }
     List<LogRecord> records = batch.records();
-    Optional<Integer> missing = store(at, entry, records, ignored -> {});
+    Optional<Integer> missing = store(at, entry, records, () -> {});
     if (missing.isEmpty()) {
       return false;
     }
@@ -281,7 +280,7 @@ final class ClusterLog implements MessageLog {
       end();
       return false;
     }
-    if (store(at, entry, batch.records(), ignored -> own.get().answer()).isEmpty()) {
+    if (store(at, entry, batch.records(), own.get()::answer).isEmpty()) {
       return false;
     }
     proposals.done(own.get());
@@ -290,10 +289,7 @@ final class ClusterLog implements MessageLog {
   }
 
   private Optional<Integer> store(
-      LogPosition at,
-      ByteBuffer entry,
-      List<LogRecord> records,
-      LocalStore.StoredListener listener) {
+      LogPosition at, ByteBuffer entry, List<LogRecord> records, Runnable listener) {
     int bytes = entry.remaining() - BatchCodec.HEADER_BYTES;
     Optional<Integer> missing = store.store(at, records, bytes, listener);
     if (missing.isEmpty()) {
@@ -348,9 +344,8 @@ final class ClusterLog implements MessageLog {
     shortage = reason;
   }
 
-  /** Whether the journal has something, and nothing of a cluster. */
-  boolean isForeign() {
-    return store.isForeign();
+  boolean isEmpty() {
+    return store.isEmpty();
   }
 
   /** Up to where the journal is synced. */

@@ -395,20 +395,13 @@ public final class ClusterNode implements AutoCloseable {
   /** What this node knows of the cluster. Any thread, does not block. */
   public Standing standing() {
     Participation now = participation;
-    return now == null
-        ? new Standing(
-            Role.CANDIDATE,
-            0,
-            Optional.empty(),
-            LogPosition.NONE,
-            LogPosition.NONE,
-            config.members())
-        : now.replicator().standing();
+    return now == null ? Standing.outside(config.members()) : now.replicator().standing();
   }
 
   /** Where clients reach the node that leads; empty if nobody does, or it did not say. */
   public Optional<String> leaderAddress() {
-    return standing().leader().flatMap(supervision::address);
+    Standing now = standing();
+    return supervision.isAlone(now) ? Optional.empty() : now.leader().flatMap(supervision::address);
   }
 
   /** For metrics and health. Any thread, does not block. */
@@ -436,6 +429,10 @@ public final class ClusterNode implements AutoCloseable {
     }
     if (now.leader().isEmpty()) {
       return Optional.of("nobody leads the cluster: most of its nodes have to see each other");
+    }
+    if (supervision.isAlone(now)) {
+      return Optional.of(
+          "the cluster has one node, and waits for a second one to copy its journal");
     }
     return supervision.problem();
   }

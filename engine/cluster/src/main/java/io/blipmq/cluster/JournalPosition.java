@@ -11,13 +11,11 @@ final class JournalPosition {
   private LogPosition entry = LogPosition.NONE;
   private int missing;
   private boolean empty = true;
-  private boolean agreed;
 
   /** The next record of the journal. */
   void see(LogRecord record) {
     empty = false;
     if (record instanceof LogRecord.Applied applied) {
-      agreed = true;
       if (applied.index() != entry.index()) {
         before = entry;
         entry = new LogPosition(applied.term(), applied.index());
@@ -41,8 +39,7 @@ final class JournalPosition {
     return at.index() < entry.index() ? 0 : records;
   }
 
-  /** Whether there is something, and no cluster knows of it. */
-  boolean isForeign() {
-    return !empty && !agreed;
+  boolean isEmpty() {
+    return empty;
   }
 }

@@ -76,29 +76,24 @@ final class LocalStore {
     return journal.refusesDamage() || journal.damages().size() > knownDamages;
   }
 
-  /** Called by the journal's thread. */
-  interface StoredListener {
-    /** The journal has that record of the entry. */
-    void stored(int index);
-  }
-
   /**
    * Returns when the journal has the whole entry, however long it refuses it.
    *
    * @param bytes what the records take in the entry
+   * @param listener run by the journal's thread for each record that it has taken
    * @return how many of its records were missing; empty if the journal was closed before, or takes
    *     nothing until it is opened again, and a part of them may be there
    */
-  Optional<Integer> store(
-      LogPosition at, List<LogRecord> records, int bytes, StoredListener listener) {
+  Optional<Integer> store(LogPosition at, List<LogRecord> records, int bytes, Runnable listener) {
     int missing = position.missing(at, records.size());
     int left = missing;
     while (left > 0) {
       int first = records.size() - left;
       List<LogRecord> wanted = withPositions(at, records.subList(first, records.size()));
-      var answers = new Answers(wanted, first, listener);
+      var answers = new Answers(wanted, listener);
       journal.appendAgreed(wanted, answers);
-      Optional<BlipException> refusal = monitor.await(answers::refusal);
+      monitor.until(() -> answers.complete);
+      Optional<BlipException> refusal = answers.refusal;
       left = position.missing(at, records.size());
       if (refusal.isPresent() && !mayTryAgain(at, refusal.get())) {
         return Optional.empty();
@@ -117,17 +112,6 @@ final class LocalStore {
     }
     unsyncedBytes = 0;
     syncedNanos = now;
-    sync(at);
-  }
-
-  /** The cluster is founded with what was here before: copies of this journal say so. */
-  void found() {
-    if (position.isForeign()) {
-      sync(LogPosition.NONE);
-    }
-  }
-
-  private void sync(LogPosition at) {
     journal.append(
         new LogRecord.Applied(at.term(), at.index(), 0),
         Durability.SYNCED,
@@ -144,9 +128,8 @@ final class LocalStore {
         });
   }
 
-  /** Whether there is something that came from no cluster, and nothing that did. */
-  boolean isForeign() {
-    return position.isForeign();
+  boolean isEmpty() {
+    return position.isEmpty();
   }
 
   /** The last entry that is synced. */
@@ -190,26 +173,18 @@ final class LocalStore {
   /** The journal's answers to what was appended together. */
   private final class Answers implements AppendListener {
     private final List<LogRecord> records;
-    private final StoredListener listener;
+    private final Runnable listener;
     private int answered;
 
-    /** Which record of the entry comes next. */
-    private int next;
+    /** Why some were refused, if they were. */
+    private Optional<BlipException> refusal = Optional.empty();
 
-    /** Empty until all are answered; then why some were refused, if they were. */
-    private Optional<Optional<BlipException>> refusal = Optional.empty();
+    /** Guarded by the monitor. */
+    private boolean complete;
 
-    private Optional<BlipException> first = Optional.empty();
-
-    Answers(List<LogRecord> records, int next, StoredListener listener) {
+    Answers(List<LogRecord> records, Runnable listener) {
       this.records = records;
-      this.next = next;
       this.listener = listener;
-    }
-
-    /** Under the monitor, like {@link #refusal}. */
-    Optional<Optional<BlipException>> refusal() {
-      return refusal;
     }
 
     @Override
@@ -217,16 +192,15 @@ final class LocalStore {
       LogRecord record = records.get(answered);
       position.see(record);
       if (!(record instanceof LogRecord.Applied)) {
-        listener.stored(next);
-        next++;
+        listener.run();
       }
       answer();
     }
 
     @Override
     public void failed(BlipException reason) {
-      if (first.isEmpty()) {
-        first = Optional.of(reason);
+      if (refusal.isEmpty()) {
+        refusal = Optional.of(reason);
       }
       answer();
     }
@@ -234,7 +208,7 @@ final class LocalStore {
     private void answer() {
       answered++;
       if (answered == records.size()) {
-        monitor.change(() -> refusal = Optional.of(first));
+        monitor.change(() -> complete = true);
       }
     }
   }

@@ -19,6 +19,12 @@ public record Standing(
     LogPosition applied,
     List<Member> members) {
 
+  /** That of a node which is not in the cluster yet. */
+  public static Standing outside(List<Member> members) {
+    return new Standing(
+        Role.CANDIDATE, 0, Optional.empty(), LogPosition.NONE, LogPosition.NONE, members);
+  }
+
   /** What a node does. */
   public enum Role {
     LEADER,

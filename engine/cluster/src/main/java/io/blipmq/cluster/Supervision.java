@@ -129,7 +129,8 @@ final class Supervision {
     if (withSpace.isPresent()) {
       LOG.warn("event=cluster_lead_given_up node={}: its disk is nearly full", config.node());
       var unused = replicator.change(new Change.MoveLeader(withSpace.get()));
-    } else if (serves || now.role() != Role.LEADER) {
+    }
+    if (serves || now.role() != Role.LEADER || isAlone(now)) {
       idleSinceNanos = threads.nanos();
     } else if (threads.nanos() - idleSinceNanos > PATIENCE_NANOS) {
       idleSinceNanos = threads.nanos();
@@ -165,7 +166,13 @@ final class Supervision {
   boolean isCaughtUp(Standing now) {
     long most = Math.max(now.committed().index(), neighbours.lastApplied());
     return now.members().stream().anyMatch(member -> member.node().equals(config.node()))
+        && !isAlone(now)
         && now.applied().index() + FEW_ENTRIES >= most;
+  }
+
+  /** Whether the cluster has only its founder yet. */
+  boolean isAlone(Standing now) {
+    return config.lacksSecondNode(now.members().size());
   }
 
   /** What the cluster's log takes on this node's disk. */

@@ -35,16 +35,13 @@ final class JournalPositionTest {
   void aStartAtACheckpointFindsItsPlace() {
     see(new LogRecord.CheckpointBegin(1, 0, 0, 0), new LogRecord.Applied(1, 4, 1), RECORD);
     assertThat(position.whole()).isEqualTo(new LogPosition(1, 4));
-    assertThat(position.isForeign()).isFalse();
   }
 
   @Test
-  void aJournalOfASingleBrokerIsForeignUntilItFoundsACluster() {
-    assertThat(position.isForeign()).isFalse();
+  void aJournalOfASingleBrokerHasNoPositionButIsNotEmpty() {
+    assertThat(position.isEmpty()).isTrue();
     see(RECORD);
-    assertThat(position.isForeign()).isTrue();
-    see(new LogRecord.Applied(0, 0, 0));
-    assertThat(position.isForeign()).isFalse();
+    assertThat(position.isEmpty()).isFalse();
     assertThat(position.whole()).isEqualTo(LogPosition.NONE);
   }
 }

@@ -217,13 +217,9 @@ public final class Journal implements MessageLog {
     }
   }
 
-  /**
-   * Why an append would be refused for want of space, if it would.
-   *
-   * @param waitingBytes what is on its way to the journal already
-   */
-  public Optional<BlipException> refusal(LogRecord record, long waitingBytes) {
-    return space.refuse(record, waitingBytes, RecordEncoder.bytes(record));
+  /** Why an append would be refused for want of space, if it would. */
+  public Optional<BlipException> refusal(LogRecord record) {
+    return space.refuse(record, 0, RecordEncoder.bytes(record));
   }
 
   @Override

@@ -31,22 +31,10 @@ final class Membership implements Runnable {
   private static final Logger LOG = Logger.of(Membership.class);
   private static final long PAUSE_MILLIS = 200;
 
-  /** What is done to this node's own Ratis server. */
-  interface Groups {
-    /** A new group of this node alone. */
-    void found() throws IOException;
-
-    /** Takes entries of that group from now on; its leader adds this node. */
-    void enter(RaftGroupId group) throws IOException;
-
-    /** The group that this node has data of. */
-    Optional<RaftGroupId> entered();
-  }
-
   private final RaftPeer self;
   private final List<RaftPeer> others;
   private final Peers peers;
-  private final Groups groups;
+  private final OwnServer own;
   private final Path joining;
   private final Path lost;
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -55,11 +43,11 @@ final class Membership implements Runnable {
   /**
    * @param joining a file that is there from when this node enters a group until it is a member
    */
-  Membership(RaftPeer self, List<RaftPeer> others, Peers peers, Groups groups, Path joining) {
+  Membership(RaftPeer self, List<RaftPeer> others, Peers peers, OwnServer own, Path joining) {
     this.self = self;
     this.others = others;
     this.peers = peers;
-    this.groups = groups;
+    this.own = own;
     this.joining = joining;
     lost = joining.resolveSibling(ClusterConfig.LOST);
   }
@@ -107,7 +95,7 @@ final class Membership implements Runnable {
       return false;
     }
     try {
-      groups.found();
+      own.found();
       LOG.info("{} founds the cluster", self.getId());
       return true;
     } catch (IOException e) {
@@ -129,13 +117,17 @@ final class Membership implements Runnable {
 
   private boolean join(RaftGroup group) {
     try {
-      if (groups.entered().isEmpty()) {
+      if (own.division().isEmpty()) {
+        if (!own.mayEnter(group.getGroupId())) {
+          waitFor("its journal to be moved away, which is not from this cluster");
+          return false;
+        }
         if (group.getPeer(self.getId()) != null) {
           configure(peers, group, without(group, self));
           LOG.warn("{} has lost its data: it has left the cluster, and joins it anew", name(self));
         }
         Files.writeString(joining, "");
-        groups.enter(group.getGroupId());
+        own.enter(group.getGroupId());
       }
       configure(peers, group, with(self));
       Files.deleteIfExists(joining);

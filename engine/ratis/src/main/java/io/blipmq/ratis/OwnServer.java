@@ -2,11 +2,12 @@ package io.blipmq.ratis;
 
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Applier;
+import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.LogPosition;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
-import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftGroup;
@@ -20,9 +21,10 @@ import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
 
 /** This node's Ratis server, and its part in the one group. */
-final class OwnServer implements Membership.Groups, AutoCloseable {
+final class OwnServer implements AutoCloseable {
   private static final Logger LOG = Logger.of(OwnServer.class);
 
+  private final ClusterConfig config;
   private final RaftPeer self;
   private final Applier applier;
   private final LogPosition stored;
@@ -30,34 +32,25 @@ final class OwnServer implements Membership.Groups, AutoCloseable {
   private volatile boolean joins;
   private volatile @Nullable Division division;
 
-  private OwnServer(
-      RaftPeer self,
-      RaftProperties settings,
-      Parameters parameters,
-      LogPosition stored,
-      Applier applier)
+  private OwnServer(ClusterConfig config, RaftPeer self, LogPosition stored, Applier applier)
       throws IOException {
+    this.config = config;
     this.self = self;
     this.applier = applier;
     this.stored = stored;
     server =
         RaftServer.newBuilder()
             .setServerId(self.getId())
-            .setProperties(settings)
-            .setParameters(parameters)
+            .setProperties(RatisSettings.of(config, Peers.member(self)))
+            .setParameters(RatisSettings.connections(config))
             .setStateMachineRegistry(group -> machine())
             .build();
   }
 
   /** Goes on in the group whose data are there, if any. */
-  static OwnServer start(
-      RaftPeer self,
-      RaftProperties settings,
-      Parameters parameters,
-      LogPosition stored,
-      Applier applier)
+  static OwnServer start(ClusterConfig config, RaftPeer self, LogPosition stored, Applier applier)
       throws IOException {
-    var own = new OwnServer(self, settings, parameters, stored, applier);
+    var own = new OwnServer(config, self, stored, applier);
     try {
       own.server.start();
       for (RaftGroupId group : own.server.getGroupIds()) {
@@ -75,10 +68,11 @@ final class OwnServer implements Membership.Groups, AutoCloseable {
 
   /** Called by Ratis for each group. */
   private ReplicatedMachine machine() {
-    return new ReplicatedMachine(applier, joins ? LogPosition.NONE : stored);
+    return new ReplicatedMachine(applier, joins ? LogPosition.NONE : stored, config);
   }
 
   private void resume(Division found) throws IOException {
+    remember(found.getMemberId().getGroupId());
     RaftLog log = found.getRaftLog();
     if (found.getGroup().getPeers().isEmpty()) {
       // Ended before it was a member, or before its first entry.
@@ -119,14 +113,28 @@ final class OwnServer implements Membership.Groups, AutoCloseable {
             false));
   }
 
-  @Override
-  public void found() throws IOException {
+  /** Makes a new group of this node alone. */
+  void found() throws IOException {
     joins = false;
     add(RaftGroup.valueOf(RaftGroupId.randomId(), self));
   }
 
-  @Override
-  public void enter(RaftGroupId group) throws IOException {
+  /** Whether the journal can be given up for a copy of that group's. */
+  boolean mayEnter(RaftGroupId group) {
+    return Files.exists(markOf(group)) || applier.mayJoinAnotherCluster();
+  }
+
+  /** An empty file that says which group the journal is from, also when the Raft log is gone. */
+  private Path markOf(RaftGroupId group) {
+    return config.folder().resolve("member-of-" + group.getUuid());
+  }
+
+  private void remember(RaftGroupId group) throws IOException {
+    Files.writeString(markOf(group), "");
+  }
+
+  /** Takes entries of that group from now on; its leader adds this node. */
+  void enter(RaftGroupId group) throws IOException {
     joins = true;
     add(RaftGroup.valueOf(group));
   }
@@ -136,6 +144,7 @@ final class OwnServer implements Membership.Groups, AutoCloseable {
         GroupManagementRequest.newAdd(
             ClientId.randomId(), self.getId(), Peers.call(), group, true));
     division = server.getDivision(group.getGroupId());
+    remember(group.getGroupId());
   }
 
   private void manage(GroupManagementRequest request) throws IOException {
@@ -143,15 +152,6 @@ final class OwnServer implements Membership.Groups, AutoCloseable {
     if (reply.getException() != null) {
       throw reply.getException();
     }
-  }
-
-  @Override
-  public Optional<RaftGroupId> entered() {
-    return division().map(group -> group.getMemberId().getGroupId());
-  }
-
-  RaftServer server() {
-    return server;
   }
 
   Optional<Division> division() {

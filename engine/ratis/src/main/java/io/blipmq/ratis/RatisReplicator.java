@@ -1,5 +1,6 @@
 package io.blipmq.ratis;
 
+import io.blipmq.api.BlipException.InvalidRequest;
 import io.blipmq.api.BlipException.StorageFailed;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Applier;
@@ -34,15 +35,13 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServer.Division;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /** Agrees with the other nodes by Apache Ratis. */
 final class RatisReplicator implements Replicator {
-  /** The largest entry: a message of 16 MiB, and what is around it. */
-  static final int MOST_ENTRY_BYTES = 20 << 20;
-
   /** The leader takes no entries while it hands over the lead. */
   private static final long MOVE_MILLIS = 1000;
 
@@ -50,8 +49,6 @@ final class RatisReplicator implements Replicator {
 
   private final ClusterConfig config;
   private final RaftPeer self;
-  private final RaftProperties settings;
-  private final Parameters parameters;
   private final Peers peers;
 
   /** Connections of their own: a request to join that times out must not end a copy. */
@@ -65,8 +62,8 @@ final class RatisReplicator implements Replicator {
   private RatisReplicator(ClusterConfig config, Member self) {
     this.config = config;
     this.self = Peers.peer(self);
-    settings = RatisSettings.of(config, self);
-    parameters = RatisSettings.connections(config);
+    RaftProperties settings = RatisSettings.of(config, self);
+    Parameters parameters = RatisSettings.connections(config);
     peers = new Peers(settings, parameters);
     questions = new Peers(settings, parameters);
   }
@@ -93,7 +90,7 @@ final class RatisReplicator implements Replicator {
     OwnServer started;
     try {
       LogRepair.repair(config.folder(), stored.index());
-      started = OwnServer.start(self, settings, parameters, stored, applier);
+      started = OwnServer.start(config, self, stored, applier);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -190,13 +187,7 @@ final class RatisReplicator implements Replicator {
   public Standing standing() {
     Optional<Division> group = division();
     if (group.isEmpty()) {
-      return new Standing(
-          Role.CANDIDATE,
-          0,
-          Optional.empty(),
-          LogPosition.NONE,
-          LogPosition.NONE,
-          config.members());
+      return Standing.outside(config.members());
     }
     DivisionInfo info = group.get().getInfo();
     LogPosition applied =
@@ -239,13 +230,19 @@ final class RatisReplicator implements Replicator {
 
   private void carryOut(Change wanted, RaftGroup group) throws IOException {
     switch (wanted) {
-      case Change.Add add ->
-          Membership.configure(peers, group, Membership.with(Peers.peer(add.member())));
+      case Change.Add add -> {
+        if (config.tls().isEmpty() && add.member().isPublic()) {
+          throw new InvalidRequest(
+              add.member().address()
+                  + " is a public address; use a private one, or set cluster.tls_ca");
+        }
+        Membership.configure(peers, group, Membership.with(Peers.peer(add.member())));
+      }
       case Change.Remove remove ->
           Membership.configure(peers, group, Membership.without(group, node(group, remove.node())));
       case Change.MoveLeader move -> {
         if (move.to().isEmpty()) {
-          lead(group, mostAdvanced(group));
+          letAnotherLead(group);
         } else {
           lead(group, node(group, move.to()).getId());
         }
@@ -253,12 +250,29 @@ final class RatisReplicator implements Replicator {
     }
   }
 
+  private void letAnotherLead(RaftGroup group) throws IOException {
+    RaftPeerId next = mostAdvanced(group);
+    try {
+      lead(group, next);
+    } catch (IOException e) {
+      // Ratis hands nothing over while a node joins, or before the leader has applied its log.
+      LOG.debug("{} does not take the lead: steps down", next, e);
+      RaftServer server = division().orElseThrow().getRaftServer();
+      if (!server.transferLeadership(transfer(group, self.getId(), null)).isSuccess()) {
+        throw e;
+      }
+    }
+  }
+
   private void lead(RaftGroup group, RaftPeerId next) throws IOException {
-    peers.tellLeader(
-        group.getPeers(),
-        leader ->
-            new TransferLeadershipRequest(
-                peers.self(), leader, group.getGroupId(), Peers.call(), next, MOVE_MILLIS));
+    peers.tellLeader(group.getPeers(), leader -> transfer(group, leader, next));
+  }
+
+  /** Without a next one, the leader steps down and there is an election. */
+  private TransferLeadershipRequest transfer(
+      RaftGroup group, RaftPeerId leader, @Nullable RaftPeerId next) {
+    return new TransferLeadershipRequest(
+        peers.self(), leader, group.getGroupId(), Peers.call(), next, MOVE_MILLIS);
   }
 
   /** The follower that has most of the log. */

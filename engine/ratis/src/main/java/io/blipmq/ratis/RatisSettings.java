@@ -2,6 +2,7 @@ package io.blipmq.ratis;
 
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.Member;
+import io.blipmq.cluster.Replicator;
 import java.io.File;
 import java.net.URI;
 import java.time.Duration;
@@ -101,7 +102,7 @@ final class RatisSettings {
   }
 
   private static void log(RaftProperties settings) {
-    SizeInBytes largest = SizeInBytes.valueOf(RatisReplicator.MOST_ENTRY_BYTES + ENVELOPE_BYTES);
+    SizeInBytes largest = SizeInBytes.valueOf(Replicator.MAX_ENTRY_BYTES + ENVELOPE_BYTES);
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(settings, largest);
     // While a follower stores what it gets at once, it answers no heartbeat.
     RaftServerConfigKeys.Log.Appender.setBufferElementLimit(settings, MOST_AT_ONCE);

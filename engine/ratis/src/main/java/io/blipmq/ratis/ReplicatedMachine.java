@@ -2,6 +2,7 @@ package io.blipmq.ratis;
 
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Applier;
+import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.LogPosition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -53,6 +54,7 @@ final class ReplicatedMachine extends BaseStateMachine {
   }
 
   private final Applier applier;
+  private final ClusterConfig config;
   private final Semaphore turn = new Semaphore(1);
 
   private volatile LogPosition kept;
@@ -61,10 +63,17 @@ final class ReplicatedMachine extends BaseStateMachine {
   /** The term of the last configuration in the log; a leader's first entry is one. */
   private long configured;
 
+  /** Whether that configuration has too few nodes to serve. */
+  private boolean alone;
+
+  /** The term in which this node leads and has not told the applier yet; else 0. */
+  private long untold;
+
   /**
    * @param kept the last entry that the journal has
    */
-  ReplicatedMachine(Applier applier, LogPosition kept) {
+  ReplicatedMachine(Applier applier, LogPosition kept, ClusterConfig config) {
+    this.config = config;
     this.applier = applier;
     this.kept = kept;
     this.passedOn = kept;
@@ -146,11 +155,22 @@ final class ReplicatedMachine extends BaseStateMachine {
   public void notifyConfigurationChanged(
       long term, long index, RaftConfigurationProto configuration) {
     configured = term;
+    alone = config.lacksSecondNode(configuration.getPeersCount());
+    tellLeading();
   }
 
   /** The thread that applies, directly after {@link #notifyConfigurationChanged}. */
   @Override
   public void notifyLeaderReady() {
+    untold = configured;
+    tellLeading();
+  }
+
+  private void tellLeading() {
+    if (alone || untold == 0 || untold != configured) {
+      return;
+    }
+    untold = 0;
     applier.leading(configured);
     DivisionInfo now = division().getInfo();
     if (!now.isLeader() || now.getCurrentTerm() != configured) {

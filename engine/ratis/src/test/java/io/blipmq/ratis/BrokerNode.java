@@ -121,6 +121,13 @@ final class BrokerNode implements AutoCloseable {
     delete(config.folder());
   }
 
+  /** The same, but it still knows which cluster the journal is from. */
+  void loseRaftLog() throws IOException {
+    try (Stream<Path> files = Files.list(config.folder())) {
+      delete(files.filter(Files::isDirectory).findAny().orElseThrow());
+    }
+  }
+
   private static void delete(Path folder) throws IOException {
     try (Stream<Path> files = Files.walk(folder)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.cluster.Change;
 import io.blipmq.cluster.Member;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -56,6 +57,10 @@ class ClusterNodeIT {
     return nodes.stream().filter(node -> node.broker().isPresent()).findAny().orElseThrow();
   }
 
+  private BrokerNode followerOf(BrokerNode leader) {
+    return nodes.stream().filter(node -> !node.equals(leader)).findAny().orElseThrow();
+  }
+
   @Test
   void theNextLeaderHasEverything() {
     start();
@@ -80,7 +85,7 @@ class ClusterNodeIT {
     start();
     BrokerNode leader = leader();
     leader.publish("orders", 0, 500);
-    BrokerNode wiped = nodes.stream().filter(node -> !node.equals(leader)).findAny().orElseThrow();
+    BrokerNode wiped = followerOf(leader);
     wiped.close();
     wiped.wipe();
     leader.publish("orders", 500, 1_000);
@@ -89,8 +94,7 @@ class ClusterNodeIT {
     leader.publish("orders", 1_000, 1_500);
     await().until(() -> wiped.isCaughtUp(leader));
 
-    letLead(wiped);
-    assertThat(wiped.read("orders", 1_500)).isEqualTo(texts(0, 1_500));
+    assertLeadsWith(wiped, 1_500);
   }
 
   @Test
@@ -98,7 +102,7 @@ class ClusterNodeIT {
     start();
     BrokerNode leader = leader();
     leader.publish("orders", 0, 500);
-    BrokerNode other = nodes.stream().filter(node -> !node.equals(leader)).findAny().orElseThrow();
+    BrokerNode other = followerOf(leader);
     await().until(() -> other.isCaughtUp(leader));
     other.close();
     other.damage();
@@ -128,7 +132,7 @@ class ClusterNodeIT {
     await().until(() -> single.broker().isPresent() && next.isCaughtUp(single));
     // As if it had ended between the copy and its first entry.
     next.close();
-    next.forgetCluster();
+    next.loseRaftLog();
     next.start();
     await().until(() -> next.node().stats().caughtUp() && next.isCaughtUp(single));
     letLead(next);
@@ -142,9 +146,7 @@ class ClusterNodeIT {
     single.runAlone(() -> single.publish("orders", 0, 1_000));
     single.damage();
     single.start();
-    await()
-        .until(() ->
-            single.node().stats().problem().filter(text -> text.contains("damage")).isPresent());
+    awaitProblem(single, "damage");
     assertThat(single.hasJournal()).isTrue();
   }
 
@@ -153,8 +155,7 @@ class ClusterNodeIT {
     nodes.getLast().interruptCopy();
     start();
     leader().publish("orders", 0, 500);
-    letLead(nodes.getLast());
-    assertThat(nodes.getLast().read("orders", 500)).isEqualTo(texts(0, 500));
+    assertLeadsWith(nodes.getLast(), 500);
   }
 
   @Test
@@ -162,7 +163,7 @@ class ClusterNodeIT {
     start();
     BrokerNode leader = leader();
     leader.publish("orders", 0, 500);
-    BrokerNode other = nodes.stream().filter(node -> !node.equals(leader)).findAny().orElseThrow();
+    BrokerNode other = followerOf(leader);
     await().until(() -> other.isCaughtUp(leader));
     other.close();
     byte[] bytes = Files.readAllBytes(other.openLogFile());
@@ -170,15 +171,14 @@ class ClusterNodeIT {
     Files.write(other.openLogFile(), bytes);
     other.start();
     leader().publish("orders", 500, 1_000);
-    letLead(other);
-    assertThat(other.read("orders", 1_000)).isEqualTo(texts(0, 1_000));
+    assertLeadsWith(other, 1_000);
   }
 
   @Test
   void aNodeWhoseRaftLogHasLostItsEndJoinsAnew() throws Exception {
     start();
     BrokerNode leader = leader();
-    BrokerNode other = nodes.stream().filter(node -> !node.equals(leader)).findAny().orElseThrow();
+    BrokerNode other = followerOf(leader);
     leader.publish("orders", 0, 1);
     await().until(() -> other.isCaughtUp(leader));
     byte[] earlier = Files.readAllBytes(other.openLogFile());
@@ -188,8 +188,7 @@ class ClusterNodeIT {
     Files.write(other.openLogFile(), earlier);
     other.start();
     leader().publish("orders", 500, 1_000);
-    letLead(other);
-    assertThat(other.read("orders", 1_000)).isEqualTo(texts(0, 1_000));
+    assertLeadsWith(other, 1_000);
   }
 
   @Test
@@ -216,17 +215,68 @@ class ClusterNodeIT {
     BrokerNode restored = nodes.getFirst();
     // The journal is from a later term than a new cluster begins with.
     letLead(nodes.getLast());
-    letLead(restored);
-    restored.publish("orders", 0, 500);
-    close();
-    restored.forgetCluster();
-    nodes.get(1).wipe();
-    nodes.get(2).wipe();
+    loseAllButTheJournalOf(restored);
 
     start();
     leader().publish("orders", 500, 1_000);
-    letLead(nodes.getLast());
-    assertThat(nodes.getLast().read("orders", 1_000)).isEqualTo(texts(0, 1_000));
+    assertLeadsWith(nodes.getLast(), 1_000);
+  }
+
+  @Test
+  void theJournalOfALostClusterIsNotReplacedByThatOfANewOne() throws Exception {
+    start();
+    BrokerNode restored = nodes.getLast();
+    loseAllButTheJournalOf(restored);
+
+    nodes.forEach(BrokerNode::start);
+    awaitProblem(restored, "is not from this cluster");
+    // It does not keep the others from anything.
+    letLead(nodes.get(1));
+    restored.close();
+    restored.runAlone(() -> assertThat(restored.read("orders", 500)).isEqualTo(texts(0, 500)));
+  }
+
+  @Test
+  void theFounderServesOnceASecondNodeHasJoined() throws Exception {
+    // Their journals keep the others out.
+    for (BrokerNode other : nodes.subList(1, 3)) {
+      other.runAlone(() -> other.publish("orders", 0, 1));
+    }
+    nodes.forEach(BrokerNode::start);
+    BrokerNode founder = nodes.getFirst();
+    awaitProblem(founder, "waits for a second one");
+    awaitProblem(nodes.getLast(), "is not from this cluster");
+    nodes.getLast().close();
+    assertThat(founder.broker()).isEmpty();
+    assertThat(founder.node().stats().caughtUp()).isFalse();
+
+    nodes.getLast().wipe();
+    nodes.getLast().start();
+    leader().publish("orders", 0, 500);
+    assertLeadsWith(nodes.getLast(), 500);
+  }
+
+  private void loseAllButTheJournalOf(BrokerNode kept) throws IOException {
+    letLead(kept);
+    kept.publish("orders", 0, 500);
+    close();
+    for (BrokerNode node : nodes) {
+      if (node.equals(kept)) {
+        node.forgetCluster();
+      } else {
+        node.wipe();
+      }
+    }
+  }
+
+  private static void awaitProblem(BrokerNode node, String text) {
+    await()
+        .untilAsserted(() -> assertThat(node.node().stats().problem().orElse("")).contains(text));
+  }
+
+  private static void assertLeadsWith(BrokerNode node, int orders) {
+    letLead(node);
+    assertThat(node.read("orders", orders)).isEqualTo(texts(0, orders));
   }
 
   private static void letLead(BrokerNode next) {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.cluster.Change;
 import io.blipmq.cluster.Member;
+import io.blipmq.cluster.Standing.Role;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -16,6 +17,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -151,6 +154,29 @@ class RatisReplicatorIT {
   }
 
   @Test
+  void aLeaderThatAppliesNothingCanGiveUpTheLead() {
+    TestNode slow = follower();
+    slow.stuck = new CompletableFuture<>();
+    await().until(() -> leader().propose("entry") && slow.stuck.getNumberOfDependents() > 0);
+    moveLeader(slow, slow.name(), () -> slow.replicator.standing().role() == Role.LEADER);
+    long term = slow.replicator.standing().term();
+
+    moveLeader(slow, "", () -> nodes.stream().anyMatch(node -> node.leads > term));
+  }
+
+  private static void moveLeader(TestNode asked, String to, BooleanSupplier done) {
+    await()
+        .atMost(Duration.ofSeconds(40))
+        .until(() ->
+            done.getAsBoolean()
+                || asked
+                    .replicator
+                    .change(new Change.MoveLeader(to))
+                    .handle((_, _) -> false)
+                    .join());
+  }
+
+  @Test
   void removesAndAddsNodes() {
     TestNode other = follower();
     Member member =
@@ -169,5 +195,7 @@ class RatisReplicatorIT {
     apply(20);
     assertThatThrownBy(other.replicator.change(new Change.Remove("d"))::join)
         .hasMessageContaining("there is no node d");
+    var far = new Change.Add(new Member("d", "192.0.2.1:7900"));
+    assertThatThrownBy(other.replicator.change(far)::join).hasMessageContaining("a public address");
   }
 }

@@ -34,6 +34,9 @@ final class TestNode implements Applier, AutoCloseable {
   /** Whether it had to copy another node's journal. */
   volatile boolean copied;
 
+  /** It applies nothing until this is done. */
+  volatile CompletableFuture<?> stuck = CompletableFuture.completedFuture(null);
+
   volatile LogPosition stored = LogPosition.NONE;
   Replicator replicator;
   private final ClusterConfig config;
@@ -77,6 +80,7 @@ final class TestNode implements Applier, AutoCloseable {
 
   @Override
   public void committed(LogPosition at, ByteBuffer entry) {
+    stuck.join();
     stored = at;
     journal.add(UTF_8.decode(entry).toString());
   }
@@ -90,6 +94,11 @@ final class TestNode implements Applier, AutoCloseable {
   @Override
   public void deposed() {
     leads = 0;
+  }
+
+  @Override
+  public boolean mayJoinAnotherCluster() {
+    return journal.isEmpty();
   }
 
   /** The whole journal of the leader is one answer. */
@@ -116,6 +125,7 @@ final class TestNode implements Applier, AutoCloseable {
 
   @Override
   public void close() {
+    stuck.complete(null);
     replicator.close();
   }
 }

@@ -3,7 +3,6 @@ package io.blipmq.server.config;
 import static io.blipmq.server.config.ConfigKeys.*;
 
 import io.blipmq.cluster.ClusterConfig;
-import io.blipmq.cluster.Member;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.gateway.GatewayConfig;
@@ -14,7 +13,6 @@ import io.blipmq.gateway.connection.HttpConfig;
 import io.blipmq.gateway.connection.Limits;
 import io.blipmq.gateway.connection.MqttConfig;
 import io.blipmq.journal.JournalConfig;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -216,7 +214,7 @@ final class ConfigLoader {
     return Optional.of(
         new ClusterConfig(
             name,
-            nodes.stream().map(each -> new Member(each.name(), each.address().toString())).toList(),
+            nodes.stream().map(NodeText::member).toList(),
             advertised(own.get(), gateway).toString(),
             get(WAL_DIRECTORY).resolve("raft"),
             millis(CLUSTER_ELECTION_TIMEOUT_MS),
@@ -232,28 +230,13 @@ final class ConfigLoader {
     }
     if (get(CLUSTER_TLS_CA).toString().isEmpty()) {
       nodes.stream()
-          .filter(each -> isPublic(each.address().host()))
+          .filter(each -> each.member().isPublic())
           .forEach(each ->
               problem(
                   CLUSTER_NODES,
                   each
                       + " is a public address, and who reaches it owns the data; use private"
                       + " addresses, or set cluster.tls_ca"));
-    }
-  }
-
-  /** A name that is not known yet may be that of a node which has not started. */
-  private static boolean isPublic(String host) {
-    try {
-      InetAddress address = InetAddress.getByName(host);
-      boolean uniqueLocal =
-          address instanceof Inet6Address && (address.getAddress()[0] & 0xFE) == 0xFC;
-      return !address.isLoopbackAddress()
-          && !address.isSiteLocalAddress()
-          && !address.isLinkLocalAddress()
-          && !uniqueLocal;
-    } catch (UnknownHostException e) {
-      return false;
     }
   }
 

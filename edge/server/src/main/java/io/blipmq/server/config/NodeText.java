@@ -1,5 +1,6 @@
 package io.blipmq.server.config;
 
+import io.blipmq.cluster.Member;
 import java.util.Optional;
 
 /**
@@ -22,6 +23,10 @@ record NodeText(String name, HostPort address) {
     Optional<HostPort> address =
         HostPort.parse(parts[1]).filter(each -> each.port().orElse(0) != 0);
     return name(parts[0]).flatMap(name -> address.map(each -> new NodeText(name, each)));
+  }
+
+  Member member() {
+    return new Member(name, address.toString());
   }
 
   @Override

@@ -187,7 +187,9 @@ public record ClusterRequests(Optional<Cluster> cluster) {
       } catch (CompletionException e) {
         throw e.getCause() instanceof BlipException known
             ? known
-            : new BlipException.Conflict("the cluster is as it was: " + reason(e));
+            : new BlipException.Conflict(
+                "the nodes have not agreed on it so far; blipmq cluster shows whether they do: "
+                    + reason(e));
       }
     });
   }
