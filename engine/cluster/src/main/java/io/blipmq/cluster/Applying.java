@@ -103,8 +103,9 @@ final class Applying implements Applier {
         return true;
       }
       problem =
-          "this node's journal is not from this cluster; move it away to have the node join, or"
-              + " found the cluster anew with that journal on the node whose name comes first";
+          "this node's journal is not from this cluster; stop the node, and move the journal away"
+              + " to have it join, or to the node whose name comes first to found a cluster with"
+              + " it";
       return false;
     });
   }

@@ -1,6 +1,6 @@
 package io.blipmq.cluster;
 
-/** A change of the cluster that an operator wants. */
+/** A change of the cluster that an operator or a node wants. */
 public sealed interface Change {
   /** A node that takes part from now on; it has no data, or those of this cluster. */
   record Add(Member member) implements Change {}
@@ -10,4 +10,10 @@ public sealed interface Change {
 
   /** Another node leads; empty for whichever is ready. */
   record MoveLeader(String to) implements Change {}
+
+  /**
+   * This node leads but proposes nothing, and another one is to lead. Unlike {@link MoveLeader}, it
+   * works while a node joins, and before the leader has applied its log.
+   */
+  record StepDown() implements Change {}
 }

@@ -135,7 +135,7 @@ final class Supervision {
     } else if (threads.nanos() - idleSinceNanos > PATIENCE_NANOS) {
       idleSinceNanos = threads.nanos();
       LOG.warn("event=cluster_lead_given_up node={}: it lets no clients in", config.node());
-      var unused = replicator.change(new Change.MoveLeader(""));
+      var unused = replicator.change(new Change.StepDown());
     }
   }
 

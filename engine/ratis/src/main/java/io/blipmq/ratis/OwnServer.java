@@ -140,11 +140,11 @@ final class OwnServer implements AutoCloseable {
   }
 
   private void add(RaftGroup group) throws IOException {
+    remember(group.getGroupId());
     manage(
         GroupManagementRequest.newAdd(
             ClientId.randomId(), self.getId(), Peers.call(), group, true));
     division = server.getDivision(group.getGroupId());
-    remember(group.getGroupId());
   }
 
   private void manage(GroupManagementRequest request) throws IOException {

@@ -1,5 +1,6 @@
 package io.blipmq.ratis;
 
+import io.blipmq.api.BlipException.Conflict;
 import io.blipmq.api.BlipException.InvalidRequest;
 import io.blipmq.api.BlipException.StorageFailed;
 import io.blipmq.api.spi.Logger;
@@ -26,6 +27,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -35,9 +38,9 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.server.DivisionInfo;
-import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServer.Division;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /** Agrees with the other nodes by Apache Ratis. */
@@ -238,41 +241,43 @@ final class RatisReplicator implements Replicator {
         }
         Membership.configure(peers, group, Membership.with(Peers.peer(add.member())));
       }
-      case Change.Remove remove ->
-          Membership.configure(peers, group, Membership.without(group, node(group, remove.node())));
-      case Change.MoveLeader move -> {
-        if (move.to().isEmpty()) {
-          letAnotherLead(group);
-        } else {
-          lead(group, node(group, move.to()).getId());
+      case Change.Remove remove -> {
+        RaftPeer removed = node(group, remove.node());
+        if (config.lacksSecondNode(group.getPeers().size() - 1)) {
+          throw new Conflict(
+              "one node would be left, and nothing replicated; add another one first");
         }
+        Membership.configure(peers, group, Membership.without(group, removed));
       }
-    }
-  }
-
-  private void letAnotherLead(RaftGroup group) throws IOException {
-    RaftPeerId next = mostAdvanced(group);
-    try {
-      lead(group, next);
-    } catch (IOException e) {
-      // Ratis hands nothing over while a node joins, or before the leader has applied its log.
-      LOG.debug("{} does not take the lead: steps down", next, e);
-      RaftServer server = division().orElseThrow().getRaftServer();
-      if (!server.transferLeadership(transfer(group, self.getId(), null)).isSuccess()) {
-        throw e;
-      }
+      case Change.MoveLeader move ->
+          lead(group, move.to().isEmpty() ? mostAdvanced(group) : node(group, move.to()).getId());
+      case Change.StepDown() -> stepDown(division().orElseThrow());
     }
   }
 
   private void lead(RaftGroup group, RaftPeerId next) throws IOException {
-    peers.tellLeader(group.getPeers(), leader -> transfer(group, leader, next));
+    peers.tellLeader(
+        group.getPeers(),
+        leader ->
+            new TransferLeadershipRequest(
+                peers.self(), leader, group.getGroupId(), Peers.call(), next, MOVE_MILLIS));
   }
 
-  /** Without a next one, the leader steps down and there is an election. */
-  private TransferLeadershipRequest transfer(
-      RaftGroup group, RaftPeerId leader, @Nullable RaftPeerId next) {
-    return new TransferLeadershipRequest(
-        peers.self(), leader, group.getGroupId(), Peers.call(), next, MOVE_MILLIS);
+  /**
+   * Has a follower start an election. After Ratis' own way of stepping down, the old leader's timer
+   * is the first to run out, and it is elected again and again.
+   */
+  private void stepDown(Division group) throws IOException {
+    var request =
+        StartLeaderElectionRequestProto.newBuilder()
+            .setLeaderLastEntry(group.getRaftLog().getLastEntryTermIndex().toProto())
+            .setServerRequest(
+                RaftRpcRequestProto.newBuilder()
+                    .setRaftGroupId(
+                        ProtoUtils.toRaftGroupIdProtoBuilder(group.getGroup().getGroupId()))
+                    .setRequestorId(self.getId().toByteString())
+                    .setReplyId(mostAdvanced(group.getGroup()).toByteString()));
+    group.getRaftServer().getServerRpc().startLeaderElection(request.build());
   }
 
   /** The follower that has most of the log. */

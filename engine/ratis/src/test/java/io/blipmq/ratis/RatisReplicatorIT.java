@@ -158,22 +158,21 @@ class RatisReplicatorIT {
     TestNode slow = follower();
     slow.stuck = new CompletableFuture<>();
     await().until(() -> leader().propose("entry") && slow.stuck.getNumberOfDependents() > 0);
-    moveLeader(slow, slow.name(), () -> slow.replicator.standing().role() == Role.LEADER);
+    changeUntil(
+        slow,
+        new Change.MoveLeader(slow.name()),
+        () -> slow.replicator.standing().role() == Role.LEADER);
     long term = slow.replicator.standing().term();
 
-    moveLeader(slow, "", () -> nodes.stream().anyMatch(node -> node.leads > term));
+    changeUntil(
+        slow, new Change.StepDown(), () -> nodes.stream().anyMatch(node -> node.leads > term));
   }
 
-  private static void moveLeader(TestNode asked, String to, BooleanSupplier done) {
+  private static void changeUntil(TestNode asked, Change wanted, BooleanSupplier done) {
     await()
         .atMost(Duration.ofSeconds(40))
         .until(() ->
-            done.getAsBoolean()
-                || asked
-                    .replicator
-                    .change(new Change.MoveLeader(to))
-                    .handle((_, _) -> false)
-                    .join());
+            done.getAsBoolean() || asked.replicator.change(wanted).handle((_, _) -> false).join());
   }
 
   @Test
@@ -188,6 +187,8 @@ class RatisReplicatorIT {
     change(new Change.Remove(other.name()));
     apply(10);
     assertThat(leader().replicator.standing().members()).hasSize(2).doesNotContain(member);
+    assertThatThrownBy(leader().replicator.change(new Change.Remove(follower().name()))::join)
+        .hasMessageContaining("one node would be left");
 
     other.restart();
     change(new Change.Add(member));
