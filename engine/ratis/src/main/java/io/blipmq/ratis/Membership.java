@@ -34,6 +34,7 @@ final class Membership implements Runnable {
   private final RaftPeer self;
   private final List<RaftPeer> others;
   private final Peers peers;
+  private final Peers questions;
   private final OwnServer own;
   private final Path joining;
   private final Path lost;
@@ -41,12 +42,20 @@ final class Membership implements Runnable {
   private String waitsFor = "";
 
   /**
+   * @param questions the connections by which the journal is copied
    * @param joining a file that is there from when this node enters a group until it is a member
    */
-  Membership(RaftPeer self, List<RaftPeer> others, Peers peers, OwnServer own, Path joining) {
+  Membership(
+      RaftPeer self,
+      List<RaftPeer> others,
+      Peers peers,
+      Peers questions,
+      OwnServer own,
+      Path joining) {
     this.self = self;
     this.others = others;
     this.peers = peers;
+    this.questions = questions;
     this.own = own;
     this.joining = joining;
     lost = joining.resolveSibling(ClusterConfig.LOST);
@@ -127,6 +136,8 @@ final class Membership implements Runnable {
           LOG.warn("{} has lost its data: it has left the cluster, and joins it anew", name(self));
         }
         Files.writeString(joining, "");
+        // The copy begins before Ratis tells this node who is in the group.
+        questions.meet(group);
         own.enter(group.getGroupId());
       }
       configure(peers, group, with(self));

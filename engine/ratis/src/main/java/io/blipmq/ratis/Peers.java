@@ -64,9 +64,12 @@ final class Peers implements AutoCloseable {
   /** A group as a node knows it. */
   RaftGroup group(RaftPeer node, RaftGroupId group) throws IOException {
     var request = new GroupInfoRequest(self, node.getId(), group, call());
-    RaftGroup known = ((GroupInfoReply) send(node, request)).getGroup();
-    connections.addRaftPeers(known.getPeers());
-    return known;
+    return ((GroupInfoReply) send(node, request)).getGroup();
+  }
+
+  /** Remembers where the nodes are. Ratis keeps the first address that it has seen for a name. */
+  void meet(RaftGroup group) {
+    connections.addRaftPeers(group.getPeers());
   }
 
   /** Sends a request to whichever node leads. */
@@ -114,7 +117,7 @@ final class Peers implements AutoCloseable {
 
   /** Asks the {@link io.blipmq.cluster.Applier} of a node in that group. */
   CompletableFuture<ByteString> ask(String node, RaftGroup group, ByteString question) {
-    connections.addRaftPeers(group.getPeers());
+    meet(group);
     var request =
         RaftClientRequest.newBuilder()
             .setClientId(self)

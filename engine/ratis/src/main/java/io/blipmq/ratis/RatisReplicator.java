@@ -111,7 +111,7 @@ final class RatisReplicator implements Replicator {
             .filter(member -> !member.node().equals(config.node()))
             .map(Peers::peer)
             .toList();
-    var joins = new Membership(self, others, peers, started, joining);
+    var joins = new Membership(self, others, peers, questions, started, joining);
     membership = joins;
     Thread.ofVirtual().name("blipmq-membership").start(joins);
   }
