@@ -28,6 +28,7 @@ import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
+import org.apache.ratis.thirdparty.com.google.common.util.concurrent.Uninterruptibles;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
@@ -104,6 +105,21 @@ final class ReplicatedMachine extends BaseStateMachine {
   public void reinitialize() {
     setLastAppliedTermIndex(termIndex(kept));
     getLifeCycle().startAndTransition(() -> {});
+  }
+
+  /**
+   * Ratis closes its log next. Version 3.3 holds the log's lock for that, and waits for a thread
+   * that may be waiting for the same lock. Ending that thread first prevents the deadlock.
+   */
+  @Override
+  public void close() {
+    String eviction = getId() + "@" + getGroupId() + "-cacheEviction";
+    for (Thread thread : Thread.getAllStackTraces().keySet()) {
+      if (thread.getName().startsWith(eviction)) {
+        thread.interrupt();
+        Uninterruptibles.joinUninterruptibly(thread);
+      }
+    }
   }
 
   // --- entries ----------------------------------------------------------------------------------
