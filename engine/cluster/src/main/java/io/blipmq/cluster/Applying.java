@@ -103,9 +103,8 @@ final class Applying implements Applier {
         return true;
       }
       problem =
-          "this node's journal is not from this cluster; stop the node, and move the journal away"
-              + " to have it join, or to the node whose name comes first to found a cluster with"
-              + " it";
+          "this node's journal is not from this cluster; to have the node join, stop it and move"
+              + " the journal away. To go on with that journal, see \"restore\" in docs/cluster.md";
       return false;
     });
   }

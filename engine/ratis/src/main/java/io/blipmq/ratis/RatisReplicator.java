@@ -268,6 +268,16 @@ final class RatisReplicator implements Replicator {
    * is the first to run out, and it is elected again and again.
    */
   private void stepDown(Division group) throws IOException {
+    for (RaftPeer next : group.getGroup().getPeers()) {
+      if (!next.equals(self) && startsElection(group, next)) {
+        return;
+      }
+    }
+    LOG.warn("{} keeps the lead: no other node is ready to take it", self.getId());
+    throw new IOException("no other node is ready to lead");
+  }
+
+  private boolean startsElection(Division group, RaftPeer next) {
     var request =
         StartLeaderElectionRequestProto.newBuilder()
             .setLeaderLastEntry(group.getRaftLog().getLastEntryTermIndex().toProto())
@@ -276,8 +286,14 @@ final class RatisReplicator implements Replicator {
                     .setRaftGroupId(
                         ProtoUtils.toRaftGroupIdProtoBuilder(group.getGroup().getGroupId()))
                     .setRequestorId(self.getId().toByteString())
-                    .setReplyId(mostAdvanced(group.getGroup()).toByteString()));
-    group.getRaftServer().getServerRpc().startLeaderElection(request.build());
+                    .setReplyId(next.getId().toByteString()));
+    try {
+      var reply = group.getRaftServer().getServerRpc().startLeaderElection(request.build());
+      return reply.getServerReply().getSuccess();
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("no answer from {}", next, e);
+      return false;
+    }
   }
 
   /** The follower that has most of the log. */

@@ -163,6 +163,8 @@ class RatisReplicatorIT {
         new Change.MoveLeader(slow.name()),
         () -> slow.replicator.standing().role() == Role.LEADER);
     long term = slow.replicator.standing().term();
+    // The follower that is asked first does not answer.
+    nodes.stream().filter(node -> !node.equals(slow)).findFirst().orElseThrow().close();
 
     changeUntil(
         slow, new Change.StepDown(), () -> nodes.stream().anyMatch(node -> node.leads > term));
