@@ -118,8 +118,7 @@ final class RatisSettings {
     // Zeros that are written far ahead reach the disk too, and double what it has to take.
     RaftServerConfigKeys.Log.setPreallocatedSize(settings, SizeInBytes.valueOf("64KB"));
     // With it, a follower takes a request for a repeat of one that it is still storing if both
-    // begin
-    // alike, and acknowledges further entries in it that it never stores.
+    // begin alike, and acknowledges further entries in it that it never stores.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(settings, false);
     RaftServerConfigKeys.Log.setPurgeGap(settings, 1);
     // A node that is too far behind copies the journal; Ratis only tells it.
