@@ -70,7 +70,7 @@ free_port() {
   local port
   while true; do
     port=$((20000 + RANDOM % 12000))
-    if ! listens "$port"; then
+    if [[ $port != "${PORT:-}" ]] && ! listens "$port"; then
       echo "$port"
       return
     fi
@@ -128,6 +128,7 @@ both_groups() {
 until_true 240 both_groups || fail "the two groups do not come up"
 
 # A part goes out when red has read what came five parts before it: both are at work all the time.
+# The last fifth waits for the kill.
 feed() {
   local part=0 file
   for file in "$work"/part.*; do
@@ -137,6 +138,7 @@ feed() {
         >"$work/feed.failed"
       return 1
     }
+    ((part < parts * 4 / 5)) || until_true 240 test -e "$work/killed"
     cat "$file"
     part=$((part + 1))
   done
@@ -152,7 +154,8 @@ publisher=$!
 until_true 240 has_lines "$work/red" $((lines * 2 / 5)) || fail "red has not read 2/5 of the lines"
 kill -KILL "$broker"
 wait "$broker" 2>/dev/null || true
-kill -0 "$publisher" 2>/dev/null || fail "all was published before the kill; give more lines"
+kill -0 "$publisher" 2>/dev/null || fail "pub ended before the kill"
+touch "$work/killed"
 red_at_kill=$(line_count "$work/red")
 blue_at_kill=$(line_count "$work/blue")
 echo "survive-kill: killed when red had $red_at_kill and blue $blue_at_kill lines"

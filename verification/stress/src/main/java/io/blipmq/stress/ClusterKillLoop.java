@@ -1,5 +1,6 @@
 package io.blipmq.stress;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.testkit.Promises;
 import java.io.IOException;
@@ -74,13 +75,32 @@ final class ClusterKillLoop {
             load.summary(), others.summary(), sorted.get(sorted.size() / 2), sorted.getLast());
   }
 
+  private interface Step {
+    void run() throws MqttException;
+  }
+
+  /** Nodes that have just started may hold an election at any time. */
+  private void setUp(String what, Step step) {
+    cluster.await(
+        what,
+        () -> {
+          try {
+            step.run();
+            return true;
+          } catch (MqttException | BlipException.Disconnected e) {
+            System.out.println("cluster: setting up " + what + " again: " + e);
+            return false;
+          }
+        });
+  }
+
   private void run(List<Fault> faults, int rounds)
       throws IOException, InterruptedException, MqttException {
     final long begun = System.nanoTime();
     cluster.start();
     cluster.awaitHealthy();
-    others.subscribe(cluster.addresses());
-    load.begin();
+    setUp("the MQTT session", () -> others.subscribe(cluster.addresses()));
+    setUp("topics and groups", load::begin);
     others.publish(cluster.addresses());
     var _ = load.start(() -> probe.run(cluster.client(Duration.ofMinutes(5))));
     for (int round = 1; round <= rounds; round++) {

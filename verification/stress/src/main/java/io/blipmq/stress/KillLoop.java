@@ -1,6 +1,8 @@
 package io.blipmq.stress;
 
+import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Durability;
+import io.blipmq.api.Message;
 import io.blipmq.testkit.Ending;
 import io.blipmq.testkit.Promises;
 import java.io.IOException;
@@ -53,7 +55,7 @@ final class KillLoop {
       loop.run();
       System.out.println("kill-loop: passed: " + loop.load.summary());
       delete(folder);
-    } catch (AssertionError e) {
+    } catch (AssertionError | RuntimeException e) {
       System.out.println("kill-loop: " + loop.load.summary());
       System.out.println("kill-loop: FAILED: " + e.getMessage());
       System.out.printf("kill-loop: seed %d, journal and output in %s%n", seed, folder);
@@ -95,14 +97,27 @@ final class KillLoop {
     drain();
   }
 
-  /** Everything that is owed comes. */
+  /** Everything that is owed comes, and then a journal that was full has space again. */
   private void drain() throws InterruptedException {
     broker.start();
     load.drain();
+    load.withoutPublishers(this::awaitSpace);
     if (broker.stop() != 0) {
       throw new AssertionError("the broker ended with an error: " + broker.errors());
     }
     promises.ended(Ending.CLOSED);
+  }
+
+  private void awaitSpace() {
+    long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+    Message large = Message.of(new byte[512 << 10]);
+    try (BlipMQ client = broker.client(Duration.ZERO)) {
+      while (!load.unlessFull(() -> client.topic("space").publishAsync(large).join())) {
+        if (deadline - System.nanoTime() < 0) {
+          throw new AssertionError("everything was consumed, and the journal is still full");
+        }
+      }
+    }
   }
 
   static void delete(Path folder) throws IOException {

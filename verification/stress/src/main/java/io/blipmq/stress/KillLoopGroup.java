@@ -66,10 +66,10 @@ final class KillLoopGroup {
         try (Consumer consumer = client.subscribe(pattern, options)) {
           int turns = 20 + random.nextInt(200);
           for (int i = 0; i < turns && load.alive(); i++) {
-            for (Delivery one : consumer.receiveBatch(20, A_MOMENT)) {
-              got(receiver, one);
-              settle(receiver, consumer, one, random.nextInt(100));
-            }
+            List<Delivery> batch = consumer.receiveBatch(20, A_MOMENT);
+            // All first: a retry hands the later ones of its key to another consumer.
+            batch.forEach(one -> got(receiver, one));
+            batch.forEach(one -> settle(receiver, consumer, one, random.nextInt(100)));
           }
           receiver.left();
         }
@@ -143,12 +143,12 @@ final class KillLoopGroup {
         });
   }
 
-  /** Takes and acknowledges everything, until nothing has come for that long. */
+  /** Takes and acknowledges everything, until it has been quiet and no more is to come. */
   void drain(BlipMQ client, Duration quiet) {
     Receiver receiver = owed.joined();
     try (Consumer consumer = client.subscribe(pattern, options().withPrefetch(2_000))) {
       List<Delivery> some = consumer.receiveBatch(1_000, quiet.multipliedBy(2));
-      while (!some.isEmpty()) {
+      while (load.expectsMoreAfter(some)) {
         for (Delivery one : some) {
           got(receiver, one);
           var _ = accept(receiver, consumer, one, new Got("", 0, 0, 0, one.text()).number());

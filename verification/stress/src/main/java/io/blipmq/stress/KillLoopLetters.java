@@ -12,6 +12,7 @@ import io.blipmq.api.TopicOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -48,49 +49,57 @@ final class KillLoopLetters {
     try (Consumer consumer = client.subscribe(TOPIC, GROUP)) {
       while (load.alive()) {
         if (open.size() < MOST_OPEN) {
-          int number = last++;
-          client.topic(TOPIC).publish(Message.of(Integer.toString(number)));
-          open.add(number);
+          load.unlessFull(() -> publish(client));
         }
         for (Delivery one : consumer.receiveBatch(MOST_OPEN, A_MOMENT)) {
-          consumer.settle(new Settlement.Reject(List.of(one))).join();
+          load.unlessFull(() -> settle(client, consumer, new Settlement.Reject(List.of(one))));
         }
-        sendBack(client);
+        load.unlessFull(() -> sendBack(client));
       }
-    } catch (BlipException | java.util.concurrent.CompletionException e) {
+    } catch (BlipException | CompletionException e) {
       load.expectDeath(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private long sendBack(BlipMQ client) {
+  private void publish(BlipMQ client) {
+    int number = last++;
+    client.topic(TOPIC).publishAsync(Message.of(Integer.toString(number))).join();
+    open.add(number);
+  }
+
+  private static void settle(BlipMQ client, Consumer consumer, Settlement settlement) {
     try {
-      long sent = client.topics().resendDeadLetters(TOPIC, GROUP.group().orElseThrow());
-      resent.addAndGet(sent);
-      return sent;
+      consumer.settle(settlement).join();
+    } catch (CompletionException e) {
+      // "Not in flight" is right if the connection was lost, and then this throws instead.
+      var _ = client.topics().list();
+      throw e;
+    }
+  }
+
+  private void sendBack(BlipMQ client) {
+    try {
+      resent.addAndGet(client.topics().resendDeadLetters(TOPIC, GROUP.group().orElseThrow()));
     } catch (BlipException.TopicNotFound e) {
       // Nothing has been rejected yet.
-      return 0;
     }
   }
 
   /** Accepts everything. */
   void drain(BlipMQ client, Duration quiet) {
     try (Consumer consumer = client.subscribe(TOPIC, GROUP)) {
-      long sent;
+      List<Delivery> some;
       do {
-        sent = sendBack(client);
-        List<Delivery> some = consumer.receiveBatch(MOST_OPEN, quiet);
-        while (!some.isEmpty()) {
-          for (Delivery one : some) {
-            open.remove(Integer.valueOf(one.text()));
-            consumer.settle(new Settlement.Accept(List.of(one))).join();
-          }
-          some = consumer.receiveBatch(MOST_OPEN, quiet);
+        load.unlessFull(() -> sendBack(client));
+        some = consumer.receiveBatch(MOST_OPEN, quiet);
+        for (Delivery one : some) {
+          open.remove(Integer.valueOf(one.text()));
+          settle(client, consumer, new Settlement.Accept(List.of(one)));
         }
-      } while (sent > 0);
-    } catch (BlipException | java.util.concurrent.CompletionException e) {
+      } while (load.expectsMoreAfter(some));
+    } catch (BlipException | CompletionException e) {
       load.expectDeath(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -2,6 +2,7 @@ package io.blipmq.stress;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
@@ -43,6 +44,9 @@ final class KillLoopLoad implements AutoCloseable {
   private static final int DRAIN_ATTEMPTS = 3;
   private static final Duration QUIET = Duration.ofSeconds(2);
 
+  /** For what is owed; less than the ack deadline, which would bring back a forgotten message. */
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+
   /** Of publishers; a consumer belongs to one life of the broker. */
   private static final Duration RECONNECTS = Duration.ofMinutes(5);
 
@@ -68,6 +72,7 @@ final class KillLoopLoad implements AutoCloseable {
   private final boolean cluster;
   private volatile boolean delays = true;
   private volatile boolean alive;
+  private volatile long lastDrainedNanos;
   private int temporary;
   private final AtomicInteger deleted = new AtomicInteger();
 
@@ -266,18 +271,29 @@ final class KillLoopLoad implements AutoCloseable {
 
   /** Makes topics, publishes to them, deletes them: again and again. */
   private void makeAndDelete(BlipMQ client) {
-    while (alive) {
-      try {
-        makeAndDeleteOne(client);
-      } catch (BlipException | CompletionException e) {
-        // Where consumers do not keep up, on a machine that is busy, the journal comes to its
-        // limit.
-        if (!(cause(e) instanceof BlipException.StorageFull)) {
-          expectDeath(e);
-          return;
-        }
-        pause(50);
+    try {
+      while (alive) {
+        unlessFull(() -> makeAndDeleteOne(client));
       }
+    } catch (BlipException | CompletionException e) {
+      expectDeath(e);
+    }
+  }
+
+  /**
+   * Runs a step; false, after a pause, if the journal refused it. The journal does fill up: a
+   * broker frees space once a second, and most are killed before that.
+   */
+  boolean unlessFull(Runnable step) {
+    try {
+      step.run();
+      return true;
+    } catch (BlipException | CompletionException e) {
+      if (!(cause(e) instanceof BlipException.StorageFull)) {
+        throw e;
+      }
+      pause(50);
+      return false;
     }
   }
 
@@ -332,23 +348,41 @@ final class KillLoopLoad implements AutoCloseable {
       for (int attempt = 1; ; attempt++) {
         takeAll();
         check();
-        try {
-          promises.checkNothingOwed();
-          letters.checkNothingOwed();
+        Optional<AssertionError> owed = owed();
+        if (owed.isEmpty()) {
           return;
-        } catch (AssertionError owed) {
-          // A busy machine, or an election, can look like the end of the messages.
-          if (!cluster || attempt == DRAIN_ATTEMPTS) {
-            throw owed;
-          }
-          System.out.println("draining again: " + owed.getMessage());
         }
+        // An election ends the consumers.
+        if (!cluster || attempt == DRAIN_ATTEMPTS) {
+          throw owed.get();
+        }
+        System.out.println("draining again: " + owed.get().getMessage());
       }
     });
   }
 
+  private Optional<AssertionError> owed() {
+    try {
+      promises.checkNothingOwed();
+      letters.checkNothingOwed();
+      return Optional.empty();
+    } catch (AssertionError owed) {
+      return Optional.of(owed);
+    }
+  }
+
+  /** Whether a consumer that drains should go on: silence may be only a slow disk. */
+  boolean expectsMoreAfter(List<Delivery> batch) {
+    if (!batch.isEmpty()) {
+      lastDrainedNanos = System.nanoTime();
+      return true;
+    }
+    return System.nanoTime() - lastDrainedNanos < PATIENCE.toNanos() && owed().isPresent();
+  }
+
   private void takeAll() {
     brokerDied();
+    lastDrainedNanos = System.nanoTime();
     Iterator<BlipMQ> next = connect(groups.size() + 1);
     for (KillLoopGroup group : groups) {
       BlipMQ client = next.next();
