@@ -23,7 +23,7 @@ import java.util.concurrent.TimeoutException;
  * </pre>
  *
  * <p>What is waiting or under way is what comes again if the broker is killed: never more than the
- * window, because {@link #send()} waits for the oldest answer where it would be.
+ * window, because the receiver takes no more than {@link #awaitRoom()} allows.
  */
 final class AckBatcher {
   private final Consumer consumer;
@@ -53,13 +53,25 @@ final class AckBatcher {
     return waiting.size();
   }
 
+  /** How many more deliveries fit into the window. */
+  int room() {
+    return window - underWayCount - waiting.size();
+  }
+
+  /** The room, once there is some. A full window must have been sent. */
+  int awaitRoom() throws InterruptedException {
+    while (room() == 0) {
+      var _ = awaitOldest(Long.MAX_VALUE);
+    }
+    return room();
+  }
+
   /** Acknowledges what was added; call it once that has left this process. */
   void send() throws InterruptedException {
     if (waiting.isEmpty()) {
       return;
     }
-    while (!underWay.isEmpty()
-        && (underWayCount + waiting.size() > window || underWay.getFirst().answer().isDone())) {
+    while (!underWay.isEmpty() && underWay.getFirst().answer().isDone()) {
       // A failure means that those messages come again, to whoever reads then.
       var _ = awaitOldest(Long.MAX_VALUE);
     }

@@ -56,7 +56,7 @@ final class DeliveryPrinter {
     long printed = 0;
     try {
       while (printed < count && !interruption.requested()) {
-        int most = (int) Math.min(BATCH, count - printed);
+        int most = (int) Math.min(Math.min(BATCH, acks.awaitRoom()), count - printed);
         List<Delivery> batch = consumer.receiveBatch(most, printing ? Duration.ZERO : patience);
         if (batch.isEmpty() && !printing) {
           break;
@@ -67,7 +67,7 @@ final class DeliveryPrinter {
         }
         printed += batch.size();
         printing = true;
-        if (batch.isEmpty() || acks.waiting() >= BATCH) {
+        if (batch.isEmpty() || acks.waiting() >= BATCH || acks.room() == 0) {
           finishBatch();
         }
       }

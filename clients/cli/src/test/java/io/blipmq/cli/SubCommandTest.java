@@ -11,8 +11,10 @@ import io.blipmq.api.SubscribeOptions;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -141,6 +143,27 @@ final class SubCommandTest {
 
     assertThat(run.exit("sub", "demo", "--group", "g", "--count", "2")).isEqualTo(ExitCode.OK);
     assertThat(broker.acknowledged).hasSize(2);
+  }
+
+  @Test
+  void printsNoMoreThanThePrefetchBeforeTheBrokerAnswers() {
+    deliver("a", "b", "c", "d", "e");
+    Run run = Run.with(broker);
+    List<Long> printedAtAnswers = new ArrayList<>();
+    broker.settleAnswer =
+        _ ->
+            new CompletableFuture<>() {
+              @Override
+              public Void get(long timeout, TimeUnit unit) {
+                printedAtAnswers.add(run.outText().lines().count());
+                complete(null);
+                return join();
+              }
+            };
+
+    assertThat(run.exit("sub", "demo", "--group", "g", "--prefetch", "2", "--count", "5")).isZero();
+
+    assertThat(printedAtAnswers).containsExactly(2L, 4L, 5L);
   }
 
   @Test
