@@ -17,7 +17,9 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -268,7 +270,11 @@ final class RatisReplicator implements Replicator {
    * is the first to run out, and it is elected again and again.
    */
   private void stepDown(Division group) throws IOException {
-    for (RaftPeer next : group.getGroup().getPeers()) {
+    List<RaftPeer> ring = new ArrayList<>(group.getGroup().getPeers());
+    ring.sort(Comparator.comparing(node -> node.getId().toString()));
+    // The next by name first, or two nodes that are stuck could pass the lead back and forth.
+    Collections.rotate(ring, -ring.indexOf(self));
+    for (RaftPeer next : ring) {
       if (!next.equals(self) && startsElection(group, next)) {
         return;
       }

@@ -164,7 +164,7 @@ class RatisReplicatorIT {
         () -> slow.replicator.standing().role() == Role.LEADER);
     long term = slow.replicator.standing().term();
     // The follower that is asked first does not answer.
-    nodes.stream().filter(node -> !node.equals(slow)).findFirst().orElseThrow().close();
+    nodes.get((nodes.indexOf(slow) + 1) % nodes.size()).close();
 
     changeUntil(
         slow, new Change.StepDown(), () -> nodes.stream().anyMatch(node -> node.leads > term));
