@@ -7,7 +7,10 @@ import io.blipmq.cluster.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftGroup;
@@ -38,11 +41,17 @@ final class OwnServer implements AutoCloseable {
     this.self = self;
     this.applier = applier;
     this.stored = stored;
+    Parameters connections = RatisSettings.connections(config);
+    var notices =
+        new CopyNotices(Duration.ofMillis(Math.min(100, config.electionTimeout().toMillis() / 4)));
+    GrpcConfigKeys.Server.setServicesCustomizer(
+        connections,
+        (grpc, types) -> grpc.intercept(notices).intercept(new SyncedReplies(this::syncedIndex)));
     server =
         RaftServer.newBuilder()
             .setServerId(self.getId())
             .setProperties(RatisSettings.of(config, Peers.member(self)))
-            .setParameters(RatisSettings.connections(config))
+            .setParameters(connections)
             .setStateMachineRegistry(group -> machine())
             .build();
   }
@@ -69,6 +78,15 @@ final class OwnServer implements AutoCloseable {
   /** Called by Ratis for each group. */
   private ReplicatedMachine machine() {
     return new ReplicatedMachine(applier, joins ? LogPosition.NONE : stored, config);
+  }
+
+  /** Asks the server, because entries can come before {@link #division} is set. */
+  private long syncedIndex(RaftGroupId group) {
+    try {
+      return server.getDivision(group).getRaftLog().getFlushIndex();
+    } catch (IOException removed) {
+      return RaftLog.INVALID_LOG_INDEX;
+    }
   }
 
   private void resume(Division found) throws IOException {

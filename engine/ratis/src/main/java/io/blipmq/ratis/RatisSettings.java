@@ -55,10 +55,6 @@ final class RatisSettings {
   /** With certificates, both sides show theirs. */
   static Parameters connections(ClusterConfig config) {
     var parameters = new Parameters();
-    var notices =
-        new CopyNotices(Duration.ofMillis(Math.min(100, config.electionTimeout().toMillis() / 4)));
-    GrpcConfigKeys.Server.setServicesCustomizer(
-        parameters, (server, types) -> server.intercept(notices));
     config
         .tls()
         .ifPresent(tls ->

@@ -12,11 +12,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer.Division;
 import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -25,7 +29,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Faults of Ratis that we work around, shown on one follower. */
 class OwnServerIT {
+  private static final String BEFORE_FIRST_WRITE = "SegmentedRaftLogWorker.runWorker";
+
+  /** The follower writes nothing until this is completed. */
+  private final CompletableFuture<Boolean> disk = new CompletableFuture<>();
+
   private final RaftGroupId group = RaftGroupId.randomId();
+  private String address;
   private TestNode applier;
   private OwnServer own;
   private Division follower;
@@ -36,12 +46,16 @@ class OwnServerIT {
     applier = new TestNode("a", members, folder, Optional.empty());
     var config = ClusterConfig.of("a", members, "", folder.resolve("a"));
     own = OwnServer.start(config, Peers.peer(members.getFirst()), LogPosition.NONE, applier);
+    CodeInjectionForTesting.put(BEFORE_FIRST_WRITE, (_, _, _) -> disk.join());
+    address = members.getFirst().address();
     own.enter(group);
     follower = own.division().orElseThrow();
   }
 
   @AfterEach
   void close() {
+    CodeInjectionForTesting.remove(BEFORE_FIRST_WRITE);
+    disk.complete(true);
     own.close();
     applier.close();
   }
@@ -50,13 +64,42 @@ class OwnServerIT {
   void storesAllOfARequestThatIsRepeatedWithMoreEntries() throws IOException {
     var first = append(1);
     var longer = append(5);
+    disk.complete(true);
 
     assertThat(first.join().getMatchIndex()).isZero();
     assertThat(longer.join().getMatchIndex()).isEqualTo(4);
     assertThat(follower.getRaftLog().getNextIndex()).isEqualTo(5);
   }
 
+  @Test
+  void acknowledgesRepeatedEntriesOnlyWhenTheyAreSynced() throws Exception {
+    var first = append(2);
+
+    var early = appendOnNewConnection(2);
+    assertThat(early.getResult()).isEqualTo(AppendResult.INCONSISTENCY);
+    assertThat(early.getNextIndex()).isZero();
+
+    disk.complete(true);
+    first.join();
+    assertThat(appendOnNewConnection(2).getMatchIndex()).isEqualTo(1);
+  }
+
+  private AppendEntriesReplyProto appendOnNewConnection(int entries) throws Exception {
+    var channel = NettyChannelBuilder.forTarget(address).usePlaintext().build();
+    try {
+      var call = RaftServerProtocolServiceGrpc.newBlockingV2Stub(channel).appendEntries();
+      call.write(request(entries));
+      return call.read();
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
   private CompletableFuture<AppendEntriesReplyProto> append(int entries) throws IOException {
+    return follower.getRaftServer().appendEntriesAsync(request(entries));
+  }
+
+  private AppendEntriesRequestProto request(int entries) {
     var request = AppendEntriesRequestProto.newBuilder().setLeaderTerm(1).setLeaderCommit(-1);
     request
         .getServerRequestBuilder()
@@ -71,11 +114,12 @@ class OwnServerIT {
           .getMetadataEntryBuilder()
           .setCommitIndex(0);
     }
-    return follower.getRaftServer().appendEntriesAsync(request.build());
+    return request.build();
   }
 
   @Test
   void cacheEvictionEndsBeforeTheLogIsLockedForClosing() throws InterruptedException {
+    disk.complete(true);
     Thread eviction =
         Thread.getAllStackTraces().keySet().stream()
             .filter(thread -> thread.getName().contains(group + "-cacheEviction"))
