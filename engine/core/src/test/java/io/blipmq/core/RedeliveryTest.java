@@ -3,6 +3,7 @@ package io.blipmq.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Engine.Got;
@@ -33,6 +34,31 @@ class RedeliveryTest {
     Got again = reader.poll().get(0);
     assertThat(again.attempt()).isEqualTo(2);
     assertThat(again.offset()).isZero();
+  }
+
+  @Test
+  void aConsumerIsToldOfNewMessagesAfterCursorsBecameReadyDuringItsPoll() {
+    var topics = List.of("area/north", "area/south");
+    var owner = engine.reader("area/+", GROUP);
+    final var other = engine.reader("area/+", GROUP);
+    topics.forEach(topic -> engine.publish(topic, Message.builder("a").key("k").build()));
+    assertThat(owner.poll()).hasSize(2);
+    for (String topic : topics) {
+      // Delivering this one settles it, which makes its cursor ready again.
+      engine.publish(topic, Message.builder("b").key("k").qos(QoS.AT_MOST_ONCE).build());
+      engine.publish(topic, Message.builder("c").key("k").build());
+    }
+    assertThat(other.poll()).isEmpty();
+    other.consumer.close();
+    owner.consumer.close();
+    topics.forEach(topic -> engine.publish(topic, "d"));
+    var fresh = engine.reader("area/+", GROUP);
+    assertThat(fresh.poll()).hasSize(8);
+    int before = fresh.signals;
+
+    engine.publish("area/north", "late");
+
+    assertThat(fresh.signals).isGreaterThan(before);
   }
 
   @Test

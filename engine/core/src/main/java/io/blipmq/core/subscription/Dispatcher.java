@@ -94,7 +94,8 @@ final class Dispatcher {
   private int pollReady(ConsumerState consumer, DeliverySink sink, int max, List<Cursor> others) {
     int taken = 0;
     int turns = ready.size();
-    while (taken < max && !ready.isEmpty() && turns > 0) {
+    // Turns end the loop only for a consumer that lingers, whose empty cursors stay ready.
+    while (taken < max && !ready.isEmpty() && (turns > 0 || !lingers)) {
       Cursor cursor = ready.removeFirst();
       if (!consumer.reads(cursor.partition())) {
         others.add(cursor);
