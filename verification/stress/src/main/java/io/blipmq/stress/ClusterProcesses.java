@@ -57,6 +57,8 @@ final class ClusterProcesses implements AutoCloseable {
           .with("BLIPMQ_CLUSTER_CATCH_UP_BYTES", Integer.toString(32 << 20))
           .with("BLIPMQ_WAL_SEGMENT_SIZE_BYTES", Integer.toString(1 << 20))
           .with("BLIPMQ_WAL_MAX_BYTES", Integer.toString(512 << 20))
+          // A dead letter that a full disk refused waits this long, and a drain waits for it.
+          .with("BLIPMQ_DELIVERY_RETRY_BACKOFF_MAX_MS", "2000")
           .with("BLIPMQ_WAL_HISTORY_PERCENT", "2")
           .withJvmFlag("-Xmx256m")
           .withJvmFlag("-XX:+UseSerialGC")

@@ -346,14 +346,14 @@ final class KillLoopLoad implements AutoCloseable {
     withoutPublishers(() -> {
       publishers.forEach(KillLoopPublisher::awaitAnswers);
       for (int attempt = 1; ; attempt++) {
-        takeAll();
+        boolean stayedConnected = takeAll();
         check();
         Optional<AssertionError> owed = owed();
         if (owed.isEmpty()) {
           return;
         }
-        // An election ends the consumers.
-        if (!cluster || attempt == DRAIN_ATTEMPTS) {
+        // Only after an election: new consumers would hide that the old ones were never woken.
+        if (stayedConnected || attempt == DRAIN_ATTEMPTS) {
           throw owed.get();
         }
         System.out.println("draining again: " + owed.get().getMessage());
@@ -380,7 +380,8 @@ final class KillLoopLoad implements AutoCloseable {
     return System.nanoTime() - lastDrainedNanos < PATIENCE.toNanos() && owed().isPresent();
   }
 
-  private void takeAll() {
+  /** Returns whether the consumers kept their connections. */
+  private boolean takeAll() {
     brokerDied();
     lastDrainedNanos = System.nanoTime();
     Iterator<BlipMQ> next = connect(groups.size() + 1);
@@ -391,10 +392,12 @@ final class KillLoopLoad implements AutoCloseable {
     BlipMQ client = next.next();
     consumers.add(start(() -> letters.drain(client, QUIET)));
     waitForConsumers();
-    if (!cluster && !isConnected()) {
+    boolean connected = isConnected();
+    if (!cluster && !connected) {
       throw new AssertionError("a broker that was not killed has closed a connection");
     }
     brokerDied();
+    return connected;
   }
 
   String summary() {
