@@ -371,12 +371,19 @@ final class EmbeddedConsumer implements Consumer, DeliverySink {
 
   /** Tells receivers and futures; the lock is held, and free afterwards. */
   private void told() {
+    boolean receiving;
     try {
+      futures.removeIf(CompletableFuture::isDone);
+      receiving = lock.hasWaiters(arrived) || lock.hasWaiters(looked) || !futures.isEmpty();
       signal();
     } finally {
       lock.unlock();
     }
     serveFutures();
+    // Null if the subscription ends while this is being constructed.
+    if (!receiving && options.group().isPresent() && consumer != null) {
+      consumer.subscription().tellOthers();
+    }
   }
 
   private void signalAll() {

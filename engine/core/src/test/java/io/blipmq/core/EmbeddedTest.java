@@ -66,6 +66,19 @@ class EmbeddedTest {
   }
 
   @Test
+  void consumersThatDoNotReceiveDoNotHoldUpTheirGroup() throws InterruptedException {
+    Topic topic = blip.topic("t");
+    for (int i = 0; i < 5_000; i++) {
+      topic.subscribe("g");
+    }
+    CompletableFuture<Delivery> waiting = topic.subscribe("g").receiveAsync();
+
+    topic.publish("a");
+
+    assertThat(waiting).succeedsWithin(SOON);
+  }
+
+  @Test
   void futuresIteratorsAndBatches() throws Exception {
     Topic topic = blip.topic("t");
     Consumer one = topic.subscribe("g");

@@ -97,6 +97,21 @@ class RoutingTest {
   }
 
   @Test
+  void theReaderOfOnePartitionIsToldWhenThoseOfAnotherAreDone() {
+    SubscribeOptions group = SubscribeOptions.group("g");
+    var readers =
+        IntStream.of(0, 0, 1).mapToObj(n -> engine.reader("t", group.withPartitions(n))).toList();
+    final int before = readers.get(2).signals;
+    partition(Routing.toPartition(0), Message.of("a"));
+    partition(Routing.toPartition(1), Message.of("b"));
+
+    assertThat(readers.get(0).poll()).hasSize(1);
+    assertThat(readers.get(1).poll()).isEmpty();
+
+    assertThat(readers.get(2).signals).isGreaterThan(before);
+  }
+
+  @Test
   void aPublisherMayNameThePartition() {
     assertThat(partition(Routing.toPartition(3), Engine.keyed("k", "m"))).isEqualTo(3);
     assertThatThrownBy(() -> publish(engine, Routing.toPartition(PARTITIONS), Message.of("m")))

@@ -12,8 +12,8 @@ import java.util.Set;
  * <p>{@code ready} has the cursors that may have something for any consumer, {@code waiting} the
  * consumers that have credit and found nothing. A cursor that becomes ready takes one consumer out
  * of {@code waiting} and tells it; a consumer whose poll leaves something behind tells the next
- * one. So no message waits for a busy consumer while another is idle, and a message never wakes
- * more than one. What a key binds to one consumer is in that one's {@code owed}.
+ * one. So no message waits for a busy consumer while another is idle, and a message usually wakes
+ * only one. What a key binds to one consumer is in that one's {@code owed}.
  */
 final class Dispatcher {
   private final DeferringLock lock;
@@ -44,6 +44,18 @@ final class Dispatcher {
     }
   }
 
+  /**
+   * The one that was told is busy. All at once: if each told the next, the stack could overflow.
+   */
+  void tellOthers() {
+    if (!waiting.isEmpty() && !paused) {
+      for (ConsumerState next : waiting.stream().filter(this::isReadyFor).toList()) {
+        waiting.remove(next);
+        lock.later(next::signal);
+      }
+    }
+  }
+
   /** Gives a consumer what it may have now. */
   int poll(ConsumerState consumer, DeliverySink sink, int max) {
     if (paused) {
@@ -59,9 +71,8 @@ final class Dispatcher {
     }
     if (taken < max && consumer.credit > 0 && consumer.owed.isEmpty() && !isReadyFor(consumer)) {
       waiting.add(consumer);
-    } else {
-      tellNext();
     }
+    tellNext();
     return taken;
   }
 

@@ -169,6 +169,11 @@ public final class Subscription {
     }
   }
 
+  /** A consumer was told to poll, and may not do so for long: the others are told too. */
+  public void tellOthers() {
+    inside(dispatcher::tellOthers);
+  }
+
   void pass(ConsumerState consumer) {
     inside(() -> dispatcher.pass(consumer));
   }
