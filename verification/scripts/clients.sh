@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Clients that others wrote, for the tests in verification/system-tests: installs those that this
-# machine lacks. Where that can't be done it says so, and the tests that need them are skipped with
-# their reason.
+# Installs the programs that the tests and lint.sh need and this machine lacks: clients that others
+# wrote, a browser, linters. If it cannot install one it says so. The tests that need the program are
+# then skipped with their reason, or fail in CI.
 #
 #   verification/scripts/clients.sh
 set -euo pipefail
@@ -23,6 +23,7 @@ package npm npm
 PATH=$PATH:/usr/sbin package mosquitto mosquitto
 package mosquitto-clients mosquitto_rr
 package paho.mqtt.c-examples paho_c_sub
+package shellcheck shellcheck
 package python3 /usr/bin/python3
 /usr/bin/python3 -c 'import paho.mqtt.client' 2>/dev/null || packages+=(python3-paho-mqtt)
 
@@ -47,6 +48,16 @@ if ! command -v promtool >/dev/null; then
     dpkg-deb --fsys-tarfile prometheus_*.deb | tar --extract ./usr/bin/promtool
     "${sudo[@]}" install usr/bin/promtool /usr/local/bin
   ) || echo "clients.sh: promtool could not be installed; its test is skipped" >&2
+  rm -rf "$folder"
+fi
+
+# Debian 12 has no Ruff. The one of conda-forge is a single file.
+if ! command -v ruff >/dev/null; then
+  folder=$(mktemp -d)
+  {
+    micromamba create --yes --quiet --no-deps --prefix "$folder/ruff" --channel conda-forge ruff=0.16.9 &&
+      "${sudo[@]}" install "$folder/ruff/bin/ruff" /usr/local/bin
+  } || echo "clients.sh: ruff could not be installed with micromamba; lint.sh needs it" >&2
   rm -rf "$folder"
 fi
 
