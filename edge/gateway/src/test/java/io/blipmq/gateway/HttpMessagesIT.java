@@ -193,8 +193,9 @@ final class HttpMessagesIT {
         .problem(400, 400);
     http.post(T + "/messages", "x".repeat((1 << 20) + 1)).problem(413, 413);
     http.get(T + "/messages?wait=2h").problem(400, 400);
-    assertThat(http.get(T + "/messages?wait=20").problem(400, 400).toString())
-        .contains("wait: '20' has no unit; write 20ms or 20s");
+    assertThat(http.get(T + "/messages?wait=61").problem(400, 400).toString())
+        .as("a number without a unit is seconds")
+        .contains("wait is 61; use at most 1m");
     http.get(T + "/messages?max=0").problem(400, 400);
     http.get(T + "/messages?from=yesterday").problem(400, 400);
     http.get(T + "/messages?max_retries=1").problem(400, 400);
@@ -391,6 +392,21 @@ final class HttpMessagesIT {
     assertThat(http.get(T + "/messages?from=earliest&wait=20s").payloads()).containsExactly("a");
     assertThat(http.send("HEAD", T + "/messages", "").expect(200).body()).isEmpty();
     assertThat(fetch("").getFirst().get("attempt").asInt()).isEqualTo(1);
+  }
+
+  @Test
+  void aGetReceivesForAGroupOnlyWithABearerToken() {
+    group();
+    http.post(T + "/messages", "a").expect(200);
+    String get = T + "/messages?group=g&wait=20&max_retries=1";
+    // The image of a foreign page can come with either of these.
+    http.get(get + "&access_token=k").problem(400, 400);
+    http.get(get, "Authorization", "Basic YTpi").problem(400, 400);
+    String[] bearer = {"Authorization", "Bearer k"};
+    assertThat(http.send("HEAD", get, "", bearer).expect(200).body()).isEmpty();
+    HttpPeer.Answer got = http.get(get, bearer);
+    assertThat(got.messages().getFirst().get("attempt").asInt()).isEqualTo(1);
+    assertThat(http.settle(T + "/ack", got.receipts(), "").json().get("settled").asInt()).isOne();
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Principal;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import java.util.Optional;
@@ -32,17 +33,26 @@ public final class ApiKey {
         .orElseThrow(() -> new BlipException.Unauthenticated("invalid API key"));
   }
 
+  /**
+   * Whether the request has a bearer token in a header. A browser never adds one by itself, as it
+   * does a cookie or a password, and a foreign page cannot send one.
+   */
+  public static boolean isInHeader(HttpHeaders headers) {
+    return bearer(headers).isPresent();
+  }
+
   /** In a header, or where a browser can send none for what it reads, as a parameter. */
   private static Optional<String> of(HttpRequest head, Query query) {
-    String value = head.headers().get(HttpHeaderNames.AUTHORIZATION);
-    if (value != null) {
-      String[] parts = value.trim().split(" +", 2);
-      if (parts.length == 2 && parts[0].equalsIgnoreCase("Bearer")) {
-        return Optional.of(Percent.headerText("Authorization", parts[1].trim()));
-      }
-    } else if (head.method().equals(HttpMethod.GET)) {
-      return query.text(Query.ACCESS_TOKEN);
+    if (head.headers().contains(HttpHeaderNames.AUTHORIZATION)) {
+      return bearer(head.headers());
     }
-    return Optional.empty();
+    return head.method().equals(HttpMethod.GET) ? query.text(Query.ACCESS_TOKEN) : Optional.empty();
+  }
+
+  private static Optional<String> bearer(HttpHeaders headers) {
+    String[] parts = headers.get(HttpHeaderNames.AUTHORIZATION, "").trim().split(" +", 2);
+    return parts.length == 2 && parts[0].equalsIgnoreCase("Bearer")
+        ? Optional.of(Percent.headerText("Authorization", parts[1].trim()))
+        : Optional.empty();
   }
 }

@@ -89,7 +89,7 @@ public final class Query {
     return Values.number(name, value, least, most);
   }
 
-  /** A duration as {@link Units} reads it, or what is used without one. */
+  /** A duration as {@link Units} reads it, or the default. A number without a unit is seconds. */
   public Duration duration(String name, Duration most, Duration otherwise) {
     String value = parameters.get(name);
     if (value == null) {
@@ -97,7 +97,7 @@ public final class Query {
     }
     Duration duration;
     try {
-      duration = Units.duration(value);
+      duration = Units.duration(Values.isNumber(value) ? value + "s" : value);
     } catch (BlipException.InvalidRequest e) {
       throw new BlipException.InvalidRequest(name + ": " + e.getMessage());
     }

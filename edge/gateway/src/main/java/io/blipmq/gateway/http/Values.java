@@ -24,7 +24,7 @@ public final class Values {
         name + " is \"" + text + "\"; use a number from " + least + " to " + most);
   }
 
-  private static boolean isNumber(String text) {
+  static boolean isNumber(String text) {
     return !text.isEmpty()
         && text.length() <= MOST_DIGITS
         && text.chars().allMatch(c -> c >= '0' && c <= '9');

@@ -29,6 +29,9 @@ public final class Api {
   private static final String TOPIC = ROOT + "/topics/{topic}";
   private static final String GROUP = TOPIC + "/groups/{group}";
 
+  /** The path of a group in the first release. */
+  private static final String DEPRECATED_GROUP = TOPIC + "/subscriptions/{group}";
+
   private Api() {}
 
   /**
@@ -73,16 +76,27 @@ public final class Api {
             without(HttpMethod.POST, TOPIC + "/receive", reading(messages::receive)),
             with(HttpMethod.POST, TOPIC + "/ack", reading(new SettleEndpoint(leased, true))),
             with(HttpMethod.POST, TOPIC + "/nack", reading(new SettleEndpoint(leased, false))),
-            get(TOPIC + "/subscriptions", managing(SubscriptionRequests::list)),
-            with(HttpMethod.PUT, GROUP, reading(SubscriptionRequests::create)),
-            without(HttpMethod.DELETE, GROUP, managing(SubscriptionRequests::delete)),
-            with(HttpMethod.POST, GROUP + "/seek", reading(SubscriptionRequests::seek)),
-            without(HttpMethod.POST, GROUP + "/resend", managing(SubscriptionRequests::resend)));
+            get(TOPIC + "/subscriptions", managing(SubscriptionRequests::list)));
     return new Routes(
-        Stream.of(own, operations(), new BackupRequests().routes(), more)
+        Stream.of(
+                own,
+                group(GROUP),
+                group(DEPRECATED_GROUP),
+                operations(),
+                new BackupRequests().routes(),
+                more)
             .flatMap(List::stream)
             .toList(),
         "see " + ROOT + "/openapi.json");
+  }
+
+  /** The operations on a group that are served under both of its paths. */
+  private static List<Route> group(String path) {
+    return List.of(
+        with(HttpMethod.PUT, path, reading(SubscriptionRequests::create)),
+        without(HttpMethod.DELETE, path, managing(SubscriptionRequests::delete)),
+        with(HttpMethod.POST, path + "/seek", reading(SubscriptionRequests::seek)),
+        without(HttpMethod.POST, path + "/resend", managing(SubscriptionRequests::resend)));
   }
 
   /** What operators do to messages and groups. */

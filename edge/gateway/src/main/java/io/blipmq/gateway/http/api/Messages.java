@@ -1,7 +1,9 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.gateway.connection.HttpConfig;
+import io.blipmq.gateway.http.ApiKey;
 import io.blipmq.gateway.http.Exchange;
+import io.blipmq.gateway.http.Request;
 import io.blipmq.gateway.http.Response;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.HttpMethod;
@@ -23,7 +25,11 @@ record Messages(HttpConfig config, LeasedConsumers leased, BrowseEndpoint pages)
     }
     boolean events =
         exchange.request().header("Accept").filter(a -> a.contains(EventStream.TYPE)).isPresent();
-    FetchParameters.checkRead(exchange.request().query(), events);
+    if (!events && isDeprecatedReceive(exchange.request())) {
+      FetchParameters.checkReceive(exchange.request().query());
+    } else {
+      FetchParameters.checkRead(exchange.request().query(), events);
+    }
     if (exchange.request().method().equals(HttpMethod.HEAD)) {
       exchange.answer(
           Response.of(
@@ -35,6 +41,14 @@ record Messages(HttpConfig config, LeasedConsumers leased, BrowseEndpoint pages)
     } else {
       FetchEndpoint.begin(exchange, leased, config.maxWait());
     }
+  }
+
+  /**
+   * The first release received for a group with GET. That still works with a bearer token; without
+   * one, an image on any web page could use up a group's messages.
+   */
+  private static boolean isDeprecatedReceive(Request request) {
+    return request.query().text("group").isPresent() && ApiKey.isInHeader(request.headers());
   }
 
   /** Gives messages to a consumer of a group, with receipts. */
