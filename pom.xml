@@ -53,6 +53,7 @@
     <module>clients/spring-boot-starter</module>
     <module>clients/cli</module>
     <module>examples</module>
+    <module>verification/compatibility</module>
     <module>verification/system-tests</module>
     <module>verification/stress</module>
     <module>verification/benchmarks</module>
