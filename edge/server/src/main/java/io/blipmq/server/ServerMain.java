@@ -53,7 +53,10 @@ public final class ServerMain {
   public static int check(
       Optional<Path> configFile, Map<String, String> environment, Map<String, String> options) {
     Optional<ServerConfig> config = load(configFile, environment, options, System.err);
-    config.ifPresent(loaded -> System.out.println("the configuration is right"));
+    config.ifPresent(loaded -> {
+      loaded.warnings().forEach(warning -> System.err.println("blipmq: warning: " + warning));
+      System.out.println("the configuration is right");
+    });
     return config.isPresent() ? OK : USAGE;
   }
 
@@ -83,6 +86,7 @@ public final class ServerMain {
 
   private static int serve(ServerConfig config, PrintStream err) {
     LogSetup.daemon(config.log().level().name(), config.log().format() == LogFormat.JSON);
+    config.warnings().forEach(each -> logger().warn("event=config_warning reason=\"{}\"", each));
     StopSignals signals = new StopSignals();
     try (BlipServer server = start(config, signals)) {
       String signal = signals.await();

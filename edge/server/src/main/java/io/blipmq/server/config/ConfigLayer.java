@@ -46,9 +46,10 @@ final class ConfigLayer {
 
   /**
    * What the environment sets by names of our own, such as {@code BLIPMQ_SERVER_PORT} and {@code
-   * BLIPMQ_PORT}. One that nothing reads is a problem.
+   * BLIPMQ_PORT}. One that nothing reads is a problem or a warning.
    */
-  static ConfigLayer ofOwnNames(Map<String, String> environment, List<String> problems) {
+  static ConfigLayer ofOwnNames(
+      Map<String, String> environment, List<String> problems, List<String> warnings) {
     ConfigLayer layer = new ConfigLayer(problems);
     List<String> known = new ArrayList<>();
     for (ConfigKey<?> key : ConfigKeys.all()) {
@@ -57,7 +58,7 @@ final class ConfigLayer {
         known.add(name);
       }
     }
-    OwnVariables.unknown(environment, known).forEach(problems::add);
+    OwnVariables.reportUnknown(environment, known, problems, warnings);
     return layer;
   }
 

@@ -41,7 +41,10 @@ final class ConfigLoader {
 
   private final List<String> problems;
 
-  private ConfigLoader(List<ConfigLayer> layers, List<String> problems) {
+  private final List<String> warnings;
+
+  private ConfigLoader(List<ConfigLayer> layers, List<String> problems, List<String> warnings) {
+    this.warnings = warnings;
     this.layers = layers;
     this.problems = problems;
   }
@@ -50,12 +53,13 @@ final class ConfigLoader {
       Optional<Path> file, Map<String, String> environment, Map<String, String> options)
       throws ConfigException {
     List<String> problems = new ArrayList<>();
+    List<String> warnings = new ArrayList<>();
     List<ConfigLayer> layers = new ArrayList<>();
     file.ifPresent(path -> layers.add(ConfigLayer.ofFile(path, problems)));
     layers.add(ConfigLayer.ofShortNames(environment, problems));
-    layers.add(ConfigLayer.ofOwnNames(environment, problems));
+    layers.add(ConfigLayer.ofOwnNames(environment, problems, warnings));
     layers.add(ConfigLayer.ofOptions(options, problems));
-    return new ConfigLoader(layers, problems).config();
+    return new ConfigLoader(layers, problems, warnings).config();
   }
 
   private ServerConfig config() throws ConfigException {
@@ -85,7 +89,8 @@ final class ConfigLoader {
         new ServerConfig.Connectors(get(CONNECTORS_WEBHOOKS), get(CONNECTORS_BRIDGES)),
         millis(SHUTDOWN_TIMEOUT_MS),
         new ServerConfig.Log(get(LOG_LEVEL), get(LOG_FORMAT)),
-        ConfigKeys.all().stream().map(this::inForce).toList());
+        ConfigKeys.all().stream().map(this::inForce).toList(),
+        List.copyOf(warnings));
   }
 
   private <T> SettingInForce inForce(ConfigKey<T> key) {

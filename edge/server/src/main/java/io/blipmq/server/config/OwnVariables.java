@@ -2,19 +2,35 @@ package io.blipmq.server.config;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
- * The environment variables that begin with {@code BLIPMQ_}, and which of them are mistakes: a
- * misspelt one would otherwise leave a broker without its keys, and nobody would know.
+ * Judges the environment variables that begin with {@code BLIPMQ_} and name no key. One that is
+ * meant for a table of the configuration stops the start. Any other may belong to a deployment
+ * script or another program, and gets a warning.
  */
 final class OwnVariables {
-  /** Those that others read: the launcher, the commands of clients, and the daemon's entry. */
+  /** Read by the launcher, the daemon's entry point, clients, Spring or installation scripts. */
   private static final Set<String> NOT_KEYS =
-      Set.of("BLIPMQ_ADDR", "BLIPMQ_API_KEY", "BLIPMQ_CONFIG", "BLIPMQ_HEAP", "BLIPMQ_JAVA_OPTS");
+      Set.of(
+          "BLIPMQ_ADDR",
+          "BLIPMQ_API_KEY",
+          "BLIPMQ_CONFIG",
+          "BLIPMQ_HEAP",
+          "BLIPMQ_JAVA_OPTS",
+          "BLIPMQ_URL",
+          "BLIPMQ_VERSION");
+
+  /**
+   * The tables whose whole prefix is reserved. This list never grows: a new table must not stop a
+   * broker whose environment already has a variable such as {@code BLIPMQ_CLUSTER_NAME}.
+   */
+  private static final Pattern RESERVED =
+      Pattern.compile(
+          "BLIPMQ_(SERVER|METRICS|WAL|QUEUES|DELIVERY|AUTH|LOG|HTTP|TLS|JSONLINES|MQTT)_.*");
 
   /**
    * What Kubernetes sets in every container for a service called blipmq, or blipmq-something:
@@ -34,24 +50,40 @@ final class OwnVariables {
     return SERVICE.matcher(name + "=" + value).matches();
   }
 
-  /** What is wrong with those that nothing reads, in order of their names. */
-  static Stream<String> unknown(Map<String, String> environment, Collection<String> known) {
-    List<String> names = known.stream().map(OwnVariables::withoutPrefix).toList();
-    return environment.entrySet().stream()
+  /** Reports each variable that nothing reads as a problem or a warning, in order of the names. */
+  static void reportUnknown(
+      Map<String, String> environment,
+      Collection<String> known,
+      List<String> problems,
+      List<String> warnings) {
+    environment.entrySet().stream()
         .filter(variable -> !variable.getValue().isEmpty())
         .filter(variable -> !isServiceLink(variable.getKey(), variable.getValue()))
         .map(Map.Entry::getKey)
         .filter(name -> name.startsWith(ConfigKey.ENVIRONMENT_PREFIX))
         .filter(name -> !known.contains(name) && !NOT_KEYS.contains(name))
         .sorted()
-        .map(name ->
-            "environment %s: no such key; %s"
-                .formatted(
-                    Printable.of(name),
-                    NearestName.of(withoutPrefix(name), names)
-                        .map(nearest ->
-                            "the nearest known one is " + ConfigKey.ENVIRONMENT_PREFIX + nearest)
-                        .orElse("docs/configuration.md has every key, unset this one")));
+        .forEach(name -> (isMistake(name, known) ? problems : warnings).add(describe(name, known)));
+  }
+
+  /** Whether it has a reserved prefix, or is one typing error away from a key of another table. */
+  private static boolean isMistake(String name, Collection<String> known) {
+    return RESERVED.matcher(name).matches()
+        || (ConfigKeys.tables().stream()
+                .anyMatch(
+                    table -> withoutPrefix(name).startsWith(table.toUpperCase(Locale.ROOT) + "_"))
+            && known.stream().anyMatch(key -> NearestName.distance(name, key) <= 1));
+  }
+
+  private static String describe(String name, Collection<String> known) {
+    List<String> names = known.stream().map(OwnVariables::withoutPrefix).toList();
+    return "environment %s: no such key; %s"
+        .formatted(
+            Printable.of(name),
+            NearestName.of(withoutPrefix(name), names)
+                .map(
+                    nearest -> "the nearest known one is " + ConfigKey.ENVIRONMENT_PREFIX + nearest)
+                .orElse("docs/configuration.md has every key"));
   }
 
   private static String withoutPrefix(String name) {

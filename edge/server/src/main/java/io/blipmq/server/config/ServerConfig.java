@@ -24,6 +24,7 @@ import java.util.Optional;
  * @param connectors what moves messages to other systems
  * @param shutdownTimeout for deliveries in flight to settle
  * @param settings every key of the configuration, and where its value comes from
+ * @param warnings what may be a mistake, but does not stop the start
  */
 public record ServerConfig(
     GatewayConfig gateway,
@@ -36,7 +37,8 @@ public record ServerConfig(
     Connectors connectors,
     Duration shutdownTimeout,
     Log log,
-    List<SettingInForce> settings) {
+    List<SettingInForce> settings,
+    List<String> warnings) {
 
   /**
    * The status pages.

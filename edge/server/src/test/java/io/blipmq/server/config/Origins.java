@@ -18,6 +18,7 @@ final class Origins {
         config.connectors(),
         config.shutdownTimeout(),
         config.log(),
-        List.of());
+        List.of(),
+        config.warnings());
   }
 }

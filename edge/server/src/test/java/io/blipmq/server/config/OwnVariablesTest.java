@@ -43,15 +43,26 @@ final class OwnVariablesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "BLIPMQ_PROT, BLIPMQ_PORT",
-    "BLIPMQ_API_KEYS, BLIPMQ_ALLOWED_API_KEYS",
     "BLIPMQ_WAL_DIR, BLIPMQ_WAL_DIRECTORY",
-    "BLIPMQ_LOGLEVEL, BLIPMQ_LOG_LEVEL",
+    "BLIPMQ_CLUSTER_NDOES, BLIPMQ_CLUSTER_NODES",
   })
-  void onesThatNothingReadsAreMistakes(String name, String meant) {
+  void unknownKeysOfATableStopTheStart(String name, String meant) {
     assertThatThrownBy(() -> load(Map.of(name, "x")))
         .isInstanceOf(ConfigException.class)
         .hasMessage("environment " + name + ": no such key; the nearest known one is " + meant);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "BLIPMQ_PROT, the nearest known one is BLIPMQ_PORT",
+    "BLIPMQ_API_KEYS, the nearest known one is BLIPMQ_ALLOWED_API_KEYS",
+    "BLIPMQ_LOGLEVEL, the nearest known one is BLIPMQ_LOG_LEVEL",
+    "BLIPMQ_CLUSTER_NAME, the nearest known one is BLIPMQ_CLUSTER_NODE",
+    "BLIPMQ_TEAM, docs/configuration.md has every key",
+  })
+  void otherUnknownOnesGetAWarning(String name, String advice) throws Exception {
+    assertThat(load(Map.of(name, "x")).warnings())
+        .containsExactly("environment " + name + ": no such key; " + advice);
   }
 
   @ParameterizedTest
@@ -62,6 +73,8 @@ final class OwnVariablesTest {
         "BLIPMQ_HEAP=2g",
         "BLIPMQ_JAVA_OPTS=-Xint",
         "BLIPMQ_CONFIG=a.toml",
+        "BLIPMQ_URL=blip://broker:7878",
+        "BLIPMQ_VERSION=0.1.0",
         "BLIPMQ_ANYTHING=",
         "BLIPMQ_SERVICE_HOST=10.0.0.1",
         "BLIPMQ_SERVICE_PORT=7878",
