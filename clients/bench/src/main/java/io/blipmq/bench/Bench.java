@@ -231,6 +231,7 @@ public final class Bench implements AutoCloseable {
     return new Result.Faults(
         Math.max(0, sent * subscribers.size() - received()),
         subscribers.stream().mapToLong(LoadSubscriber::outOfOrder).sum(),
+        subscribers.stream().mapToLong(LoadSubscriber::duplicates).sum(),
         sent - confirmed());
   }
 }

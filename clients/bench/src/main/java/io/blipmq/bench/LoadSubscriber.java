@@ -9,11 +9,14 @@ final class LoadSubscriber extends LoadConnection {
   private final int topics;
   private final Histogram latency;
 
-  /** The least number that may come next, for each publisher and topic. */
+  /** The position that is expected next, for each publisher and topic. */
   private final long[] next;
+
+  private final Gaps gaps = new Gaps();
 
   private long received;
   private long outOfOrder;
+  private long duplicates;
 
   /** What one read brings was often sent with one write, and then counts as one. */
   private long sentNanos;
@@ -36,10 +39,15 @@ final class LoadSubscriber extends LoadConnection {
     long number = id & LoadPublisher.NUMBERS;
     int publisher = (int) (id >>> LoadPublisher.NUMBER_BITS);
     int stream = topics == 1 ? publisher : publisher * topics + (int) (number % topics);
-    if (number < next[stream]) {
+    long position = topics == 1 ? number : number / topics;
+    if (position < next[stream]) {
       outOfOrder++;
+      duplicates += gaps.fill(stream, position) ? 0 : 1;
     } else {
-      next[stream] = number + 1;
+      if (position > next[stream]) {
+        gaps.add(stream, next[stream], position);
+      }
+      next[stream] = position + 1;
     }
     received++;
     if (sent != sentNanos) {
@@ -70,8 +78,13 @@ final class LoadSubscriber extends LoadConnection {
     record();
   }
 
+  /** Messages that came, each counted once. */
   long received() {
-    return received;
+    return received - duplicates;
+  }
+
+  long duplicates() {
+    return duplicates;
   }
 
   /** Messages that came behind a later one of their publisher and topic, or twice. */

@@ -28,11 +28,14 @@ public record Plan(URI target, Optional<String> apiKey, Shape shape, Flow flow) 
    * @param qos 0, or 1: each publish is confirmed
    */
   public record Shape(int publishers, int subscribers, int topics, int messageBytes, int qos) {
+    /** The smallest payload that holds a message's time, publisher and number. */
+    public static final int MIN_MESSAGE_BYTES = LoadPublisher.STAMP_BYTES;
+
     public Shape {
       within("publishers", publishers, 1, MOST_CONNECTIONS);
       within("subscribers", subscribers, 0, MOST_CONNECTIONS);
       within("topics", topics, 1, MOST_STREAMS);
-      within("msg-size", messageBytes, LoadPublisher.STAMP_BYTES, 64 << 20);
+      within("msg-size", messageBytes, MIN_MESSAGE_BYTES, 64 << 20);
       within("qos", qos, 0, 1);
       if ((long) publishers * topics > MOST_STREAMS) {
         throw new BlipException.InvalidRequest(

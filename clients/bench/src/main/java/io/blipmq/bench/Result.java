@@ -28,9 +28,10 @@ public record Result(
    * @param lost messages that a subscriber should have got and did not
    * @param outOfOrder messages that a subscriber got twice, or behind a later one of the same
    *     publisher and topic
+   * @param duplicates those of {@code outOfOrder} that a subscriber had got before
    * @param unconfirmed messages sent at QoS 1 and not confirmed
    */
-  public record Faults(long lost, long outOfOrder, long unconfirmed) {
+  public record Faults(long lost, long outOfOrder, long duplicates, long unconfirmed) {
     /** Whether there was nothing. */
     public boolean none() {
       return lost == 0 && outOfOrder == 0 && unconfirmed == 0;

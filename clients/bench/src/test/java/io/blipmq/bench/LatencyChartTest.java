@@ -12,7 +12,7 @@ import org.w3c.dom.Element;
 import org.xml.sax.InputSource;
 
 final class LatencyChartTest {
-  private static final Result.Faults NONE = new Result.Faults(0, 0, 0);
+  private static final Result.Faults NONE = new Result.Faults(0, 0, 0, 0);
 
   private static Document parse(String xml) throws Exception {
     return DocumentBuilderFactory.newDefaultInstance()

@@ -53,6 +53,7 @@ import picocli.CommandLine.Spec;
 final class BenchCommand implements Callable<Integer> {
   private static final String CLEAR = "\r\u001b[K";
   private static final String PROGRESS = CLEAR + "sent %,d  received %,d  %,.0f/s";
+  private static final int FORMER_MIN_MESSAGE_BYTES = 8;
 
   private final Blipmq blipmq;
 
@@ -86,6 +87,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--duration",
       paramLabel = "DURATION",
+      converter = Converters.Seconds.class,
       description = "Stop after this time, for example 30s.")
   private Duration duration = Duration.ZERO;
 
@@ -120,6 +122,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--warmup",
       paramLabel = "DURATION",
+      converter = Converters.Seconds.class,
       defaultValue = "1s",
       description = "Send this long before measuring. Default: ${DEFAULT-VALUE}.")
   private Duration warmup = Duration.ZERO;
@@ -149,6 +152,12 @@ final class BenchCommand implements Callable<Integer> {
       description = "Write a chart of the latencies to this file, SVG or HTML.")
   private @Nullable Path report;
 
+  @Option(names = "--batch", hidden = true)
+  private @Nullable Integer formerBatch;
+
+  @Option(names = "--prefetch", hidden = true)
+  private @Nullable Integer formerPrefetch;
+
   @Spec
   @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command
   private CommandSpec spec;
@@ -177,6 +186,7 @@ final class BenchCommand implements Callable<Integer> {
     if (qos == 0 && journaled) {
       throw usage("QoS 0 messages never get to a journal; use --qos 1, or leave --wal out");
     }
+    acceptFormerOptions();
     if (target != null) {
       return run(target);
     }
@@ -184,6 +194,21 @@ final class BenchCommand implements Callable<Integer> {
         "loading a broker of its own in this process; one that runs: --target blip://"
             + blipmq.address());
     return runOwn();
+  }
+
+  /** Scripts of earlier releases keep running, and are told what has changed. */
+  private void acceptFormerOptions() {
+    if (formerBatch != null) {
+      blipmq.warn("--batch has no effect");
+    }
+    if (formerPrefetch != null) {
+      blipmq.warn("--prefetch has no effect");
+    }
+    int least = Plan.Shape.MIN_MESSAGE_BYTES;
+    if (messageBytes >= FORMER_MIN_MESSAGE_BYTES && messageBytes < least) {
+      blipmq.warn("--msg-size " + messageBytes + " is too small to measure with; using " + least);
+      messageBytes = least;
+    }
   }
 
   private int runOwn() throws IOException, InterruptedException {

@@ -96,6 +96,7 @@ final class BenchReport {
     json.name("topics").value(shape.topics());
     json.name("msg_size").value(shape.messageBytes());
     json.name("qos").value(shape.qos());
+    json.name("batch").value(1); // for scripts of earlier releases
     json.name("window").value(plan.flow().window());
     json.name("wanted_rate").value(plan.flow().rate());
     json.name("published").value(result.published());
@@ -106,6 +107,7 @@ final class BenchReport {
     json(json, "latency_us", result.latency());
     json(json, "confirm_us", result.confirmLatency());
     json.name("lost").value(result.faults().lost());
+    json.name("duplicates").value(result.faults().duplicates());
     json.name("out_of_order").value(result.faults().outOfOrder());
     json.name("unconfirmed").value(result.faults().unconfirmed());
     result

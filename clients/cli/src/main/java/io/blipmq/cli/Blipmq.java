@@ -101,6 +101,7 @@ final class Blipmq implements Runnable {
       names = "--connect-timeout",
       scope = ScopeType.INHERIT,
       paramLabel = "DURATION",
+      converter = Converters.Seconds.class,
       defaultValue = "5s", // for a broker that is just starting; a person may wait so long
       description = "How long to try to reach the broker. Default: ${DEFAULT-VALUE}.")
   private Duration connectTimeout = Duration.ZERO;
@@ -198,6 +199,17 @@ final class Blipmq implements Runnable {
             ? elements.stream().map(one -> one + "\n").collect(Collectors.joining())
             : table.toString();
     shell.out().write(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Prints a warning on standard error, also in a script. */
+  void warn(String words) {
+    String line = Failure.oneLine(words);
+    shell
+        .err()
+        .println(
+            json
+                ? new JsonWriter().beginObject().name("warning").value(line).endObject()
+                : "blipmq: " + line);
   }
 
   /** Tells a person who is there. */

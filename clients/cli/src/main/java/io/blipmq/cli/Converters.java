@@ -25,8 +25,18 @@ final class Converters {
     command.registerConverter(StartPosition.class, text -> convert(text, Converters::position));
   }
 
-  /** Reads {@code --ttl}, which was always milliseconds where it has no unit. */
-  static final class Ttl implements ITypeConverter<Duration> {
+  /** Reads a duration of an option that has always taken a plain number as seconds. */
+  static final class Seconds implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return text.matches("\\+?(\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?")
+          ? Duration.ofNanos(Math.round(Double.parseDouble(text) * 1e9))
+          : Converters.convert(text, Units::duration);
+    }
+  }
+
+  /** Reads a duration of an option that has always taken a plain number as milliseconds. */
+  static final class Millis implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
       return Converters.convert(orIn("ms", text), Units::duration);

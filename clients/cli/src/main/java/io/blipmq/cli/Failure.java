@@ -130,7 +130,7 @@ record Failure(int exitCode, String name, int code, String text) {
     };
   }
 
-  private static String oneLine(@Nullable String text) {
+  static String oneLine(@Nullable String text) {
     return text == null
         ? ""
         : PrintableOutput.printable(text.strip().replaceAll("\\s*[\\r\\n]+\\s*", " "));

@@ -16,7 +16,7 @@ final class MessageOptions {
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
-      converter = Converters.Ttl.class,
+      converter = Converters.Millis.class,
       description =
           "Time to live: milliseconds, or 30s, 5m, 12h, 7d. After that, nobody gets the "
               + "message.")
@@ -54,6 +54,7 @@ final class MessageOptions {
   @Option(
       names = "--delay",
       paramLabel = "DURATION",
+      converter = Converters.Millis.class,
       description = "Delay delivery by this long: 500ms, 30s, 5m.")
   private Duration delay = Duration.ZERO;
 
@@ -73,6 +74,7 @@ final class MessageOptions {
   @Option(
       names = "--timeout",
       paramLabel = "DURATION",
+      converter = Converters.Seconds.class,
       defaultValue = "30s",
       description = "How long to wait for the confirmation. Default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ZERO;

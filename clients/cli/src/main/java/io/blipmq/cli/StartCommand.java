@@ -105,7 +105,6 @@ final class StartCommand implements Callable<Integer> {
         case "--debug" -> settings.put("log.level", "debug");
         case "--api-key" -> throw forClients(option, KEYS);
         case "--tls", "--ca", "--cert", "--cert-key" -> throw forClients(option, CERTIFICATES);
-        case "--connect-timeout" -> throw forClients(option, "leave it out");
         default -> {
           // One of the command's own, or one that changes nothing.
         }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
       "Examples:",
       "  blipmq stats",
       "  blipmq stats orders",
-      "  blipmq stats orders --json | jq '.subscriptions[] | {name, lag}'"
+      "  blipmq stats orders --json | jq '.subscriptions[] | {group, lag}'"
     })
 final class StatsCommand implements Callable<Integer> {
   private final Blipmq blipmq;

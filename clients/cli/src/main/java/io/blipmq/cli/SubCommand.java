@@ -72,6 +72,7 @@ final class SubCommand implements Callable<Integer> {
   @Option(
       names = "--wait",
       paramLabel = "DURATION",
+      converter = Converters.Seconds.class,
       description = "Stop when no message has come for this long, for example 5s.")
   private Duration patience = FOR_EVER;
 

@@ -29,6 +29,7 @@ final class TopicSettings {
   @Option(
       names = "--retain-age",
       paramLabel = "DURATION",
+      converter = Converters.Millis.class,
       description = "Keep messages this long: 30s, 5m, 12h, 7d.")
   private @Nullable Duration age;
 
@@ -43,7 +44,7 @@ final class TopicSettings {
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
-      converter = Converters.Ttl.class,
+      converter = Converters.Millis.class,
       description = "Time to live of messages that do not set one. 0: the broker's default.")
   private @Nullable Duration ttl;
 

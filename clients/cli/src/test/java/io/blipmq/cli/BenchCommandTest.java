@@ -47,7 +47,7 @@ final class BenchCommandTest {
     assertThat(run.outText())
         .contains("\"published\":200,\"received\":200,")
         .contains("\"confirm_us\":{\"count\":200,\"p50\":")
-        .contains("\"lost\":0,\"out_of_order\":0,\"unconfirmed\":0}");
+        .contains("\"lost\":0,\"duplicates\":0,\"out_of_order\":0,\"unconfirmed\":0}");
     assertThat(exit).isEqualTo(ExitCode.OK);
     assertThat(folder).isEmptyDirectory();
   }
