@@ -1,4 +1,5 @@
 /** What an application programs against: types only, no broker inside. */
+@SuppressWarnings("module") // the modules that may use the internal package are compiled later
 module io.blipmq.api {
   requires static transitive org.jspecify;
   requires static org.slf4j;
@@ -6,6 +7,17 @@ module io.blipmq.api {
   exports io.blipmq.api;
   exports io.blipmq.api.codec;
   exports io.blipmq.api.spi;
+  exports io.blipmq.api.internal to
+      io.blipmq.bench,
+      io.blipmq.cli,
+      io.blipmq.client,
+      io.blipmq.cluster,
+      io.blipmq.connectors,
+      io.blipmq.core,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.server,
+      io.blipmq.wire;
 
   uses io.blipmq.api.codec.CodecProvider;
   uses io.blipmq.api.spi.BrokerProvider;

@@ -3,11 +3,9 @@ package io.blipmq.cli;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.Units;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.time.format.DateTimeFormatter;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Function;
@@ -39,7 +37,7 @@ final class Converters {
   static final class Millis implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-      return Converters.convert(orIn("ms", text), Units::duration);
+      return Converters.convert(orIn("ms", "_ms", text), Units::duration);
     }
   }
 
@@ -47,7 +45,7 @@ final class Converters {
   static final class Bytes implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {
-      return Converters.convert(orIn("B", text), Units::bytes);
+      return Converters.convert(orIn("B", "_bytes", text), Units::bytes);
     }
   }
 
@@ -55,14 +53,7 @@ final class Converters {
   static final class Time implements ITypeConverter<Instant> {
     @Override
     public Instant convert(String text) {
-      try {
-        return DateTimeFormatter.ISO_DATE_TIME
-            .withZone(ZoneId.systemDefault())
-            .parse(text, Instant::from);
-      } catch (DateTimeException e) {
-        throw new TypeConversionException(
-            "'" + text + "' is not a time; use 2030-01-31T09:00 or 2030-01-31T09:00:00Z");
-      }
+      return Converters.convert(text, time -> Units.time(time, ZoneId.systemDefault()));
     }
   }
 
@@ -74,8 +65,9 @@ final class Converters {
     }
   }
 
-  private static String orIn(String unit, String text) {
-    return text.matches("\\d+") ? text + unit : text;
+  private static String orIn(String unit, String suffix, String text) {
+    String number = Units.inUnitOf(suffix, text);
+    return text.matches("[^a-zA-Z]+") && number.matches("\\d+") ? number + unit : text;
   }
 
   /** A time without a zone is one of this machine's. */

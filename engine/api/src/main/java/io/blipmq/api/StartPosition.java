@@ -1,9 +1,9 @@
 package io.blipmq.api;
 
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import java.util.Optional;
 
 /** Where a subscription starts, or is moved to. */
 public sealed interface StartPosition {
@@ -45,33 +45,30 @@ public sealed interface StartPosition {
 
   /**
    * The position that a text names: {@code earliest}, {@code latest}, {@code committed}, {@code
-   * offset:5}, or {@code time:} with a time ({@code 2026-01-31T10:00:00Z}), a day or milliseconds
-   * since 1970. {@code =} does for the colon.
+   * offset:5}, or {@code time:} with a time that {@link Units#time(String, ZoneId)} reads. {@code
+   * =} does for the colon.
    *
    * @param zone that of times and days without one
    * @throws BlipException.InvalidRequest if it names none
    */
   static StartPosition parse(String text, ZoneId zone) {
-    try {
-      return switch (text) {
-        case "earliest" -> new Earliest();
-        case "latest" -> new Latest();
-        case "committed" -> new LastCommitted();
-        case String offset when offset.matches("offset[:=]\\d+") ->
-            new Offset(Long.parseLong(offset.substring("offset:".length())));
-        case String time when time.matches("time[:=]\\d+") ->
-            new Time(Instant.ofEpochMilli(Long.parseLong(time.substring("time:".length()))));
-        case String time when time.matches("time[:=].+") ->
-            new Time(instant(time.substring("time:".length()), zone));
-        default -> throw new DateTimeException(text);
-      };
-    } catch (NumberFormatException | DateTimeException e) {
-      throw new BlipException.InvalidRequest(
-          "'"
-              + text
-              + "' is no position; use earliest, latest, committed, offset:5 or"
-              + " time:2026-01-31T10:00:00Z (or milliseconds since 1970)");
-    }
+    String[] parts = text.split("[:=]", 2);
+    String word = parts[0].strip().toLowerCase(Locale.ROOT);
+    String value = parts.length == 1 ? "" : parts[1].strip();
+    Optional<StartPosition> position =
+        switch (parts.length == 1 ? word : word + ":") {
+          case "earliest" -> Optional.of(new Earliest());
+          case "latest" -> Optional.of(new Latest());
+          case "committed" -> Optional.of(new LastCommitted());
+          case "offset:" -> offset(value);
+          case "time:" -> Times.parse(value, zone).map(Time::new);
+          default -> Optional.empty();
+        };
+    return position.orElseThrow(() ->
+        Quantities.refused(
+            text,
+            "is no position; use earliest, latest, committed, offset:5 or"
+                + " time:2026-01-31T10:00:00Z (or milliseconds since 1970)"));
   }
 
   /** The text that {@link #parse} reads as this position. */
@@ -85,8 +82,11 @@ public sealed interface StartPosition {
     };
   }
 
-  private static Instant instant(String text, ZoneId zone) {
-    String time = text.contains("T") ? text : text + "T00:00";
-    return DateTimeFormatter.ISO_DATE_TIME.withZone(zone).parse(time, Instant::from);
+  private static Optional<StartPosition> offset(String digits) {
+    try {
+      return Optional.of(digits).filter(d -> d.matches("\\d+")).map(Long::valueOf).map(Offset::new);
+    } catch (NumberFormatException e) {
+      return Optional.empty();
+    }
   }
 }

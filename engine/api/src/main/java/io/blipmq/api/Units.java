@@ -1,96 +1,107 @@
 package io.blipmq.api;
 
-import java.math.BigDecimal;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
 import java.util.Locale;
-import java.util.Map;
-import java.util.OptionalLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Durations and sizes as people write them: a number and its unit, {@code 30s} or {@code 64M}. The
- * command line, the configuration and HTTP all read them here. A number alone is refused, because
- * one reader would take it for seconds and the next for milliseconds, unless the name of the
- * setting has the unit, as {@code ack_deadline_ms} has. Stateless.
+ * Durations, sizes and times as people and programs write them. The command line, the configuration
+ * and HTTP all read them here. Case and spaces do not matter. Text that could mean two things is
+ * refused with the cause: a number without a unit, for example, unless the name of the setting has
+ * the unit, as {@code ack_deadline_ms} has. Stateless.
  */
 public final class Units {
-  private static final Pattern FORM = Pattern.compile("(\\d{1,18}(?:\\.\\d{1,3})?)([A-Za-z]*)");
-  private static final Map<String, Long> MILLIS =
-      Map.of("ms", 1L, "s", 1_000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
-  private static final Map<String, Long> BYTES =
-      Map.of("B", 1L, "K", 1L << 10, "M", 1L << 20, "G", 1L << 30, "T", 1L << 40);
-
-  /** What can be counted in nanoseconds too: 292 years. */
-  private static final long MOST_MILLIS = Long.MAX_VALUE / 1_000_000;
-
   private Units() {}
 
   /**
-   * Reads {@code 500ms}, {@code 30s}, {@code 1.5m}, {@code 12h}, {@code 7d} or {@code 0}.
+   * Reads a duration such as {@code 500ms}, {@code 1.5m}, {@code 5 min}, {@code 2 days}, {@code
+   * 1h30m}, {@code PT30S}, {@code 01:30:00} or {@code 0}. A year has 365 days. Fractions of a
+   * millisecond are dropped.
    *
-   * @throws BlipException.InvalidRequest if it is something else, or has no unit
+   * @throws BlipException.InvalidRequest if it is something else, has no unit, or has months
    */
   public static Duration duration(String text) {
-    long millis = read(text, MILLIS).orElse(Long.MAX_VALUE);
-    if (millis > MOST_MILLIS) {
-      throw refused(text, "duration", "500ms, 30s, 5m, 12h or 7d", text + "ms or " + text + "s");
-    }
-    return Duration.ofMillis(millis);
+    return Duration.ofMillis(Quantities.millis(text, false));
   }
 
   /**
-   * Reads a number of bytes: {@code 100B}, {@code 64K}, {@code 1.5M}, {@code 2G}, {@code 1T} or
-   * {@code 0}. Each unit is 1,024 times the one before it.
+   * Reads a number of bytes such as {@code 100B}, {@code 64K}, {@code 1.5 MB}, {@code 2Gi}, {@code
+   * 1TiB} or {@code 0}. Each unit is 1,024 times the one before it, however it is spelled.
    *
    * @throws BlipException.InvalidRequest if it is something else, or has no unit
    */
   public static long bytes(String text) {
-    return read(text, BYTES)
-        .orElseThrow(() -> refused(text, "size", "100B, 64K, 512M, 2G or 1T", text + "B"));
+    return Quantities.bytes(text, false);
+  }
+
+  /**
+   * Reads a point in time: ISO 8601 with a {@code T} or a space, a day, what {@code date}, HTTP and
+   * JavaScript print, milliseconds since 1970, or seconds since 1970 as {@code @1896080400}. A
+   * local time that occurs twice is the first of the two; one that the clock skips is moved forward
+   * by the length of the gap.
+   *
+   * @param zone the zone of a time that names none
+   * @throws BlipException.InvalidRequest if it is something else, or a number that looks like
+   *     seconds or a date
+   */
+  public static Instant time(String text, ZoneId zone) {
+    return readTime(text, zone);
+  }
+
+  /**
+   * Reads a point in time as {@link #time(String, ZoneId)} does, but refuses one without a zone.
+   */
+  public static Instant time(String text) {
+    return readTime(text, null);
+  }
+
+  private static Instant readTime(String text, @Nullable ZoneId zone) {
+    return Times.parse(text, zone)
+        .orElseThrow(
+            () -> Quantities.refused(text, "is no time; write for example " + Times.EXAMPLES));
   }
 
   /**
    * The text as a plain number in the unit that the setting's name has: {@code 30s} is {@code
    * 30000} for {@code ack_deadline_ms}, {@code 64M} is {@code 67108864} for {@code max_bytes}.
-   * Everything else stays as it is.
+   * Everything else stays as it is; {@link #problem} says why.
    */
   public static String inUnitOf(String name, String text) {
+    try {
+      return convert(name, text);
+    } catch (BlipException.InvalidRequest e) {
+      return text;
+    }
+  }
+
+  /**
+   * Says why {@link #inUnitOf} cannot read the text, and what to write instead. Empty if it can, or
+   * if the name has no unit.
+   */
+  public static Optional<String> problem(String name, String text) {
+    try {
+      var ignored = convert(name, text);
+      return Optional.empty();
+    } catch (BlipException.InvalidRequest e) {
+      return Optional.ofNullable(e.getMessage());
+    }
+  }
+
+  private static String convert(String name, String text) {
     String lower = name.toLowerCase(Locale.ROOT).replace('-', '_');
-    Map<String, Long> units =
-        lower.endsWith("_ms") ? MILLIS : lower.endsWith("_bytes") ? BYTES : Map.of();
-    OptionalLong value = read(text, units);
-    return value.isPresent() ? Long.toString(value.getAsLong()) : text;
-  }
-
-  private static OptionalLong read(String text, Map<String, Long> units) {
-    Matcher matcher = FORM.matcher(text);
-    if (text.equals("0")) {
-      return OptionalLong.of(0);
+    if (lower.endsWith("_ms")) {
+      return Long.toString(Quantities.millis(text, true));
     }
-    if (matcher.matches() && units.containsKey(matcher.group(2))) {
-      BigDecimal number = new BigDecimal(matcher.group(1));
-      BigDecimal value = number.multiply(BigDecimal.valueOf(units.get(matcher.group(2))));
-      // 0 often means "no limit": what is less than one is not taken for it.
-      boolean tooSmall = value.signum() > 0 && value.compareTo(BigDecimal.ONE) < 0;
-      if (!tooSmall && value.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) <= 0) {
-        return OptionalLong.of(value.longValue());
-      }
-    }
-    return OptionalLong.empty();
-  }
-
-  private static BlipException refused(String text, String what, String forms, String withUnit) {
-    return new BlipException.InvalidRequest(
-        text.matches("\\d+")
-            ? "'" + text + "' has no unit; write " + withUnit
-            : "'" + text + "' is no " + what + "; write for example " + forms);
+    return lower.endsWith("_bytes") ? Long.toString(Quantities.bytes(text, true)) : text;
   }
 
   /** The duration in the largest unit that gives a whole number, such as {@code 90s}. */
   public static String text(Duration duration) {
     long seconds = duration.getSeconds();
-    if (duration.getNano() >= 1_000_000 && Math.abs(seconds) < MOST_MILLIS / 1_000) {
+    if (duration.getNano() >= 1_000_000 && Math.abs(seconds) < Quantities.MAX_MILLIS / 1_000) {
       return duration.toMillis() + "ms";
     }
     if (seconds == 0 || seconds % 60 != 0) {

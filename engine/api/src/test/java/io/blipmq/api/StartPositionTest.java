@@ -44,6 +44,18 @@ final class StartPositionTest {
   }
 
   @Test
+  void caseAndSpacesDoNotMatter() {
+    assertThat(parse("EARLIEST")).isEqualTo(new StartPosition.Earliest());
+    assertThat(parse("Offset: 5\r")).isEqualTo(new StartPosition.Offset(5));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"time:1769853600", "time:20260131"})
+  void secondsAndDatesAreNotTakenForJanuary1970(String text) {
+    assertThatThrownBy(() -> parse(text)).hasMessageContaining("looks like");
+  }
+
+  @Test
   void aDayBeginsInTheZoneOfWhoAsks() {
     Instant midnight = Instant.parse("2026-01-30T22:00:00Z");
     assertThat(parse("time:2026-01-31")).isEqualTo(new StartPosition.Time(midnight));

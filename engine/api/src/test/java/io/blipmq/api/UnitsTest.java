@@ -35,26 +35,112 @@ final class UnitsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "",
-        "s",
-        "-1s",
-        "1 s",
-        "5w",
-        "5S",
-        "1.s",
-        "0.4ms",
-        "106752d",
-        "99999999999999999d"
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "1 s|PT1S",
+        "5S|PT5S",
+        "5min|PT5M",
+        "5 Minutes|PT5M",
+        "2 days|P2D",
+        "5w|P35D",
+        "1y|P365D",
+        "1h30m|PT1H30M",
+        "1H30M|PT1H30M",
+        "1h30m0s|PT1H30M",
+        "1 hour, 30 min|PT1H30M",
+        "1 day and 2 hours|PT26H",
+        ".5s|PT0.5S",
+        "1,5h|PT1H30M",
+        "0,250s|PT0.25S",
+        "1_000ms|PT1S",
+        "1,000,000 ms|PT1000S",
+        "1.000.000ms|PT1000S",
+        "1500\u00b5s|PT0.001S",
+        "1.2345s|PT1.234S",
+        "PT30S|PT30S",
+        "pt5m|PT5M",
+        "P1DT2H|PT26H",
+        "P2W|P14D",
+        "PT0S|PT0S",
+        "P0Y0M1DT0H|P1D",
+        "01:30:00|PT1H30M",
+        "2 days, 1:00:05|PT49H5S",
+        "1.02:00:00|PT26H",
+        "5\u00a0min|PT5M",
+        "' 30s\r\n'|PT30S",
       })
+  void durationsAreReadAsPeopleAndProgramsWriteThem(String text, Duration expected) {
+    assertThat(Units.duration(text)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "5k|5120",
+        "64MB|67108864",
+        "10 MB|10485760",
+        "10g|10737418240",
+        "10GB|10737418240",
+        "10Gi|10737418240",
+        "10 GiB|10737418240",
+        "1,5 kB|1536",
+        "100 bytes|100",
+        "2 megabytes|2097152",
+        "1,048,576B|1048576",
+      })
+  void sizesAreReadAsPeopleAndProgramsWriteThem(String text, long expected) {
+    assertThat(Units.bytes(text)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "a_ms|5M|could be minutes or months; write 5m, or days as 30d",
+        "a_ms|1 month|has months, whose length varies; write days, for example 30d",
+        "a_ms|P1M|has months, whose length varies; write days, for example 30d",
+        "a_ms|1:30|could be hours or minutes; write 1h30m or 1m30s",
+        "a_ms|1h30|has no unit after 30; write for example 1h30m",
+        "a_ms|1.5|has no unit; write 1.5ms or 1.5s",
+        "a_ms|30.000|has no unit; write 30.000ms or 30.000s",
+        "a_ms|0.4ms|is too small; write 0, or at least 1ms",
+        "a_ms|1.2.3s|has no valid number; write for example 1500 or 1.5",
+        "a_bytes|1,500MB|has a comma that could separate thousands or decimals; write 1500 or"
+            + " 1.500",
+        "a_bytes|10 Mbit|counts bits; write bytes, for example 64K, 512M or 2G",
+        "a_bytes|0.9B|is too small; write 0, or at least 1B",
+        "a_bytes|9999999999999G|is too large; write at most 8388607T",
+      })
+  void aRefusalNamesItsCause(String name, String text, String cause) {
+    assertThat(Units.problem(name, text)).contains("'" + text + "' " + cause);
+    assertThat(Units.inUnitOf(name, text)).isEqualTo(text);
+  }
+
+  @Test
+  void thereIsNoProblemWithAReadableTextOrANameWithoutAUnit() {
+    assertThat(Units.problem("a_ms", "5 min")).isEmpty();
+    assertThat(Units.problem("a_ms", "500")).isEmpty();
+    assertThat(Units.problem("port", "soon")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"106752d", "99999999999999999d"})
+  void aDurationMustFitIntoNanoseconds(String text) {
+    assertThatThrownBy(() -> Units.duration(text))
+        .hasMessage("'" + text + "' is too large; write at most 292 years");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "s", "-1s", "1.s", "5x", "5m5m", "30s1h", "1h,", "P", "PT", "5 MB"})
   void whatIsNoDurationIsRefused(String text) {
     assertThatThrownBy(() -> Units.duration(text))
         .hasMessage("'" + text + "' is no duration; write for example 500ms, 30s, 5m, 12h or 7d");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "K", "-1K", "0.9B", "5P", "5k", "64MB", "9999999999999G"})
+  @ValueSource(strings = {"", "K", "-1K", "5P", "5s", "1G512M"})
   void whatIsNoSizeIsRefused(String text) {
     assertThatThrownBy(() -> Units.bytes(text))
         .hasMessage("'" + text + "' is no size; write for example 100B, 64K, 512M, 2G or 1T");
@@ -66,6 +152,9 @@ final class UnitsTest {
     "Blipmq-Ttl-Ms,5m,300000",
     "ack_deadline_ms,5000,5000",
     "max_bytes,64M,67108864",
+    "max_bytes,1.048576e+06,1048576",
+    "max_bytes,1_000_000,1000000",
+    "max_bytes,-1,-1",
     "max_bytes,64s,64s",
     "max_bytes,0.5B,0.5B",
     "max_bytes,0.0B,0",

@@ -1,0 +1,44 @@
+package io.blipmq.api.internal;
+
+import java.util.HexFormat;
+
+/**
+ * Makes text from users safe for a terminal or a log. Control characters could set a terminal's
+ * title, move its cursor or start a new line, and bidirectional overrides reorder the text that
+ * follows them. They are written as JSON escapes. Stateless.
+ */
+public final class Printable {
+  private Printable() {}
+
+  /** Returns the text on one line, with every unsafe character escaped. */
+  public static String of(String text) {
+    if (isSafe(text)) {
+      return text;
+    }
+    StringBuilder printable = new StringBuilder();
+    text.codePoints()
+        .forEach(c -> printable.append(isUnsafe(c) ? escape(c) : Character.toString(c)));
+    return printable.toString();
+  }
+
+  /** Whether the text has no unsafe character. */
+  public static boolean isSafe(String text) {
+    return text.codePoints().noneMatch(Printable::isUnsafe);
+  }
+
+  /** Whether a character is a control, a line separator, or changes the direction of text. */
+  public static boolean isUnsafe(int codePoint) {
+    return Character.isISOControl(codePoint)
+        || (codePoint >= 0x2028 && codePoint <= 0x202e)
+        || (codePoint >= 0x2066 && codePoint <= 0x2069);
+  }
+
+  /** Returns the escape for an unsafe character. */
+  public static String escape(int codePoint) {
+    return switch (codePoint) {
+      case '\n' -> "\\n";
+      case '\t' -> "\\t";
+      default -> "\\u" + HexFormat.of().toHexDigits((char) codePoint);
+    };
+  }
+}
