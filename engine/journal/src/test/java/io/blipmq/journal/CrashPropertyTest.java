@@ -25,7 +25,7 @@ final class CrashPropertyTest {
   private final long seed = Long.getLong("blipmq.seed", System.nanoTime());
 
   @Test
-  @Timeout(value = 30, unit = TimeUnit.MINUTES)
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void keepsWhatWasConfirmed() {
     var seeds = new Random(seed);
     for (int i = 0; i < HISTORIES; i++) {

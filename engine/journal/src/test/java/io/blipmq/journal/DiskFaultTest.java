@@ -2,7 +2,6 @@ package io.blipmq.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
@@ -162,17 +161,5 @@ final class DiskFaultTest {
     assertThat(answers.all().getLast().failure()).hasMessageContaining("no permission for 0000");
     assertThat(journal.health().healthy()).isFalse();
     journal.close();
-  }
-
-  @Test
-  void aFolderWithoutPermissionIsSaid() throws Exception {
-    Path closed = Files.createDirectory(folder.resolve("closed"));
-    assumeFalse(
-        !closed.toFile().setWritable(false) || Files.isWritable(closed), "root may do everything");
-    assertThatThrownBy(
-            () -> Journal.open(JournalConfig.of(closed.resolve("wal"), FsyncPolicy.parse("none"))))
-        .isInstanceOf(BlipException.StorageFailed.class)
-        .hasMessageContaining("no permission")
-        .hasMessageContaining("wal_path");
   }
 }

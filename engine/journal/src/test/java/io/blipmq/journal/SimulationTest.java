@@ -27,14 +27,14 @@ final class SimulationTest {
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
 
   @Test
-  @Timeout(value = 6, unit = TimeUnit.HOURS)
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void keepsItsPromisesInRandomHistories() {
     forEachSeed(HISTORIES, seed -> run(SimulationPlan.random(seed), seed, -1));
   }
 
   /** The end at every operation of the disk, one after the other. */
   @Test
-  @Timeout(value = 6, unit = TimeUnit.HOURS)
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void keepsItsPromisesWhereverABrokerEnds() {
     forEachSeed(
         BRIEF_HISTORIES,
