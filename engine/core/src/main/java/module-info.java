@@ -6,6 +6,7 @@ module io.blipmq.core {
   exports io.blipmq.core;
   exports io.blipmq.core.explain;
   exports io.blipmq.core.port;
+  exports io.blipmq.core.schedule;
   exports io.blipmq.core.subscription;
   exports io.blipmq.core.table;
   exports io.blipmq.core.timer;

@@ -3,7 +3,9 @@ package io.blipmq.core;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.Durability;
+import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
+import io.blipmq.api.Schedules;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
@@ -11,10 +13,12 @@ import io.blipmq.api.TopicStats;
 import io.blipmq.api.Topics;
 import io.blipmq.core.explain.EngineView;
 import io.blipmq.core.explain.Explainer;
+import io.blipmq.core.explain.ScheduleCheck;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.schedule.Scheduler;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Subscription;
@@ -30,6 +34,7 @@ import io.blipmq.core.topic.IdDeduplication;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.ProducerDeduplication;
 import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.SizeLimit;
 import io.blipmq.core.topic.TopicRules;
 import io.blipmq.core.topic.TrafficCounters;
 import java.time.Duration;
@@ -75,6 +80,7 @@ public final class Broker implements AutoCloseable {
   private final Explainer explainer;
   private final Recovered recovered;
   private final Tables tables;
+  private final Scheduler scheduler;
   private final Optional<RetryingLog> state;
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean shuttingDown;
@@ -116,7 +122,7 @@ public final class Broker implements AutoCloseable {
                 history,
                 new Retention(config.maxDeadLetters(), log.isPresent() ? 0 : share, Duration.ZERO),
                 config.defaultTtl().toMillis(),
-                config.maxMessageBytes(),
+                sizeLimit(),
                 () -> shuttingDown));
     this.subscriptions = new SubscriptionRegistry(topics, services, state, this::sendDeadLetter);
     this.needs = new EngineNeeds(topics, subscriptions, services.pins());
@@ -130,12 +136,19 @@ public final class Broker implements AutoCloseable {
                 services,
                 needs));
     this.tables = new Tables(services);
-    var kept = new Recovery.KeptState(producers, dedup, tables);
+    this.scheduler = new Scheduler(services, tables, this::topic);
+    var kept = new Recovery.KeptState(producers, dedup, tables, scheduler);
     this.checkpoint = new Checkpoint(this, kept);
     this.recovered = recover(kept);
-    if (topics.size() > 0) {
+    start();
+  }
+
+  private void start() {
+    explainer.add(new ScheduleCheck(scheduler, services));
+    if (recovered.records() > 0) {
       maintenance.start();
     }
+    scheduler.start();
   }
 
   /**
@@ -173,11 +186,31 @@ public final class Broker implements AutoCloseable {
    */
   public BrokerTopic topic(String name) {
     BrokerTopic topic = topics.find(name);
+    refusePublishToOwn(name);
+    return topic != null ? topic : firstUse(name, config.createTopics());
+  }
+
+  private static void refusePublishToOwn(String name) {
     if (name.startsWith("$")) {
       throw new BlipException.NotPermitted(
           "topic " + name + " is the broker's own; publish to a name that does not begin with $");
     }
-    return topic != null ? topic : firstUse(name, config.createTopics());
+  }
+
+  /** Throws if a message could never be published to a topic. Creates nothing. */
+  void checkPublish(String topic, Message message) {
+    refusePublishToOwn(topic);
+    if (!config.createTopics()) {
+      firstUse(topic, false);
+    }
+    if (!sizeLimit().allows(message)) {
+      throw new BlipException.TooLarge(sizeLimit().refusal(message));
+    }
+  }
+
+  /** How large a message may be, for callers that keep one before they publish it. */
+  public SizeLimit sizeLimit() {
+    return new SizeLimit(config.maxMessageBytes());
   }
 
   private BrokerTopic firstUse(String name, boolean create) {
@@ -399,6 +432,11 @@ public final class Broker implements AutoCloseable {
    */
   public Topics blockingAdmin() {
     return new BlockingAdministration(this);
+  }
+
+  /** The recurring jobs. Changes wait for the log: not for event loops and callbacks. */
+  public Schedules schedules() {
+    return new BlockingSchedules(this, scheduler);
   }
 
   /** What operators do to messages and groups. Does not wait for the log either. */
@@ -665,7 +703,7 @@ public final class Broker implements AutoCloseable {
   }
 
   private void sendDeadLetter(
-      String name, io.blipmq.api.Message letter, io.blipmq.core.topic.PublishListener listener) {
+      String name, Message letter, io.blipmq.core.topic.PublishListener listener) {
     try {
       firstUse(name, true).publish(Publication.of(List.of(letter)), listener);
     } catch (BlipException e) {

@@ -127,7 +127,13 @@ final class Checkpoint extends Timeout {
       LOG.warn("event=checkpoint_refused number={} another one follows later", number);
       return;
     }
-    write(log);
+    try {
+      write(log);
+    } catch (RuntimeException e) {
+      refused = true;
+      soon();
+      throw e;
+    }
     if (phase != Phase.END) {
       soon();
     }

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.PublishOptions;
+import io.blipmq.api.Schedules;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.TopicName;
@@ -31,6 +32,11 @@ public final class EmbeddedBroker implements BlipMQ {
   @Override
   public Topics topics() {
     return broker.blockingAdmin();
+  }
+
+  @Override
+  public Schedules schedules() {
+    return broker.schedules();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.blipmq.core;
 
+import io.blipmq.api.spi.Logger;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
@@ -14,6 +15,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * that nobody needs.
  */
 final class Maintenance extends Timeout {
+  private static final Logger LOG = Logger.of(Maintenance.class);
+  private static final long FAILURE_LOG_PERIOD_NANOS = 60_000_000_000L;
   private static final long PERIOD_NANOS = 1_000_000_000;
   private static final long RECLAIM_PERIOD_NANOS = 10_000_000;
 
@@ -27,6 +30,8 @@ final class Maintenance extends Timeout {
 
   private long lastUsedBytes;
   private final TopicRounds rounds = new TopicRounds();
+  private long failures;
+  private long lastFailureLogNanos;
 
   Maintenance(Broker broker, Duration historyAge) {
     this.broker = broker;
@@ -46,23 +51,43 @@ final class Maintenance extends Timeout {
 
   @Override
   protected void fire() {
-    broker.dedup().expire();
-    MemoryPressure pressure = broker.services().budget().pressure();
-    rounds.next(
-        broker.topics(),
-        topic -> {
-          topic.tend(pressure);
-          topic.evictOlderThan(historyAgeMillis);
-          topic.note();
-        });
+    try {
+      attempt(broker.dedup()::expire);
+      MemoryPressure pressure = broker.services().budget().pressure();
+      rounds.next(broker.topics(), topic -> attempt(() -> tend(topic, pressure)));
+      attempt(this::noteActivity);
+      attempt(() -> broker.services().log().ifPresent(log -> log.reclaim(broker.needs())));
+      attempt(() -> broker.checkpoint().begin(false));
+    } finally {
+      schedule();
+    }
+  }
+
+  private void tend(BrokerTopic topic, MemoryPressure pressure) {
+    topic.tend(pressure);
+    topic.evictOlderThan(historyAgeMillis);
+    topic.note();
+  }
+
+  private void noteActivity() {
     EngineServices services = broker.services();
     services.tally().note(broker.topics()::published, services.nanos());
-    if (broker.history().isDue(broker.services().millis())) {
-      broker.history().note(broker.services().millis(), broker.stats(), broker.lag());
+    if (broker.history().isDue(services.millis())) {
+      broker.history().note(services.millis(), broker.stats(), broker.lag());
     }
-    broker.services().log().ifPresent(log -> log.reclaim(broker.needs()));
-    broker.checkpoint().begin(false);
-    schedule();
+  }
+
+  /** Runs one step. A step that fails, even every time, does not keep the others from running. */
+  private void attempt(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException e) {
+      long now = broker.services().nanos();
+      if (failures++ == 0 || now - lastFailureLogNanos >= FAILURE_LOG_PERIOD_NANOS) {
+        lastFailureLogNanos = now;
+        LOG.error("event=maintenance_failed failures={} the next round tries again", failures, e);
+      }
+    }
   }
 
   /**

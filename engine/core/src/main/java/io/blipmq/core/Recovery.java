@@ -5,6 +5,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.schedule.Scheduler;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.core.table.Tables;
@@ -29,7 +30,8 @@ import java.util.Optional;
  */
 final class Recovery implements MessageLog.Reader {
   /** What is kept beside topics and subscriptions. */
-  record KeptState(ProducerDeduplication producers, IdDeduplication dedup, Tables tables) {}
+  record KeptState(
+      ProducerDeduplication producers, IdDeduplication dedup, Tables tables, Scheduler scheduler) {}
 
   /** Memory is looked for again when what is in use has grown by one part in so many. */
   private static final int GROWTH = 8;
@@ -41,6 +43,7 @@ final class Recovery implements MessageLog.Reader {
   private final IdDeduplication dedup;
   private final ProducerDeduplication producers;
   private final Tables tables;
+  private final Scheduler scheduler;
   private final EngineServices services;
   private final EngineNeeds needs;
   private final TopicRounds rounds = new TopicRounds();
@@ -66,6 +69,7 @@ final class Recovery implements MessageLog.Reader {
     this.producers = kept.producers();
     this.dedup = kept.dedup();
     this.tables = kept.tables();
+    this.scheduler = kept.scheduler();
     this.needs = new EngineNeeds(topics, subscriptions, services.pins());
   }
 
@@ -90,7 +94,10 @@ final class Recovery implements MessageLog.Reader {
       case LogRecord.FilterAdded added -> subscriptions.recover(added);
       case LogRecord.FilterRemoved removed -> subscriptions.recover(removed);
       case LogRecord.TablePut put -> tables.recover(put);
-      case LogRecord.TableRemoved removed -> tables.recover(removed);
+      case LogRecord.TableRemoved removed -> {
+        tables.recover(removed);
+        scheduler.recover(removed);
+      }
       case LogRecord.SubscriptionClosed closed ->
           subscriptions.byId(closed.subscription()).ifPresent(this::close);
       case LogRecord.CheckpointBegin begin -> begin(begin);
@@ -159,6 +166,7 @@ final class Recovery implements MessageLog.Reader {
   private void publish(LogRecord.Publish publish) {
     producers.recover(publish.producer(), publish.sequence());
     dedup.recover(publish);
+    scheduler.recover(publish);
     messages += publish.messages().size();
     topics
         .partition(publish.topic(), publish.partition())

@@ -29,6 +29,7 @@ final class MemoryLog implements MessageLog {
   private volatile @Nullable BlipException failure;
   private volatile @Nullable BlipException refusal;
   private volatile @Nullable BlipException readFailure;
+  private volatile @Nullable RuntimeException reclaimFault;
   private volatile boolean delaysRefused;
   private volatile boolean checkpointDue;
   private int reads;
@@ -199,7 +200,16 @@ final class MemoryLog implements MessageLog {
   /** Asks the engine what it needs of every partition that has records, and keeps the rest. */
   @Override
   public void reclaim(LogNeeds needs) {
+    RuntimeException fault = reclaimFault;
+    if (fault != null) {
+      throw fault;
+    }
     needs.pinned(List.of());
+  }
+
+  /** Makes {@link #reclaim} throw, as a bug in it would. */
+  void failReclaimWith(RuntimeException fault) {
+    reclaimFault = fault;
   }
 
   /** Says that it is time for a checkpoint, or not. */

@@ -28,6 +28,14 @@ public sealed interface LogRecord {
       List<Message> messages,
       long dedupMillis)
       implements LogRecord {
+    /** The sequence of a message that a schedule has published; no producer can have it. */
+    public static final long SCHEDULED = -1;
+
+    /** Whether a schedule has published it; the message's headers say which, and for what time. */
+    public boolean isScheduled() {
+      return producer == 0 && sequence == SCHEDULED;
+    }
+
     /** Messages without deduplication ids. */
     public Publish(
         int topic,

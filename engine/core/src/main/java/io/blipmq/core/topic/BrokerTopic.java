@@ -159,13 +159,16 @@ public final class BrokerTopic {
         && !message.isDelayed()
         && message.headers().getOrNull(Message.DEDUP_ID) == null
         && !Publication.isRestricted(message)
-        && message.size() <= rules.maxMessageBytes()
+        && rules.sizeLimit().allows(message)
         && !rules.shuttingDown().getAsBoolean();
   }
 
   /** Publishes messages as a unit, in a partition that {@link #partition} has named. */
   public void publish(Partition partition, Publication publication, PublishListener listener) {
     Publication open = publication.fromPublisher();
+    if (refuseTooLarge(open.messages(), listener)) {
+      return;
+    }
     PublishListener admitted = admit(open, listener);
     if (admitted == null) {
       return;
@@ -177,7 +180,21 @@ public final class BrokerTopic {
     }
   }
 
-  /** Publishes what the broker itself made, which may restrict who gets it, and repeat an id. */
+  /** Dead letters are exempt: they were accepted once, and the broker has added headers since. */
+  private boolean refuseTooLarge(List<Message> messages, PublishListener listener) {
+    for (int i = 0; i < messages.size(); i++) {
+      if (!rules.sizeLimit().allows(messages.get(i)) && !hasDeadLetters()) {
+        listener.refused(ErrorCode.TOO_LARGE, rules.sizeLimit().refusal(messages.get(i)));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Publishes what the broker itself made, which may restrict who gets it, repeat an id, and exceed
+   * the size limit.
+   */
   public void publishOwn(Publication publication, PublishListener listener) {
     Partition partition = partition(publication.messages().get(0), publication.routing());
     PublishListener admitted = admit(publication, listener);
@@ -191,16 +208,6 @@ public final class BrokerTopic {
     List<Message> messages = publication.messages();
     Message.published(messages);
     for (int i = 0; i < messages.size(); i++) {
-      if (messages.get(i).size() > rules.maxMessageBytes()) {
-        listener.refused(
-            ErrorCode.TOO_LARGE,
-            "message of "
-                + messages.get(i).size()
-                + " bytes; this broker takes at most "
-                + rules.maxMessageBytes()
-                + ", raise max_message_size_bytes or split it");
-        return null;
-      }
       if (messages.get(i).referenceOrNull() != null
           && services.journaled()
           && messages.get(i).qos() == QoS.AT_LEAST_ONCE) {

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -215,6 +216,11 @@ public final class DelayedMessages {
 
   /** One that waits for its time. */
   public record Waiting(long id, String topic, long dueMillis, Message message) {}
+
+  /** Returns the one of that number, if it still waits. */
+  public Optional<Waiting> find(long id) {
+    return Optional.ofNullable(waiting.get(id)).map(Delayed::shown);
+  }
 
   /**
    * The next that become visible, in the order of their times.

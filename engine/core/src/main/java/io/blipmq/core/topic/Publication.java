@@ -4,6 +4,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Routing;
+import io.blipmq.core.port.LogRecord;
 import java.util.List;
 
 /**
@@ -57,6 +58,20 @@ public record Publication(
   /** Without a producer, routed by key, at whatever durability the log gives. */
   public static Publication of(List<Message> messages, long deadlineNanos) {
     return new Publication(messages, Durability.MEMORY, deadlineNanos, 0, 0, Routing.byKey());
+  }
+
+  /**
+   * The message of a schedule. It does not wait for room, and is synced before anybody sees it, so
+   * that a power cut cannot make the schedule publish it again.
+   */
+  public static Publication scheduled(Message message) {
+    return new Publication(
+        List.of(unrestricted(message)),
+        Durability.SYNCED,
+        0,
+        0,
+        LogRecord.Publish.SCHEDULED,
+        Routing.byKey());
   }
 
   /** Whether a sequence stands for a whole batch; who publishes without batches passes it over. */

@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
  * @param defaultRetention for topics that have none of their own
  * @param deadLetters for topics with dead letters
  * @param defaultTtlMillis for messages whose topic has none either; 0 for none
- * @param maxMessageBytes the largest payload
+ * @param sizeLimit how large a published message may be
  * @param shuttingDown whether publishes are refused
  */
 public record TopicRules(
@@ -20,5 +20,5 @@ public record TopicRules(
     Retention defaultRetention,
     Retention deadLetters,
     long defaultTtlMillis,
-    int maxMessageBytes,
+    SizeLimit sizeLimit,
     BooleanSupplier shuttingDown) {}

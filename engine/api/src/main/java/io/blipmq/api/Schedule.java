@@ -1,0 +1,217 @@
+package io.blipmq.api;
+
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A recurring job: a message that the broker publishes whenever a cron expression is due. Give it
+ * to {@link Schedules#declare}. Immutable.
+ *
+ * <pre>{@code
+ * Schedule.of("daily-report", "0 6 * * MON-FRI", "reports", Message.of("daily"))
+ *     .withZone("Europe/Berlin")
+ * }</pre>
+ */
+public final class Schedule {
+  /** The header of each published message that holds the schedule's name. */
+  public static final String NAME_HEADER = "blip-schedule";
+
+  /** The header that holds the due time, such as {@code 2030-01-31T09:00:00Z}. */
+  public static final String TIME_HEADER = "blip-schedule-time";
+
+  /** The default of {@link #withCatchUp}. */
+  public static final Duration DEFAULT_CATCH_UP = Duration.ofHours(1);
+
+  private static final int MAX_NAME_LENGTH = 200;
+  private static final Duration MAX_CATCH_UP = Duration.ofDays(36_500);
+  private static final ZoneId UTC = ZoneId.of("UTC");
+
+  /** Leaves room for the headers that the broker adds. */
+  private static final int MAX_HEADERS = Headers.MAX_COUNT - 10;
+
+  private final String name;
+  private final CronExpression cron;
+  private final String topic;
+  private final Message message;
+  private final ZoneId zone;
+  private final Duration catchUp;
+
+  private Schedule(
+      String name,
+      CronExpression cron,
+      String topic,
+      Message message,
+      ZoneId zone,
+      Duration catchUp) {
+    this.name = name;
+    this.cron = cron;
+    this.topic = topic;
+    this.message = message;
+    this.zone = zone;
+    this.catchUp = catchUp;
+  }
+
+  /**
+   * Returns a schedule in UTC.
+   *
+   * @param name unique in the broker; 1 to 200 characters, without control characters
+   * @param cron five fields as in a crontab (minute, hour, day of the month, month, day of the
+   *     week), six with the second first, or a shorthand such as {@code @daily}
+   * @param message its payload, key, headers and time to live are published at each due time
+   * @throws BlipException.InvalidRequest if the name, the expression or the topic is not valid, or
+   *     the message has QoS 0, a delay, a deduplication id, or an object in place of bytes
+   */
+  public static Schedule of(String name, String cron, String topic, Message message) {
+    return new Schedule(
+        checkName(name),
+        CronExpression.parse(cron),
+        TopicName.check(topic),
+        checkMessage(message),
+        UTC,
+        DEFAULT_CATCH_UP);
+  }
+
+  private static String checkName(String name) {
+    if (name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
+      throw new BlipException.InvalidRequest(
+          "a schedule's name has " + name.length() + " characters; use 1 to " + MAX_NAME_LENGTH);
+    }
+    if (name.codePoints()
+        .anyMatch(c -> Character.isISOControl(c) || Character.getType(c) == Character.SURROGATE)) {
+      throw new BlipException.InvalidRequest(
+          "a schedule's name holds a control character or half of a surrogate pair; leave it out");
+    }
+    return name;
+  }
+
+  private static Message checkMessage(Message message) {
+    Headers headers = message.headers();
+    refuseIf(message.qos() != QoS.AT_LEAST_ONCE, "QoS 0; use QoS 1, so that the journal has it");
+    refuseIf(message.isDelayed(), "a delay or a delivery time; its cron expression sets the time");
+    refuseIf(message.referenceOrNull() != null, "an object in place of bytes; encode it");
+    refuseIf(
+        !headers.get(Message.DEDUP_ID).orElse("").isEmpty(),
+        "a deduplication id, which all its copies would share; leave it out");
+    refuseIf(headers.size() > MAX_HEADERS, headers.size() + " headers; use at most " + MAX_HEADERS);
+    for (Headers.Header header : headers) {
+      refuseIf(
+          header.name().startsWith(NAME_HEADER),
+          "the header " + header.name() + ", which is reserved for the broker; leave it out");
+    }
+    return message;
+  }
+
+  private static void refuseIf(boolean wrong, String fault) {
+    if (wrong) {
+      throw new BlipException.InvalidRequest("the message of a schedule has " + fault);
+    }
+  }
+
+  /** Sets the time zone in which the expression is read. */
+  public Schedule withZone(ZoneId zone) {
+    return new Schedule(name, cron, topic, message, Objects.requireNonNull(zone), catchUp);
+  }
+
+  /**
+   * Sets the time zone by its name, such as {@code Europe/Berlin}.
+   *
+   * @throws BlipException.InvalidRequest if there is no such zone
+   */
+  public Schedule withZone(String zone) {
+    try {
+      return withZone(ZoneId.of(zone));
+    } catch (DateTimeException e) {
+      String known =
+          ZoneId.getAvailableZoneIds().stream()
+              .filter(zone.strip()::equalsIgnoreCase)
+              .findFirst()
+              .orElse("a name such as Europe/Berlin or UTC");
+      throw new BlipException.InvalidRequest(
+          "there is no time zone \"%.64s\"; use %s".formatted(zone, known));
+    }
+  }
+
+  /**
+   * Sets how old a missed due time may be and still get its message. Times are missed while the
+   * broker is down or the topic refuses the message. The latest missed time always gets its
+   * message, so zero means one message after an outage of any length.
+   *
+   * @throws BlipException.InvalidRequest if it is negative or longer than 100 years
+   */
+  public Schedule withCatchUp(Duration catchUp) {
+    if (catchUp.isNegative() || catchUp.compareTo(MAX_CATCH_UP) > 0) {
+      throw new BlipException.InvalidRequest(
+          "a schedule's catch-up time is " + catchUp + "; use 0 to 100 years");
+    }
+    return new Schedule(name, cron, topic, message, zone, Duration.ofMillis(catchUp.toMillis()));
+  }
+
+  /** Returns a copy with an empty message. */
+  Schedule withoutMessage() {
+    return new Schedule(name, cron, topic, Message.of(""), zone, catchUp);
+  }
+
+  /** Returns the name. */
+  public String name() {
+    return name;
+  }
+
+  /** Returns the cron expression, with single spaces between its fields. */
+  public String cron() {
+    return cron.text();
+  }
+
+  /** Returns the topic that gets the messages. */
+  public String topic() {
+    return topic;
+  }
+
+  /** Returns the message that is copied for each due time. */
+  public Message message() {
+    return message;
+  }
+
+  /** Returns the time zone in which the expression is read. */
+  public ZoneId zone() {
+    return zone;
+  }
+
+  /** Returns how old a missed due time may be; see {@link #withCatchUp}. */
+  public Duration catchUp() {
+    return catchUp;
+  }
+
+  /** Returns the first due time that is later than the given time. */
+  public Instant nextAfter(Instant time) {
+    return cron.nextAfter(time, zone);
+  }
+
+  /** Compares everything but the creation time of the message. */
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof Schedule that
+        && name.equals(that.name)
+        && cron().equals(that.cron())
+        && zone.equals(that.zone)
+        && topic.equals(that.topic)
+        && catchUp.equals(that.catchUp)
+        && message.key().equals(that.message.key())
+        && message.ttlMillis() == that.message.ttlMillis()
+        && message.headers().equals(that.message.headers())
+        && message.buffer().equals(that.message.buffer());
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(name, cron(), zone, topic);
+  }
+
+  @Override
+  public String toString() {
+    return "Schedule[" + name + ": " + cron() + " in " + zone + " to " + topic + "]";
+  }
+}

@@ -1,0 +1,76 @@
+package io.blipmq.api;
+
+import java.time.Instant;
+import java.util.Optional;
+
+/** A declared {@link Schedule} and how far it has come. Immutable. */
+public final class ScheduleStatus {
+  private final Schedule schedule;
+  private final Instant next;
+  private final Optional<Instant> last;
+  private final Optional<String> problem;
+  private final boolean messageHidden;
+
+  private ScheduleStatus(
+      Schedule schedule,
+      Instant next,
+      Optional<Instant> last,
+      Optional<String> problem,
+      boolean messageHidden) {
+    this.schedule = schedule;
+    this.next = next;
+    this.last = last;
+    this.problem = problem;
+    this.messageHidden = messageHidden;
+  }
+
+  /** Returns the status of a schedule that has not published anything yet. */
+  public static ScheduleStatus of(Schedule schedule, Instant next) {
+    return new ScheduleStatus(schedule, next, Optional.empty(), Optional.empty(), false);
+  }
+
+  /** Returns a copy with the due time of the last published message. */
+  public ScheduleStatus withLast(Instant last) {
+    return new ScheduleStatus(schedule, next, Optional.of(last), problem, messageHidden);
+  }
+
+  /** Returns a copy with the reason why the due message is refused. */
+  public ScheduleStatus withProblem(String problem) {
+    return new ScheduleStatus(schedule, next, last, Optional.of(problem), messageHidden);
+  }
+
+  /** Returns a copy with an empty message, for a caller who may not read the topic. */
+  public ScheduleStatus withoutMessage() {
+    return new ScheduleStatus(schedule.withoutMessage(), next, last, problem, true);
+  }
+
+  /** Returns the schedule as it was declared. */
+  public Schedule schedule() {
+    return schedule;
+  }
+
+  /** Returns the due time of the next message. It is in the past while the schedule is behind. */
+  public Instant next() {
+    return next;
+  }
+
+  /** Returns the due time of the last published message; empty if there was none yet. */
+  public Optional<Instant> last() {
+    return last;
+  }
+
+  /** Returns why the due message is refused; the broker tries again every second. */
+  public Optional<String> problem() {
+    return problem;
+  }
+
+  /** Returns whether the message was left out because the caller may not read the topic. */
+  public boolean messageHidden() {
+    return messageHidden;
+  }
+
+  @Override
+  public String toString() {
+    return schedule + ", next at " + next + problem.map(text -> ", refused: " + text).orElse("");
+  }
+}

@@ -1,0 +1,193 @@
+package io.blipmq.core.schedule;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Headers;
+import io.blipmq.api.Message;
+import io.blipmq.api.Schedule;
+import io.blipmq.api.ScheduleStatus;
+import io.blipmq.api.spi.Logger;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog.AppendListener;
+import io.blipmq.core.schedule.ScheduleStore.Definition;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.table.Tables;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.EngineServices;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The schedules of a broker. Any thread may read them. Changes wait for the log, one at a time, and
+ * take effect when it has them.
+ */
+public final class Scheduler {
+  private static final Logger LOG = Logger.of(Scheduler.class);
+
+  /** What a running schedule takes beside its entries in the tables, in bytes. */
+  private static final long RUNNING_BYTES = 512;
+
+  private final EngineServices services;
+  private final ScheduleStore store;
+  private final Function<String, BrokerTopic> topics;
+  private final NavigableMap<String, RunningSchedule> running = new ConcurrentSkipListMap<>();
+  private final ReentrantLock changing = new ReentrantLock();
+
+  /** The last due time of each schedule that a message in the log has. Used by recovery only. */
+  private final Map<String, Instant> replayed = new HashMap<>();
+
+  /** Makes a change, and waits until the log has answered the listener that it is given. */
+  public interface Recorder {
+    /** Throws the exception with which the log refused the change. */
+    void await(Consumer<AppendListener> change);
+  }
+
+  /**
+   * Creates a scheduler without schedules.
+   *
+   * @param topics returns the topic to publish to, or throws why there is none
+   */
+  public Scheduler(EngineServices services, Tables tables, Function<String, BrokerTopic> topics) {
+    this.services = services;
+    this.store = new ScheduleStore(tables);
+    this.topics = topics;
+  }
+
+  /** Creates or replaces a schedule; returns false if an equal one exists. */
+  public boolean declare(Schedule schedule, Recorder recorder) {
+    String name = schedule.name();
+    changing.lock();
+    try {
+      RunningSchedule existing = running.get(name);
+      Definition before = existing == null ? null : existing.definition();
+      if (before == null) {
+        services.budget().checkState(RUNNING_BYTES, "schedule " + name);
+      } else if (before.schedule().equals(schedule)) {
+        return false;
+      }
+      Message entry = ScheduleStore.encode(new Definition(schedule, since(before, schedule)));
+      change(name, stored -> store.definitions().put(name, entry, stored), recorder);
+      run(name, entry);
+      return true;
+    } finally {
+      changing.unlock();
+    }
+  }
+
+  /** A schedule whose times are unchanged still owes the ones that it has missed. */
+  private Instant since(@Nullable Definition before, Schedule schedule) {
+    return before != null
+            && before.schedule().cron().equals(schedule.cron())
+            && before.schedule().zone().equals(schedule.zone())
+        ? before.since()
+        : Instant.ofEpochMilli(services.millis());
+  }
+
+  /** Deletes a schedule; returns false if there is none. */
+  public boolean delete(String name, Recorder recorder) {
+    changing.lock();
+    try {
+      if (store.definitions().get(name) == null) {
+        return false;
+      }
+      change(name, stored -> store.definitions().remove(name, stored), recorder);
+      RunningSchedule removed = running.remove(name);
+      if (removed != null) {
+        removed.stop();
+        services.budget().takeState(-RUNNING_BYTES);
+      }
+      store.progress().remove(name, Table.NOBODY);
+      return true;
+    } finally {
+      changing.unlock();
+    }
+  }
+
+  /** Changes a definition, and undoes that in memory if the log refuses it. */
+  private void change(String name, Consumer<AppendListener> change, Recorder recorder) {
+    Message before = store.definitions().get(name);
+    try {
+      recorder.await(change);
+    } catch (BlipException e) {
+      if (before == null) {
+        store.definitions().remove(name, Table.NOBODY);
+      } else {
+        store.definitions().putBack(name, before, Table.NOBODY);
+      }
+      throw e;
+    }
+  }
+
+  private void run(String name, Message entry) {
+    Definition definition = ScheduleStore.decode(name, entry);
+    RunningSchedule schedule = running.get(name);
+    if (schedule == null) {
+      schedule = new RunningSchedule(definition, services, store, topics);
+      running.put(name, schedule);
+      services.budget().takeState(RUNNING_BYTES);
+    }
+    schedule.run(definition);
+  }
+
+  /** Returns the schedule of that name. */
+  public Optional<ScheduleStatus> find(String name) {
+    return Optional.ofNullable(running.get(name)).map(RunningSchedule::status);
+  }
+
+  /** Returns the schedules whose names come after the given one, in the order of their names. */
+  public Stream<ScheduleStatus> after(String name) {
+    return running.tailMap(name, false).values().stream().map(RunningSchedule::status);
+  }
+
+  // ---- recovery
+
+  /** Notes the due time of a record that a schedule has published. */
+  public void recover(LogRecord.Publish publish) {
+    if (publish.isScheduled()) {
+      Headers headers = publish.messages().getFirst().headers();
+      replayed.put(
+          headers.get(Schedule.NAME_HEADER).orElseThrow(),
+          Instant.parse(headers.get(Schedule.TIME_HEADER).orElseThrow()));
+    }
+  }
+
+  /** Forgets the due times of a schedule that was deleted. */
+  public void recover(LogRecord.TableRemoved removed) {
+    if (removed.table().equals(ScheduleStore.DEFINITIONS)) {
+      replayed.remove(removed.key());
+    }
+  }
+
+  /** Starts the schedules that the log has, once it has been read. */
+  public void start() {
+    for (String name : List.copyOf(store.progress().entries().keySet())) {
+      if (store.definitions().get(name) == null) {
+        store.progress().remove(name, Table.NOBODY);
+      }
+    }
+    store.definitions().entries().forEach(this::start);
+    replayed.clear();
+  }
+
+  private void start(String name, Message entry) {
+    Instant due = replayed.get(name);
+    if (due != null && store.last(name).map(due::isAfter).orElse(true)) {
+      store.published(name, due);
+    }
+    try {
+      run(name, entry);
+    } catch (BlipException.InvalidRequest e) {
+      // An older Java runtime may not know the zone. The entry stays for one that does.
+      LOG.error("event=schedule_not_started schedule={} reason=\"{}\"", name, e.getMessage());
+    }
+  }
+}
