@@ -6,9 +6,11 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.DeliverDecoder;
 import io.blipmq.wire.ServerFrame;
+import io.blipmq.wire.Tags;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -133,6 +135,17 @@ final class ClientSession implements ConnectionListener {
     var future = new CompletableFuture<List<ServerFrame>>();
     orEnded(future, () -> requests.ask(frame, future));
     return await(future);
+  }
+
+  /** Calls an operation by name, and waits for its rows. Any thread but the event loop. */
+  List<Tags> call(String operation, Tags arguments) {
+    List<Tags> rows = new ArrayList<>();
+    for (ServerFrame frame : ask(new ClientFrame.Call(operation, arguments))) {
+      if (frame instanceof ServerFrame.Result result) {
+        rows.addAll(result.rows());
+      }
+    }
+    return rows;
   }
 
   /** Adds a consumer; the future ends with the broker's first answer. Any thread. */

@@ -44,6 +44,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private long lastRequest = FIRST_REQUEST;
   private @Nullable String whyClosed;
   private boolean welcomed;
+  private boolean tagged;
+  private String server = "";
   private boolean reading;
   private boolean flushAfterReading;
   private boolean lost;
@@ -84,7 +86,20 @@ final class Connection extends ChannelInboundHandlerAdapter {
     send(0, frame);
   }
 
+  /** Returns whether the broker understands CALL, PROGRESS and tagged tails. */
+  boolean isTagged() {
+    return tagged;
+  }
+
   private void send(long id, ClientFrame frame) {
+    if (!tagged && frame.needsTags().isPresent()) {
+      throw new BlipException.InvalidRequest(
+          "the broker ("
+              + server
+              + ") is older than this client and does not support "
+              + frame.needsTags().get()
+              + "; upgrade the broker");
+    }
     ByteBuf out = channel.alloc().buffer();
     boolean whole = false;
     try {
@@ -188,8 +203,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
       case StatsReply reply -> answered(id, reply, reply.last());
       case ServerFrame.Welcome welcome -> {
         welcomed = true;
+        tagged = welcome.tagged();
+        server = welcome.server();
         answered(id, welcome, true);
       }
+      case ServerFrame.Result result -> answered(id, result, result.last());
       case ServerFrame.Ok ok -> answered(id, ok, true);
       case ServerFrame.Subscribed subscribed -> answered(id, subscribed, true);
     }

@@ -74,7 +74,10 @@ final class Requests {
     @Override
     public void succeeded(ServerFrame part) {
       frames.add(part);
-      if (!(part instanceof StatsReply reply) || reply.last()) {
+      boolean more =
+          (part instanceof StatsReply reply && !reply.last())
+              || (part instanceof ServerFrame.Result result && !result.last());
+      if (!more) {
         cancelTimer.run();
         future.complete(frames);
       }

@@ -13,6 +13,11 @@ import java.util.Optional;
  * ({@link PublishEncoder}, {@link PublishDecoder}).
  */
 public sealed interface ClientFrame {
+  /** Names the feature that a broker without {@link ServerFrame.Welcome#tagged} lacks for this. */
+  default Optional<String> needsTags() {
+    return Optional.empty();
+  }
+
   /** The first frame; also version 1 begins so. */
   record Hello(int version) implements ClientFrame {}
 
@@ -100,6 +105,17 @@ public sealed interface ClientFrame {
 
   /** Cancels the delayed messages of a topic that have this key. */
   record DelayedCancel(String topic, String key) implements ClientFrame {}
+
+  /**
+   * Asks for an operation by name; answered with {@link ServerFrame.Result}. A broker refuses an
+   * operation that it does not know, and keeps the connection.
+   */
+  record Call(String operation, Tags arguments) implements ClientFrame {
+    @Override
+    public Optional<String> needsTags() {
+      return Optional.of(operation);
+    }
+  }
 
   /** Deliveries of one cursor, both ends included. */
   record Range(int cursor, long from, long to) {}

@@ -67,6 +67,7 @@ public final class ClientFrameDecoder {
           new ClientFrame.Resend(Fields.readText(in), Fields.readText(in));
       case FrameDescriptor.DELAYED_CANCEL ->
           new ClientFrame.DelayedCancel(Fields.readText(in), Fields.readText(in));
+      case FrameDescriptor.CALL -> new ClientFrame.Call(Fields.readText(in), Tags.read(in));
       default -> throw MalformedFrameException.fatal("unknown frame type " + type);
     };
   }
@@ -185,6 +186,7 @@ public final class ClientFrameDecoder {
     WhenFull whenFull = whenFull(Fields.readByte(in));
     int capacity = Fields.readCount(in);
     int overflow = Fields.readByte(in);
+    Tags.read(in).knowing();
     return new TopicOptions(
         partitions,
         retention,

@@ -56,6 +56,7 @@ public final class ClientFrameEncoder {
       case ClientFrame.Stats f -> FrameDescriptor.STATS;
       case ClientFrame.Resend f -> FrameDescriptor.RESEND;
       case ClientFrame.DelayedCancel f -> FrameDescriptor.DELAYED_CANCEL;
+      case ClientFrame.Call f -> FrameDescriptor.CALL;
     };
   }
 
@@ -98,6 +99,10 @@ public final class ClientFrameEncoder {
       }
       case ClientFrame.Resend f -> texts(out, f.topic(), f.group());
       case ClientFrame.DelayedCancel f -> texts(out, f.topic(), f.key());
+      case ClientFrame.Call f -> {
+        Fields.writeText(out, f.operation());
+        f.arguments().write(out);
+      }
     }
   }
 

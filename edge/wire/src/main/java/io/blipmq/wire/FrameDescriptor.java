@@ -79,6 +79,8 @@ public final class FrameDescriptor {
   public static final int POSITIONS = 0x37;
   public static final int REVOKED = 0x38;
   public static final int DELAYED_CANCEL = 0x39;
+  public static final int CALL = 0x3A;
+  public static final int RESULT = 0x3B;
 
   private FrameDescriptor() {}
 }

@@ -12,6 +12,7 @@ public sealed interface ServerFrame
         ClientFrame.Pong,
         ServerFrame.Welcome,
         ServerFrame.Ok,
+        ServerFrame.Result,
         ServerFrame.Nack,
         ServerFrame.Confirm,
         ServerFrame.Subscribed,
@@ -29,6 +30,7 @@ public sealed interface ServerFrame
    * @param maxMessageBytes the largest payload
    * @param maxFrameBytes the largest value of a frame's length field
    * @param server the server's name and version
+   * @param tagged whether it understands CALL, PROGRESS and tagged tails
    */
   record Welcome(
       int version,
@@ -36,8 +38,27 @@ public sealed interface ServerFrame
       boolean journal,
       int maxMessageBytes,
       int maxFrameBytes,
-      String server)
-      implements ServerFrame {}
+      String server,
+      boolean tagged)
+      implements ServerFrame {
+    /** Creates the answer of a server that has no tagged tails. */
+    public Welcome(
+        int version,
+        boolean authRequired,
+        boolean journal,
+        int maxMessageBytes,
+        int maxFrameBytes,
+        String server) {
+      this(version, authRequired, journal, maxMessageBytes, maxFrameBytes, server, false);
+    }
+  }
+
+  /** Answers CALL. A long answer comes in several frames; {@code last} marks the last one. */
+  record Result(boolean last, List<Tags> rows) implements ServerFrame {
+    public Result {
+      rows = List.copyOf(rows);
+    }
+  }
 
   /** A request succeeded. */
   record Ok(long value) implements ServerFrame {}

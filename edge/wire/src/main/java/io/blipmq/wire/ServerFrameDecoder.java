@@ -14,6 +14,7 @@ public final class ServerFrameDecoder {
   private static final int MIN_FIELD_BYTES = 9;
   private static final int AUTH = 1;
   private static final int JOURNAL = 2;
+  private static final int TAGGED = 4;
 
   private ServerFrameDecoder() {}
 
@@ -34,6 +35,7 @@ public final class ServerFrameDecoder {
       case FrameDescriptor.PONG -> new ClientFrame.Pong();
       case FrameDescriptor.WELCOME -> welcome(in);
       case FrameDescriptor.OK -> new ServerFrame.Ok(Fields.readLong(in));
+      case FrameDescriptor.RESULT -> result(in);
       case FrameDescriptor.NACK -> new ServerFrame.Nack(Fields.readShort(in), Fields.readText(in));
       case FrameDescriptor.CONFIRM -> new ServerFrame.Confirm(runs(in));
       case FrameDescriptor.SUBSCRIBED -> new ServerFrame.Subscribed(Fields.readInt(in));
@@ -62,7 +64,17 @@ public final class ServerFrameDecoder {
         (flags & JOURNAL) != 0,
         maxMessage,
         maxFrame,
-        Fields.readText(in));
+        Fields.readText(in),
+        (flags & TAGGED) != 0);
+  }
+
+  private static ServerFrame result(ByteBuf in) {
+    boolean last = Fields.readByte(in) != 0;
+    List<Tags> rows = new ArrayList<>();
+    while (in.isReadable()) {
+      rows.add(Tags.read(in.readSlice(Fields.readElements(in, 1))));
+    }
+    return new ServerFrame.Result(last, rows);
   }
 
   private static List<ServerFrame.Run> runs(ByteBuf in) {

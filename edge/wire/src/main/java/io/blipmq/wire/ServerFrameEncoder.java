@@ -9,6 +9,7 @@ public final class ServerFrameEncoder {
   public static final int MAX_RUNS = 0xFFFF;
 
   private static final int JOURNAL = 2;
+  private static final int TAGGED = 4;
 
   private ServerFrameEncoder() {}
 
@@ -43,6 +44,7 @@ public final class ServerFrameEncoder {
       case ClientFrame.Pong f -> FrameDescriptor.PONG;
       case ServerFrame.Welcome f -> FrameDescriptor.WELCOME;
       case ServerFrame.Ok f -> FrameDescriptor.OK;
+      case ServerFrame.Result f -> FrameDescriptor.RESULT;
       case ServerFrame.Nack f -> FrameDescriptor.NACK;
       case ServerFrame.Confirm f -> FrameDescriptor.CONFIRM;
       case ServerFrame.Subscribed f -> FrameDescriptor.SUBSCRIBED;
@@ -60,12 +62,19 @@ public final class ServerFrameEncoder {
       case ClientFrame.Pong f -> {}
       case ServerFrame.Welcome f -> {
         out.writeShort(f.version())
-            .writeByte((f.authRequired() ? 1 : 0) | (f.journal() ? JOURNAL : 0))
+            .writeByte(
+                (f.authRequired() ? 1 : 0)
+                    | (f.journal() ? JOURNAL : 0)
+                    | (f.tagged() ? TAGGED : 0))
             .writeInt(f.maxMessageBytes())
             .writeInt(f.maxFrameBytes());
         Fields.writeNotice(out, f.server());
       }
       case ServerFrame.Ok f -> out.writeLong(f.value());
+      case ServerFrame.Result f -> {
+        out.writeBoolean(f.last());
+        f.rows().forEach(row -> row.write(out.writeInt(row.encodedBytes())));
+      }
       case ServerFrame.Nack f -> notice(out, f.code(), f.text());
       case ServerFrame.Confirm f -> runs(out, f.runs());
       case ServerFrame.Subscribed f -> out.writeInt(f.subscription());

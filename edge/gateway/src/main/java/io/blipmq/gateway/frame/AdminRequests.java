@@ -9,6 +9,7 @@ import io.blipmq.api.TopicStats;
 import io.blipmq.api.Topics;
 import io.blipmq.core.Broker;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Audit;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
@@ -113,6 +114,11 @@ final class AdminRequests {
                   connection, "delayed.cancelled", frame.topic(), Map.of("count", cancelled));
               return List.of(new ServerFrame.Ok(cancelled));
             }));
+  }
+
+  void call(long correlationId, Access access, ClientFrame.Call frame) {
+    Calls calls = new Calls(broker, access, audit, connection);
+    slowly(new Slow(correlationId, topics -> calls.answer(frame)));
   }
 
   /** A consumer has moved its subscription, which others may share if it has a name. */

@@ -115,6 +115,7 @@ final class PushSession implements FrameSession {
       case ClientFrame.Stats f -> admin().handle(correlationId, f);
       case ClientFrame.Resend f -> admin().handle(correlationId, f);
       case ClientFrame.DelayedCancel f -> admin().handle(correlationId, f);
+      case ClientFrame.Call f -> admin.call(correlationId, access, f);
     }
   }
 

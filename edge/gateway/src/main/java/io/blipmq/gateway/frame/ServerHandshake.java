@@ -116,7 +116,8 @@ final class ServerHandshake {
         services.broker().journaled(),
         services.limits().maxMessageBytes(),
         FrameDescriptor.MAX_LENGTH,
-        services.serverName());
+        services.serverName(),
+        true);
   }
 
   private void auth(long correlationId, ByteBuf payload) {
