@@ -27,6 +27,7 @@ import io.blipmq.core.table.Table;
 import io.blipmq.core.table.Tables;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.timer.TimerThread;
+import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayedMessages;
 import io.blipmq.core.topic.EngineServices;
@@ -103,6 +104,7 @@ public final class Broker implements AutoCloseable {
             new MemoryBudget(config.memoryLimitBytes() / 8),
             new AtomicReference<>(List.of()),
             new TrafficCounters(0, environment.nanos().getAsLong()),
+            new ArrivalClock(environment.wall().millis()),
             maintenance::reclaim);
     this.delayed = new DelayedMessages(services);
     this.dedup = new IdDeduplication(services, config.dedupWindow());

@@ -170,7 +170,8 @@ final class Recovery implements MessageLog.Reader {
     messages += publish.messages().size();
     topics
         .partition(publish.topic(), publish.partition())
-        .ifPresent(partition -> partition.recover(publish.firstOffset(), publish.messages()));
+        .ifPresent(partition ->
+            partition.recover(publish.firstOffset(), publish.messages(), publish.arrival()));
   }
 
   private void delay(LogRecord.Delay delay) {
@@ -184,7 +185,7 @@ final class Recovery implements MessageLog.Reader {
     delayed.forget(release.delayed());
     topics
         .partition(release.topic(), release.partition())
-        .ifPresent(partition -> partition.recover(release.offset(), List.of(release.message())));
+        .ifPresent(partition -> partition.recover(release.offset(), List.of(release.message()), 0));
   }
 
   private void settle(LogRecord.Settle settle) {

@@ -138,6 +138,7 @@ final class MemoryLog implements MessageLog {
     reads++;
     List<Long> offsets = new ArrayList<>();
     List<Message> messages = new ArrayList<>();
+    List<Long> arrivals = new ArrayList<>();
     long bytes = 0;
     for (LogRecord record : records()) {
       if (bytes < request.maxBytes()) {
@@ -145,6 +146,7 @@ final class MemoryLog implements MessageLog {
         collect(record, request, offsets, messages);
         for (Message message : messages.subList(before, messages.size())) {
           bytes += message.memoryBytes();
+          arrivals.add(record instanceof LogRecord.Publish publish ? publish.arrival() : 0L);
         }
       }
     }
@@ -153,6 +155,7 @@ final class MemoryLog implements MessageLog {
         new LogPage(
             offsets.stream().mapToLong(Long::longValue).toArray(),
             messages.toArray(Message[]::new),
+            arrivals.stream().mapToLong(Long::longValue).toArray(),
             messages.size(),
             next,
             1,

@@ -133,7 +133,7 @@ final class LogReader {
         }
         Message message = StoredMessageDecoder.decode(record);
         next = offset + 1;
-        if (page.add(offset, message)) {
+        if (page.add(offset, message, view.arrival())) {
           return next;
         }
       }

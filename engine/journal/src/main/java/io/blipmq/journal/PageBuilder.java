@@ -13,6 +13,7 @@ final class PageBuilder {
   private final int maxBytes;
   private long[] offsets = new long[INITIAL];
   private Message[] messages = new Message[INITIAL];
+  private long[] arrivals = new long[INITIAL];
   private int size;
   private long bytes;
   private final List<Long> lost = new ArrayList<>();
@@ -22,11 +23,13 @@ final class PageBuilder {
   }
 
   /** Adds a message; true if the page is full with it. */
-  boolean add(long offset, Message message) {
+  boolean add(long offset, Message message, long arrival) {
     if (size == offsets.length) {
       offsets = Arrays.copyOf(offsets, 2 * size);
       messages = Arrays.copyOf(messages, 2 * size);
+      arrivals = Arrays.copyOf(arrivals, 2 * size);
     }
+    arrivals[size] = arrival;
     offsets[size] = offset;
     messages[size] = message;
     size++;
@@ -45,6 +48,6 @@ final class PageBuilder {
   }
 
   LogPage toPage(long nextOffset, long place) {
-    return new LogPage(offsets, messages, size, nextOffset, place, lost);
+    return new LogPage(offsets, messages, arrivals, size, nextOffset, place, lost);
   }
 }

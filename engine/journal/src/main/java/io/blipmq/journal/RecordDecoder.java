@@ -136,9 +136,10 @@ final class RecordDecoder {
     long producer = payload.getLong();
     long sequence = payload.getLong();
     List<Message> messages = messages(payload);
-    long dedupMillis = version == 1 ? 0 : payload.getLong();
+    long dedupMillis = RecordDescriptor.hasDedupTime(version) ? payload.getLong() : 0;
+    long arrival = RecordDescriptor.hasArrival(version) ? payload.getLong() : 0;
     return new LogRecord.Publish(
-        topic, partition, firstOffset, producer, sequence, messages, dedupMillis);
+        topic, partition, firstOffset, producer, sequence, messages, dedupMillis, arrival);
   }
 
   private static List<Message> messages(ByteBuffer payload) throws MalformedRecordException {

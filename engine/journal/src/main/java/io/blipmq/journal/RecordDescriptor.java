@@ -73,7 +73,7 @@ final class RecordDescriptor {
   static final byte NEWEST_TYPE = DEDUP_IDS;
 
   /** The newest version that any type's body has. */
-  static final byte NEWEST_BODY = 2;
+  static final byte NEWEST_BODY = 4;
 
   /** A record of type {@link #SYNCED}, with its header. */
   static final int SYNC_MARK_BYTES = MIN_BYTES + Long.BYTES;
@@ -94,9 +94,23 @@ final class RecordDescriptor {
   /** The newest version of a type's body; those before it are read too. */
   static byte version(byte type) {
     return switch (type) {
-      case PUBLISH, DELAY, TOPIC_CREATED, TOPIC_ALTERED -> 2;
+      case PUBLISH -> 4;
+      case DELAY, TOPIC_CREATED, TOPIC_ALTERED -> 2;
       default -> 1;
     };
+  }
+
+  /** The version of a publish: 1, plus 1 if it has a deduplication time, plus 2 for an arrival. */
+  static byte publishVersion(boolean timed, boolean numbered) {
+    return (byte) (1 + (timed ? 1 : 0) + (numbered ? 2 : 0));
+  }
+
+  static boolean hasDedupTime(byte publishVersion) {
+    return publishVersion % 2 == 0;
+  }
+
+  static boolean hasArrival(byte publishVersion) {
+    return publishVersion > 2;
   }
 
   /**

@@ -24,7 +24,9 @@ final class RecordEncoder {
     return RecordDescriptor.PREFIX_BYTES
         + switch (record) {
           case LogRecord.Publish publish ->
-              publishBytes(publish.messages()) + (publish.dedupMillis() == 0 ? 0 : Long.BYTES);
+              publishBytes(publish.messages())
+                  + (publish.dedupMillis() == 0 ? 0 : Long.BYTES)
+                  + (publish.arrival() == 0 ? 0 : Long.BYTES);
           case LogRecord.Delay delay ->
               2 * Integer.BYTES + 4 * Long.BYTES + StoredMessageEncoder.bytes(delay.message());
           case LogRecord.Release release ->
@@ -176,12 +178,13 @@ final class RecordEncoder {
     TextEncoder.encode(removed.key(), target);
   }
 
-  /** In version 1 unless it has the time that version 2 adds. */
+  /** In the lowest version that has room for its fields. */
   private void encode(LogRecord.Publish publish, ByteBuffer target) {
     boolean timed = publish.dedupMillis() != 0;
+    boolean numbered = publish.arrival() != 0;
     target
         .put(RecordDescriptor.PUBLISH)
-        .put((byte) (timed ? 2 : 1))
+        .put(RecordDescriptor.publishVersion(timed, numbered))
         .putInt(publish.topic())
         .putInt(publish.partition())
         .putLong(publish.firstOffset())
@@ -193,6 +196,9 @@ final class RecordEncoder {
     }
     if (timed) {
       target.putLong(publish.dedupMillis());
+    }
+    if (numbered) {
+      target.putLong(publish.arrival());
     }
   }
 

@@ -19,6 +19,7 @@ final class RecordView {
   private long first;
   private int count;
   private int messages;
+  private long arrival;
 
   /** Looks at the record in the buffer; false if it carries no messages of a partition. */
   boolean on(ByteBuffer record) {
@@ -36,6 +37,10 @@ final class RecordView {
     partition = record.getInt(start + PARTITION);
     first = record.getLong(start + OFFSET);
     count = published ? record.getInt(start + COUNT) : 1;
+    boolean numbered =
+        published
+            && RecordDescriptor.hasArrival(record.get(start + RecordDescriptor.TYPE_OFFSET + 1));
+    arrival = numbered ? record.getLong(record.limit() - Long.BYTES) : 0;
     return count > 0;
   }
 
@@ -51,6 +56,11 @@ final class RecordView {
   /** The offset behind the last message's. */
   long end() {
     return first + count;
+  }
+
+  /** The arrival number of the messages, or 0. The buffer's limit was the end of the record. */
+  long arrival() {
+    return arrival;
   }
 
   /** Where in the record the messages begin. */

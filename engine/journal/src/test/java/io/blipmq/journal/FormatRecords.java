@@ -109,6 +109,9 @@ final class FormatRecords {
         new LogRecord.CheckpointEnd(1),
         new LogRecord.Settle(1, 1, 1, false, 0, List.of(3L, 4L)),
         new LogRecord.FilterAdded(3, "more/#"),
-        new LogRecord.Publish(1, 0, 16, 0, 0, List.of(plain("last")), 1_700_000_000_001L));
+        new LogRecord.Publish(1, 0, 16, 0, 0, List.of(plain("last")), 1_700_000_000_001L, 0),
+        new LogRecord.Publish(1, 0, 17, 0, 0, List.of(plain("ordered")), 0, 1L << 60),
+        new LogRecord.Publish(
+            1, 0, 18, 0, 0, List.of(plain("both")), 1_700_000_000_002L, (1L << 60) + 1));
   }
 }

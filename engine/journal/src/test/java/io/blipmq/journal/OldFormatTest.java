@@ -220,7 +220,7 @@ final class OldFormatTest {
   private static String text(LogRecord record) {
     return switch (record) {
       case LogRecord.Publish publish ->
-          "Publish %d/%d at %d, producer %d, sequence %d%s: %s"
+          "Publish %d/%d at %d, producer %d, sequence %d%s%s: %s"
               .formatted(
                   publish.topic(),
                   publish.partition(),
@@ -228,6 +228,7 @@ final class OldFormatTest {
                   publish.producer(),
                   publish.sequence(),
                   publish.dedupMillis() == 0 ? "" : ", ids since " + publish.dedupMillis(),
+                  publish.arrival() == 0 ? "" : ", arrival " + publish.arrival(),
                   publish.messages().stream().map(OldFormatTest::text).toList());
       case LogRecord.Delay delay ->
           "Delay %d/%d, number %d, due %d, producer %d, sequence %d: %s"

@@ -95,6 +95,7 @@ final class Records {
         random.nextLong(),
         random.nextLong(),
         messages,
+        random.nextBoolean() ? 0 : random.nextLong(),
         random.nextBoolean() ? 0 : random.nextLong());
   }
 

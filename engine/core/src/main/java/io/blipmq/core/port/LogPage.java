@@ -11,6 +11,7 @@ import java.util.List;
 public final class LogPage {
   private final long[] offsets;
   private final Message[] messages;
+  private final long[] arrivals;
   private final int size;
   private final long nextOffset;
   private final long place;
@@ -19,18 +20,33 @@ public final class LogPage {
   /**
    * A page of the first {@code size} elements.
    *
+   * @param arrivals as {@link LogRecord.Publish#arrival}; missing elements count as 0
    * @param nextOffset everything the log has below it, from where the reading began, is in the page
    * @param place where the next page begins, for {@link ReadRequest#place}
    * @param lost what could not be read: from (inclusive), to (exclusive), from, to, …
    */
+  // style: three arrays side by side, so that a message needs no object around it
   public LogPage(
-      long[] offsets, Message[] messages, int size, long nextOffset, long place, List<Long> lost) {
+      long[] offsets,
+      Message[] messages,
+      long[] arrivals,
+      int size,
+      long nextOffset,
+      long place,
+      List<Long> lost) {
+    this.arrivals = arrivals;
     this.lost = List.copyOf(lost);
     this.offsets = offsets;
     this.messages = messages;
     this.size = size;
     this.nextOffset = nextOffset;
     this.place = place;
+  }
+
+  /** A page of messages without arrival numbers. */
+  public LogPage(
+      long[] offsets, Message[] messages, int size, long nextOffset, long place, List<Long> lost) {
+    this(offsets, messages, new long[0], size, nextOffset, place, lost);
   }
 
   /** How many messages. */
@@ -44,6 +60,10 @@ public final class LogPage {
 
   public Message message(int index) {
     return messages[index];
+  }
+
+  public long arrival(int index) {
+    return index < arrivals.length ? arrivals[index] : 0;
   }
 
   /** What could not be read: from (inclusive), to (exclusive), from, to, … */

@@ -18,6 +18,7 @@ public sealed interface LogRecord {
    * @param sequence the producer's number of this publish, rising
    * @param dedupMillis when the window of their deduplication ids began, in milliseconds since
    *     1970; 0 if they have none that count
+   * @param arrival orders them among the messages of other partitions; 0 if no reader needed that
    */
   record Publish(
       int topic,
@@ -26,7 +27,8 @@ public sealed interface LogRecord {
       long producer,
       long sequence,
       List<Message> messages,
-      long dedupMillis)
+      long dedupMillis,
+      long arrival)
       implements LogRecord {
     /** The sequence of a message that a schedule has published; no producer can have it. */
     public static final long SCHEDULED = -1;
@@ -44,7 +46,7 @@ public sealed interface LogRecord {
         long producer,
         long sequence,
         List<Message> messages) {
-      this(topic, partition, firstOffset, producer, sequence, messages, 0);
+      this(topic, partition, firstOffset, producer, sequence, messages, 0, 0);
     }
   }
 

@@ -38,6 +38,7 @@ public final class Chunk {
 
   private final @Nullable Message[] messages;
   private long @Nullable [] deadlines;
+  private long @Nullable [] arrivals;
 
   Chunk(long base, int size, long countBefore, long bytesBefore, long droppableBefore) {
     this.base = base;
@@ -83,6 +84,7 @@ public final class Chunk {
     for (int i = from; i < to; i++) {
       Message message = page.message(i);
       run.put(page.offset(i), message, deadline.applyAsLong(message));
+      run.putArrival(page.offset(i), page.arrival(i));
     }
     return run;
   }
@@ -96,6 +98,23 @@ public final class Chunk {
   public long deadline(long offset) {
     long[] all = deadlines;
     return all == null ? 0 : all[(int) (offset - base)];
+  }
+
+  /** The message's number by the {@link ArrivalClock}; 0 if it has none. */
+  public long arrival(long offset) {
+    long[] all = arrivals;
+    return all == null ? 0 : all[(int) (offset - base)];
+  }
+
+  void putArrival(long offset, long arrival) {
+    long[] all = arrivals;
+    if (all == null && arrival != 0) {
+      all = new long[messages.length];
+      arrivals = all;
+    }
+    if (all != null) {
+      all[(int) (offset - base)] = arrival;
+    }
   }
 
   /** The first message that is there, of those before an offset. */

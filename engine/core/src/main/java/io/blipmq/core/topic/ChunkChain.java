@@ -87,7 +87,7 @@ final class ChunkChain {
     rolled = false;
   }
 
-  void put(Message message, long deadlineNanos) {
+  void put(Message message, long deadlineNanos, long arrival) {
     if (next == tail.end || bytes - tail.bytesBefore > CHUNK_BYTES) {
       roll(next);
     }
@@ -95,6 +95,7 @@ final class ChunkChain {
       tail.loggable = true;
     }
     tail.put(next, message, deadlineNanos);
+    tail.putArrival(next, arrival);
     next++;
     bytes += message.memoryBytes();
   }

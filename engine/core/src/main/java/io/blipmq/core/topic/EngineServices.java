@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param pages memory for what is read back from the log, which is part of the budget
  * @param pins what holds back space in the log
  * @param tally what the broker as a whole has delivered and not
+ * @param arrivals orders publications across partitions
  * @param reclaim finds memory that nobody needs any more; called when the budget is used up
  */
 public record EngineServices(
@@ -25,6 +26,7 @@ public record EngineServices(
     MemoryBudget pages,
     AtomicReference<List<LogNeeds.Pin>> pins,
     TrafficCounters tally,
+    ArrivalClock arrivals,
     Runnable reclaim) {
 
   /** The monotonic clock, in nanoseconds. */

@@ -57,6 +57,9 @@ public final class Partition {
   /** Offsets that the log had and cannot read any more; null where there are none. */
   private volatile @Nullable SettledRanges lost;
 
+  /** Null while no follower merges this partition with others. */
+  private @Nullable OrderedReaders orderedReaders;
+
   /** The largest {@code chain.next()} that the log was told. */
   private long checkpointed;
 
@@ -236,6 +239,9 @@ public final class Partition {
       backpressure.leaves(partitionReader);
       readMarks.add(partitionReader);
       followers.remove(partitionReader);
+      if (orderedReaders != null && !orderedReaders.remove(partitionReader)) {
+        orderedReaders = null;
+      }
       followed = !followers.isEmpty();
     } finally {
       lock.unlock();
@@ -317,6 +323,49 @@ public final class Partition {
   public boolean await(PartitionReader partitionReader, long position) {
     waitingReaders.add(partitionReader);
     return visible > position;
+  }
+
+  /** From now on publications are numbered by the {@link ArrivalClock}, for this follower. */
+  public void order(PartitionReader partitionReader) {
+    lock.lock();
+    try {
+      if (orderedReaders == null) {
+        orderedReaders = new OrderedReaders();
+      }
+      orderedReaders.add(partitionReader);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * For an ordered follower that found nothing visible at its position: a lower bound for the
+   * arrival of what is stored there. If nothing is, returns {@link ArrivalClock#NONE}, and tells
+   * the follower when something has {@link PartitionReader#arrived}.
+   */
+  public long awaitArrival(PartitionReader partitionReader, long position) {
+    lock.lock();
+    try {
+      if (chain.next() > position) {
+        return visible > position ? 0 : partitionAppender.pendingArrival();
+      }
+      if (orderedReaders != null) {
+        orderedReaders.await(partitionReader);
+      }
+      return ArrivalClock.NONE;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Numbers a publication that is being stored; 0 if nobody needs that. Under the lock. */
+  long arrive() {
+    OrderedReaders readers = orderedReaders;
+    if (readers == null) {
+      return 0;
+    }
+    readers.arrived();
+    return engineServices.arrivals().next();
   }
 
   /** Applies retention and overflow policies, and gives back memory that nobody needs. */
@@ -607,6 +656,9 @@ public final class Partition {
     for (int i = 0; i < page.lost().size(); i += 2) {
       lost(page.lost().get(i), page.lost().get(i + 1));
     }
+    for (int i = 0; i < page.size(); i++) {
+      engineServices.arrivals().seen(page.arrival(i));
+    }
     return Chunk.of(page, topic::recoveredDeadlineNanos);
   }
 
@@ -721,12 +773,13 @@ public final class Partition {
   // ---- recovery, by one thread, while others ask at the most what is needed of the log
 
   /** Puts messages from the journal where they were. */
-  public void recover(long firstOffset, List<Message> messages) {
+  public void recover(long firstOffset, List<Message> messages, long arrival) {
+    engineServices.arrivals().seen(arrival);
     lock.lock();
     try {
       skipTo(firstOffset);
       for (Message message : messages) {
-        chain.put(message, topic.recoveredDeadlineNanos(message));
+        chain.put(message, topic.recoveredDeadlineNanos(message), arrival);
         engineServices.budget().take(message.memoryBytes());
       }
       chain.counted(messages.size(), false);

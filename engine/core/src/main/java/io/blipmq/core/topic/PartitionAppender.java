@@ -164,9 +164,10 @@ final class PartitionAppender {
     List<Message> messages = publication.messages();
     boolean journal = services.journaled() && messages.get(0).qos() == QoS.AT_LEAST_ONCE;
     long first = chain.next();
+    long arrival = partition.arrive();
     for (int i = 0; i < messages.size(); i++) {
       Message message = messages.get(i);
-      chain.put(message, topic.deadlineNanos(message, waitedNanos));
+      chain.put(message, topic.deadlineNanos(message, waitedNanos), arrival);
     }
     if (!journal) {
       stored(messages.size());
@@ -183,17 +184,18 @@ final class PartitionAppender {
                 publication.producer(),
                 publication.sequence(),
                 messages,
-                publication.dedupMillis())
+                publication.dedupMillis(),
+                arrival)
             : new LogRecord.Release(topic.id(), partition.index(), first, delayed, messages.get(0));
-    append(first, publication, listener, record);
+    PendingAppend append = new PendingAppend(first, arrival, publication, listener);
+    pending.add(append);
+    services.log().orElseThrow().append(record, publication.atLeast(), append);
     return PENDING;
   }
 
-  private void append(
-      long first, Publication publication, PublishListener listener, LogRecord record) {
-    PendingAppend append = new PendingAppend(first, publication, listener);
-    pending.add(append);
-    services.log().orElseThrow().append(record, publication.atLeast(), append);
+  /** The arrival of the first publication that waits for the journal, or 0. Under the lock. */
+  long pendingArrival() {
+    return pending.isEmpty() ? 0 : pending.getFirst().arrival;
   }
 
   private void finish(long outcome, Publication publication, PublishListener listener, long cost) {
@@ -293,7 +295,7 @@ final class PartitionAppender {
         return WAITING;
       }
       offset = chain.next();
-      chain.put(message, topic.deadlineNanos(message, 0));
+      chain.put(message, topic.deadlineNanos(message, 0), partition.arrive());
       stored(1);
     } finally {
       lock.unlock();
@@ -309,8 +311,9 @@ final class PartitionAppender {
       if (partition.isDeleted() || mustWait(messages.size(), cost)) {
         return false;
       }
+      long arrival = partition.arrive();
       for (int i = 0; i < messages.size(); i++) {
-        chain.put(messages.get(i), topic.deadlineNanos(messages.get(i), 0));
+        chain.put(messages.get(i), topic.deadlineNanos(messages.get(i), 0), arrival);
       }
       stored(messages.size());
     } finally {
@@ -335,11 +338,13 @@ final class PartitionAppender {
   /** The journal's answer to a publication. */
   private final class PendingAppend implements MessageLog.AppendListener {
     final long first;
+    final long arrival;
     private final Publication publication;
     private final PublishListener listener;
 
-    PendingAppend(long first, Publication publication, PublishListener listener) {
+    PendingAppend(long first, long arrival, Publication publication, PublishListener listener) {
       this.first = first;
+      this.arrival = arrival;
       this.publication = publication;
       this.listener = listener;
     }

@@ -14,6 +14,19 @@ public abstract class PartitionReader {
 
   @Nullable PartitionReader nextWaiting;
 
+  /**
+   * Whether it is one of the {@link OrderedReaders}, and an idle one; under the partition's lock.
+   */
+  boolean ordered;
+
+  boolean idle;
+
+  /**
+   * A publication is being stored, after {@link Partition#awaitArrival} found none. Unlike the
+   * other methods, this one is called under the partition's lock, and must not take any.
+   */
+  protected void arrived() {}
+
   /** There may be something to read. */
   protected abstract void wake();
 

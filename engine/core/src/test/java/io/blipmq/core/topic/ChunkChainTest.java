@@ -13,7 +13,7 @@ final class ChunkChainTest {
     ChunkChain chain = new ChunkChain();
     WeakReference<Chunk> first = new WeakReference<>(chain.tail());
     for (int i = 0; i < 1_000; i++) {
-      chain.put(Message.of("m"), 0);
+      chain.put(Message.of("m"), 0, 0);
     }
     assertThat(chain.next()).isEqualTo(1_000);
     await()
