@@ -2,7 +2,7 @@
 # bin/blipmq of a release share it, and train.sh, which makes the start-up caches.
 #
 #   JAVA_HOME          Java 25 or newer; ignored by a release that has its own runtime
-#   BLIPMQ_HEAP        the largest heap of the broker: 4g, or 50% of the machine's or container's memory
+#   BLIPMQ_HEAP        the largest heap of the broker: 4G, or 50% of the machine's or container's memory
 #   BLIPMQ_JAVA_OPTS   options for the JVM
 
 java_wanted=25
@@ -85,6 +85,51 @@ cache() {
   echo "$home/$1-$java_version.aot"
 }
 
+# Sets heap_flag from BLIPMQ_HEAP. It takes sizes as io.blipmq.api.Units does, which cannot be asked
+# because Java does not run yet: 4g, 4GB, 1.5 GiB, 512Mi, a number of bytes, or 50%.
+read_heap() {
+  heap=${BLIPMQ_HEAP:-1g}
+  heap=${heap#"${heap%%[![:space:]]*}"}
+  heap=${heap%"${heap##*[![:space:]]}"}
+  number=${heap%%[!0-9.,]*}
+  unit=${heap#"$number"}
+  unit=${unit#"${unit%%[![:space:]]*}"}
+  case $number in
+    '' | [.,] | *[.,]*[.,]* | ??????????????*) bad_heap "is no size" ;;
+    [1-9]*,???) bad_heap "has a comma that could separate thousands or decimals" ;;
+  esac
+  whole=${number%%[.,]*}
+  fraction=${number#"$whole"}
+  fraction=${fraction#?}000
+  fraction=${fraction%"${fraction#???}"}
+  whole=${whole#"${whole%%[!0]*}"} # the shell reads a leading 0 as octal
+  thousandths=$((${whole:-0} * 1000 + 1$fraction - 1000))
+  case $unit in
+    %)
+      [ $thousandths -gt 0 ] && [ $thousandths -le 100000 ] || bad_heap "is not between 0% and 100%"
+      heap_flag=-XX:MaxRAMPercentage=${whole:-0}.$fraction
+      return
+      ;;
+    '' | [bB] | [bB]ytes) kib=$((thousandths / 1024000)) ;;
+    *[bB][iI][tT]*) bad_heap "counts bits" ;;
+    [kK] | [kK][bBiI] | [kK][iI][bB] | [kK]i[lb][oi]byte*) kib=$((thousandths / 1000)) ;;
+    [mM] | [mM][bBiI] | [mM][iI][bB] | [mM]e[gb][ai]byte*) kib=$((thousandths * 128 / 125)) ;;
+    [gG] | [gG][bBiI] | [gG][iI][bB] | [gG]i[gb][ai]byte*) kib=$((thousandths * 131072 / 125)) ;;
+    [tT] | [tT][bBiI] | [tT][iI][bB]) kib=$((thousandths * 134217728 / 125)) ;;
+    *) bad_heap "is no size" ;;
+  esac
+  if [ $kib -lt 8192 ]; then
+    [ -n "$unit" ] || bad_heap "has no unit"
+    bad_heap "is too small"
+  fi
+  heap_flag=-Xmx${kib}k
+}
+
+bad_heap() {
+  echo "blipmq: BLIPMQ_HEAP: '$heap' $1; write for example 512M, 4G or 50%" >&2
+  exit 2
+}
+
 # run <command> ...: becomes the JVM that runs it
 run() {
   # Java reads its arguments in the locale's encoding, and the locale of scripts and containers is often
@@ -99,10 +144,8 @@ run() {
   case ${1:-} in
     start)
       role=daemon
-      case ${BLIPMQ_HEAP:=1g} in
-        *%) flags="$daemon_flags -XX:MaxRAMPercentage=${BLIPMQ_HEAP%\%}" ;;
-        *) flags="$daemon_flags -Xmx$BLIPMQ_HEAP" ;;
-      esac
+      read_heap
+      flags="$daemon_flags $heap_flag"
       ;;
     pub | pubfile | sub | bench) flags=$command_flags ;;
     # Over before the second compiler would be of use.

@@ -35,9 +35,10 @@ final class AuditCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     List<JsonNode> events = events(blipmq.api());
-    var table = new TextTable("at", "who", "from", "action", "target", "detail");
+    var listing = new Listing(blipmq, "at", "who", "from", "action", "target", "detail");
     for (JsonNode each : events) {
-      table.row(
+      listing.add(
+          each,
           each.path("at").asString(),
           each.path("principal").asString(),
           each.path("peer").asString(),
@@ -45,7 +46,7 @@ final class AuditCommand implements Callable<Integer> {
           each.path("target").asString(),
           each.path("detail").isEmpty() ? "" : each.path("detail").toString());
     }
-    blipmq.list(events, table, "nothing has been changed yet");
+    listing.finish("nothing has been changed yet");
     return ExitCode.OK;
   }
 

@@ -3,16 +3,15 @@ package io.blipmq.cli;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.TlsOptions;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.client.BrokerHttp;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -166,7 +165,9 @@ final class Blipmq implements Runnable {
 
   /** The key, where one is given. */
   Optional<String> apiKey() {
-    return Optional.ofNullable(apiKey != null ? apiKey : shell.variable("BLIPMQ_API_KEY"));
+    return Optional.ofNullable(apiKey != null ? apiKey : shell.variable("BLIPMQ_API_KEY"))
+        // The client removes what a file leaves around a key; bench needs the same key.
+        .flatMap(key -> ConnectOptions.to(address()).withApiKey(key).apiKey());
   }
 
   /** Says what was done: to a program that asked for JSON, or to a person who is there. */
@@ -181,24 +182,11 @@ final class Blipmq implements Runnable {
   /** Prints what a dry run found, or says what was done: the broker's answer or words. */
   void found(JsonNode answer, boolean dryRun, String words) throws IOException {
     if (json() || dryRun) {
-      String line = json() ? answer.toString() : words;
+      String line = json() ? answer.toString() : Printable.of(words);
       shell.out().write((line + "\n").getBytes(StandardCharsets.UTF_8));
     } else {
       tell(words);
     }
-  }
-
-  /** Prints a list: each element as the broker has it, or a table with a row for each. */
-  void list(List<JsonNode> elements, TextTable table, String none) throws IOException {
-    if (elements.isEmpty() && !json()) {
-      tell(none);
-      return;
-    }
-    String text =
-        json()
-            ? elements.stream().map(one -> one + "\n").collect(Collectors.joining())
-            : table.toString();
-    shell.out().write(text.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Prints a warning on standard error, also in a script. */
@@ -215,7 +203,7 @@ final class Blipmq implements Runnable {
   /** Tells a person who is there. */
   void tell(String words) {
     if (talkative()) {
-      shell.err().println(words);
+      shell.err().println(Printable.of(words));
     }
   }
 

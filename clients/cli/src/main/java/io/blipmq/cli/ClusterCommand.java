@@ -64,16 +64,17 @@ final class ClusterCommand implements Callable<Integer> {
       blipmq.found(cluster, true, "a single node, not one of a cluster");
       return ExitCode.OK;
     }
-    var table = new TextTable("node", "role", "address", "behind");
+    var listing = new Listing(blipmq, "node", "role", "address", "behind");
     for (JsonNode node : nodes) {
       JsonNode lag = node.path("lag");
-      table.row(
+      listing.add(
+          node,
           node.path("name").asString(),
           role(cluster, node),
           node.path("address").asString(),
           lag.isMissingNode() ? "-" : lag.asString());
     }
-    blipmq.list(nodes, table, "");
+    listing.finish("");
     if (!cluster.has(LEADER)) {
       blipmq.tell("nobody leads: publishing and reading wait until most nodes see each other");
     } else if (cluster.has("problem")) {

@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.ShellCommand;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -154,7 +155,7 @@ final class ClusterDemoCommand implements Callable<Integer> {
     Ctrl+C ends all three.
     """
         .formatted(
-            System.getProperty("blipmq.command", "blipmq"),
+            ShellCommand.quote(System.getProperty("blipmq.command", "blipmq")),
             leader.name(),
             addresses,
             leader.id(),

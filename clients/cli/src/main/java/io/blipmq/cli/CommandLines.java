@@ -5,9 +5,11 @@ import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.WhenFull;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import picocli.CommandLine;
@@ -56,6 +58,7 @@ final class CommandLines {
         .addSubcommand(new CompletionCommand(blipmq))
         .addSubcommand(new VersionCommand(blipmq))
         .addSubcommand(new HelpCommand())
+        .setExpandAtFiles(false)
         .setOut(new PrintWriter(shell.out(), true, StandardCharsets.UTF_8))
         .registerConverter(DeliveryFormat.class, text -> word(text, DeliveryFormat.values()))
         .registerConverter(PayloadFormat.class, text -> word(text, PayloadFormat.values()))
@@ -111,7 +114,7 @@ final class CommandLines {
 
   private static <T> T word(String text, T[] constants, Function<T, String> word) {
     return Arrays.stream(constants)
-        .filter(constant -> word.apply(constant).equals(text))
+        .filter(constant -> word.apply(constant).equalsIgnoreCase(text.replace('-', '_')))
         .findFirst()
         .orElseThrow(() ->
             new TypeConversionException(
@@ -150,7 +153,9 @@ final class CommandLines {
     return ExitCode.USAGE;
   }
 
-  private static int failure(Exception error, Blipmq blipmq) {
+  private static int failure(Exception thrown, Blipmq blipmq) {
+    Exception error =
+        thrown instanceof UncheckedIOException e ? Objects.requireNonNull(e.getCause()) : thrown;
     Interruption interruption = blipmq.shell().interruption();
     if (blipmq.debug()) {
       error.printStackTrace(blipmq.shell().err());

@@ -50,7 +50,7 @@ final class ConnectionNotices implements Consumer<ConnectionEvent> {
   /** Not among errors that a program reads as JSON. */
   private void say(String words) {
     if (!blipmq.json()) {
-      blipmq.shell().err().println("blipmq: " + words);
+      blipmq.warn(words);
     } else {
       blipmq.tell(words);
     }

@@ -2,7 +2,6 @@ package io.blipmq.cli;
 
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -34,12 +33,21 @@ final class ConnectionsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<JsonNode> all = blipmq.api().list(CONNECTIONS, HttpApi.path(CONNECTIONS));
-    var table =
-        new TextTable(
-            "id", "peer", "protocol", "key", "client", "received", "sent", "buffered", "waits for");
-    for (JsonNode each : all) {
-      table.row(
+    var listing =
+        new Listing(
+            blipmq,
+            "id",
+            "peer",
+            "protocol",
+            "key",
+            "client",
+            "received",
+            "sent",
+            "buffered",
+            "waits for");
+    for (JsonNode each : blipmq.api().list(CONNECTIONS, HttpApi.path(CONNECTIONS))) {
+      listing.add(
+          each,
           each.path("id").asString(),
           each.path("peer").asString(),
           each.path("protocol").asString(),
@@ -50,7 +58,7 @@ final class ConnectionsCommand implements Callable<Integer> {
           TextTable.bytes(each.path("buffered_bytes").asLong()),
           each.path("waiting").asString(""));
     }
-    blipmq.list(all, table, "no connections");
+    listing.finish("no connections");
     return ExitCode.OK;
   }
 

@@ -1,8 +1,6 @@
 package io.blipmq.cli;
 
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import tools.jackson.databind.JsonNode;
@@ -21,11 +19,11 @@ final class ConnectorsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<JsonNode> shown = new ArrayList<>();
-    var table = new TextTable("kind", "name", "target", "sent", "received", "failed", "state");
+    var listing =
+        new Listing(blipmq, "kind", "name", "target", "sent", "received", "failed", "state");
     for (JsonNode each : blipmq.api().get(HttpApi.path("connectors")).path("connectors")) {
-      shown.add(each);
-      table.row(
+      listing.add(
+          each,
           each.path("kind").asString(),
           each.path("name").asString(),
           each.path("target").asString(),
@@ -34,7 +32,7 @@ final class ConnectorsCommand implements Callable<Integer> {
           each.path("failed").asLong(),
           each.path("failure").asString("up"));
     }
-    blipmq.list(shown, table, "no bridges or webhooks are configured");
+    listing.finish("no bridges or webhooks are configured");
     return ExitCode.OK;
   }
 }

@@ -3,14 +3,22 @@ package io.blipmq.cli;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.Units;
+import java.nio.charset.Charset;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Stack;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.TypeConversionException;
 
 /** Options that hold a duration, a size or a position, read as everywhere else. Stateless. */
@@ -49,11 +57,49 @@ final class Converters {
     }
   }
 
+  /** Reads the name of a character encoding. */
+  static final class Encoding implements ITypeConverter<Charset> {
+    @Override
+    public Charset convert(String text) {
+      try {
+        return Charset.forName(text);
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException(
+            "'" + text + "' is no known encoding; use for example utf-16 or windows-1252");
+      }
+    }
+  }
+
   /** Reads a time; without a zone it is local. */
   static final class Time implements ITypeConverter<Instant> {
     @Override
     public Instant convert(String text) {
       return Converters.convert(text, time -> Units.time(time, ZoneId.systemDefault()));
+    }
+  }
+
+  /**
+   * Takes what follows the {@code =} of an option as its value, even if it looks like another
+   * option: {@code --group=--json}. For options whose value is any text.
+   */
+  static final class Literal implements IParameterPreprocessor {
+    @Override
+    public boolean preprocess(
+        Stack<String> arguments, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+      if (!"=".equals(info.get("separator"))
+          || arguments.isEmpty()
+          || !arguments.peek().startsWith("-")) {
+        return false;
+      }
+      String value = arguments.pop();
+      option.setValue(option.isMultiValue() ? append(option.getValue(), value) : value);
+      return true;
+    }
+
+    private static List<String> append(@Nullable List<String> before, String value) {
+      List<String> all = before == null ? new ArrayList<>() : new ArrayList<>(before);
+      all.add(value);
+      return all;
     }
   }
 

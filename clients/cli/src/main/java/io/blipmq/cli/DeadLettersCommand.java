@@ -1,7 +1,6 @@
 package io.blipmq.cli;
 
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -33,10 +32,10 @@ final class DeadLettersCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<JsonNode> all = blipmq.api().list("dead_letters", HttpApi.path("dead-letters"));
-    var table = new TextTable("topic", "group", "letters", "oldest", "reasons");
-    for (JsonNode one : all) {
-      table.row(
+    var listing = new Listing(blipmq, "topic", "group", "letters", "oldest", "reasons");
+    for (JsonNode one : blipmq.api().list("dead_letters", HttpApi.path("dead-letters"))) {
+      listing.add(
+          one,
           one.path("topic").asString(),
           one.path("group").asString(),
           "%,d".formatted(one.path("count").asLong()),
@@ -46,7 +45,7 @@ final class DeadLettersCommand implements Callable<Integer> {
               .map(reason -> reason.path("reason").asString())
               .collect(Collectors.joining(", ")));
     }
-    blipmq.list(all, table, "no dead letters");
+    listing.finish("no dead letters");
     return ExitCode.OK;
   }
 

@@ -2,7 +2,6 @@ package io.blipmq.cli;
 
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -33,17 +32,17 @@ final class DelayedCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<JsonNode> all = blipmq.api().list(DELAYED, HttpApi.path(DELAYED));
-    var table = new TextTable("topic", "id", "due", "key", "size");
-    for (JsonNode one : all) {
-      table.row(
+    var listing = new Listing(blipmq, "topic", "id", "due", "key", "size");
+    for (JsonNode one : blipmq.api().list(DELAYED, HttpApi.path(DELAYED))) {
+      listing.add(
+          one,
           one.path("topic").asString(),
           one.path("id").asLong(),
           one.path("due").asString(),
           one.path("key").asString("-"),
           TextTable.bytes(one.path("bytes").asLong()));
     }
-    blipmq.list(all, table, "no delayed messages");
+    listing.finish("no delayed messages");
     return ExitCode.OK;
   }
 

@@ -1,6 +1,7 @@
 package io.blipmq.cli;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -131,8 +132,6 @@ record Failure(int exitCode, String name, int code, String text) {
   }
 
   static String oneLine(@Nullable String text) {
-    return text == null
-        ? ""
-        : PrintableOutput.printable(text.strip().replaceAll("\\s*[\\r\\n]+\\s*", " "));
+    return text == null ? "" : Printable.of(text.strip().replaceAll("\\s*[\\r\\n]+\\s*", " "));
   }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -33,11 +34,11 @@ final class FindingsText {
       text.append(text.isEmpty() ? "" : "\n");
       String severity = finding.path("severity").asString("");
       text.append(severity.equals("info") ? "" : severity.toUpperCase(Locale.ROOT) + ": ");
-      text.append(finding.path("title").asString("")).append('\n');
+      text.append(Printable.of(finding.path("title").asString(""))).append('\n');
       paragraph(text, finding.path("why").asString(""));
       paragraph(text, finding.path("remedy").asString(""));
       for (JsonNode action : finding.path("actions")) {
-        text.append(INDENT).append("$ ").append(action.path("command").asString(""));
+        text.append(INDENT).append("$ ").append(Printable.of(action.path("command").asString("")));
         text.append('\n');
       }
     }
@@ -53,7 +54,7 @@ final class FindingsText {
   }
 
   private static void paragraph(StringBuilder text, String words) {
-    for (String line : wrapped(words, WIDTH - INDENT.length())) {
+    for (String line : wrapped(Printable.of(words), WIDTH - INDENT.length())) {
       text.append(INDENT).append(line).append('\n');
     }
   }

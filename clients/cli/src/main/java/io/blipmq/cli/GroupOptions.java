@@ -23,6 +23,7 @@ final class GroupOptions {
       names = "--group",
       required = true,
       paramLabel = "NAME",
+      preprocessor = Converters.Literal.class,
       description = "The consumer group.")
   private String name = "";
 

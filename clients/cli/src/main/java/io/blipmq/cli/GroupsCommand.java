@@ -4,6 +4,7 @@ import io.blipmq.api.Units;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -27,22 +28,26 @@ final class GroupsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<JsonNode> groups = blipmq.api().list("groups", HttpApi.path("groups"));
-    var table = new TextTable("topic", "group", "consumers", "lag", "in flight", "oldest", "");
-    groups.stream()
-        .sorted(Comparator.comparingLong((JsonNode group) -> group.path("lag").asLong()).reversed())
-        .forEachOrdered(group -> {
-          Duration oldest = Duration.ofMillis(group.path("oldest_unsettled_ms").asLong());
-          table.row(
-              group.path("topic").asString(),
-              group.path("group").asString(),
-              group.path("consumers").asLong(),
-              "%,d".formatted(group.path("lag").asLong()),
-              "%,d".formatted(group.path("in_flight").asLong()),
-              oldest.isZero() ? "-" : Units.text(oldest.truncatedTo(ChronoUnit.SECONDS)),
-              group.path("paused").asBoolean() ? "paused" : "");
-        });
-    blipmq.list(groups, table, "no groups yet; sub --group makes one");
+    List<JsonNode> groups = new ArrayList<>();
+    blipmq.api().list("groups", HttpApi.path("groups")).forEach(groups::add);
+    if (!blipmq.json()) {
+      groups.sort(Comparator.comparingLong((JsonNode group) -> -group.path("lag").asLong()));
+    }
+    var listing =
+        new Listing(blipmq, "topic", "group", "consumers", "lag", "in flight", "oldest", "");
+    for (JsonNode group : groups) {
+      Duration oldest = Duration.ofMillis(group.path("oldest_unsettled_ms").asLong());
+      listing.add(
+          group,
+          group.path("topic").asString(),
+          group.path("group").asString(),
+          group.path("consumers").asLong(),
+          "%,d".formatted(group.path("lag").asLong()),
+          "%,d".formatted(group.path("in_flight").asLong()),
+          oldest.isZero() ? "-" : Units.text(oldest.truncatedTo(ChronoUnit.SECONDS)),
+          group.path("paused").asBoolean() ? "paused" : "");
+    }
+    listing.finish("no groups yet; sub --group makes one");
     return ExitCode.OK;
   }
 

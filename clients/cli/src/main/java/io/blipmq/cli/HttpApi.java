@@ -5,15 +5,16 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.client.BrokerHttp;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -54,18 +55,31 @@ final class HttpApi {
     return send("GET", path, Optional.empty());
   }
 
-  /** All elements of a list that comes in pages. */
-  List<JsonNode> list(String member, String path) throws IOException {
-    List<JsonNode> all = new ArrayList<>();
-    Map<String, String> parameters = new TreeMap<>(Map.of("limit", "1000"));
-    JsonNode next;
-    do {
-      JsonNode page = get(query(path, parameters));
-      page.path(member).forEach(all::add);
-      next = page.path("next");
-      parameters.put("after", next.asString(""));
-    } while (!next.isMissingNode());
-    return all;
+  /**
+   * All elements of a list that comes in pages. Each page is fetched when the one before it has
+   * been used; a failure is then an {@link UncheckedIOException}.
+   */
+  Iterable<JsonNode> list(String member, String path) {
+    return () ->
+        Stream.iterate(
+                page(path, Map.of()),
+                Objects::nonNull,
+                page ->
+                    page.has("next")
+                        ? page(path, Map.of("after", page.path("next").asString("")))
+                        : null)
+            .flatMap(page -> page.path(member).valueStream())
+            .iterator();
+  }
+
+  private JsonNode page(String path, Map<String, String> position) {
+    Map<String, String> parameters = new TreeMap<>(position);
+    parameters.put("limit", "1000");
+    try {
+      return get(query(path, parameters));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   JsonNode post(String path, JsonNode body) throws IOException {

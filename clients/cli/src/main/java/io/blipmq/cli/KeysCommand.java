@@ -40,17 +40,18 @@ final class KeysCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<JsonNode> all = blipmq.api().list(KEYS, HttpApi.path(KEYS));
-    var table = new TextTable("name", "publish", "subscribe", "manage", "from");
-    for (JsonNode each : all) {
-      table.row(
+    var listing = new Listing(blipmq, "name", "publish", "subscribe", "watch", "manage", "from");
+    for (JsonNode each : blipmq.api().list(KEYS, HttpApi.path(KEYS))) {
+      listing.add(
+          each,
           each.path("name").asString(),
           patterns(each.path("publish")),
           patterns(each.path("subscribe")),
+          each.path("watch").asBoolean() || each.path("manage").asBoolean() ? "yes" : "no",
           each.path("manage").asBoolean() ? "yes" : "no",
           each.path("configured").asBoolean() ? "configuration" : "added");
     }
-    blipmq.list(all, table, "no API keys: everybody may publish and read");
+    listing.finish("no API keys: everybody may publish and read");
     return ExitCode.OK;
   }
 
@@ -69,6 +70,7 @@ final class KeysCommand implements Callable<Integer> {
         "",
         "Examples:",
         "  blipmq keys add sensor-7 --publish 'sensors/7/#' --subscribe 'commands/7/#'",
+        "  blipmq keys add dashboard --watch",
         "  blipmq keys add ops --manage"
       })
   Integer add(
@@ -84,10 +86,15 @@ final class KeysCommand implements Callable<Integer> {
               paramLabel = "PATTERN",
               description = "Topics to read; may be given many times.")
           @Nullable List<String> subscribe,
+      @Option(names = "--watch", description = "Whether it may see all figures, but no payloads.")
+          boolean watch,
       @Option(names = "--manage", description = "Whether it may manage the broker.") boolean manage)
       throws IOException {
     ObjectNode key = JsonMapper.shared().createObjectNode();
     key.put("name", name).put("manage", manage);
+    if (watch) {
+      key.put("watch", true); // an older broker would refuse the member
+    }
     if (publish != null) {
       publish.forEach(key.putArray("publish")::add);
     }
@@ -130,7 +137,7 @@ final class KeysCommand implements Callable<Integer> {
       @Parameters(
               index = "1",
               paramLabel = "<action>",
-              description = "publish, subscribe or manage.")
+              description = "publish, subscribe, watch or manage.")
           String action,
       @Parameters(
               index = "2",

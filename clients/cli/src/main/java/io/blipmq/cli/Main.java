@@ -2,6 +2,9 @@ package io.blipmq.cli;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.server.ServerMain;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +18,7 @@ public final class Main {
   /** Runs one command and ends the process with its exit code, see docs/cli.md. */
   public static void main(String... arguments) {
     Shell shell = Shell.ofProcess();
-    if (List.of(arguments).stream().anyMatch(argument -> argument.indexOf('\uFFFD') >= 0)) {
+    if (isGarbled(arguments)) {
       Failure.usage(
               "an argument is not UTF-8, or the locale is not; set LC_ALL=C.UTF-8,"
                   + " or publish such bytes from standard input, with - or pubfile")
@@ -44,5 +47,18 @@ public final class Main {
         start.isPresent()
             ? daemon.run(start.get().config(), Map.of(), start.get().checkOnly())
             : CommandLines.of(shell, BlipMQ::connect, daemon).execute(arguments));
+  }
+
+  /** Java replaces bytes that it cannot decode with U+FFFD, which a name may also really have. */
+  private static boolean isGarbled(String... arguments) {
+    if (List.of(arguments).stream().noneMatch(argument -> argument.indexOf('\uFFFD') >= 0)) {
+      return false;
+    }
+    try {
+      String typed = Files.readString(Path.of("/proc/self/cmdline"));
+      return !typed.endsWith(String.join("\0", arguments) + "\0");
+    } catch (IOException e) {
+      return true; // not UTF-8, or no way to tell
+    }
   }
 }

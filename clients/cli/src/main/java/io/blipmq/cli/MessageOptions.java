@@ -6,7 +6,9 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Routing;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -34,6 +36,7 @@ final class MessageOptions {
   @Option(
       names = {"-k", "--key"},
       paramLabel = "KEY",
+      preprocessor = Converters.Literal.class,
       description = "Messages with the same key go to the same partition, in order.")
   private @Nullable String key;
 
@@ -48,8 +51,9 @@ final class MessageOptions {
   @Option(
       names = {"-H", "--header"},
       paramLabel = "NAME=VALUE",
+      preprocessor = Converters.Literal.class,
       description = "A header; repeat the option for several.")
-  private Map<String, String> headers = new LinkedHashMap<>();
+  private List<String> headers = new ArrayList<>();
 
   @Option(
       names = "--delay",
@@ -68,6 +72,7 @@ final class MessageOptions {
   @Option(
       names = "--dedup-id",
       paramLabel = "ID",
+      preprocessor = Converters.Literal.class,
       description = "Do not store the message if the topic has recently had one with this id.")
   private @Nullable String dedupId;
 
@@ -79,6 +84,8 @@ final class MessageOptions {
       description = "How long to wait for the confirmation. Default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ZERO;
 
+  private @Nullable Map<String, String> parsedHeaders;
+
   /** A message with these options and a part of an array, which is not copied. */
   Message message(byte[] array, int start, int length) {
     Message.Builder builder =
@@ -87,7 +94,7 @@ final class MessageOptions {
             .ttlMillis(ttl.toMillis())
             .delayMillis(delay.toMillis())
             .key(key);
-    headers.forEach(builder::header);
+    headers().forEach(builder::header);
     if (at != null) {
       if (!delay.isZero()) {
         throw new CommandException(ExitCode.USAGE, "use --at or --delay, not both");
@@ -101,6 +108,22 @@ final class MessageOptions {
       builder.dedupId(dedupId);
     }
     return builder.build();
+  }
+
+  /** The headers by name; of two with one name, the later one counts. */
+  private Map<String, String> headers() {
+    if (parsedHeaders == null) {
+      parsedHeaders = new LinkedHashMap<>();
+      for (String header : headers) {
+        String[] parts = header.split("=", 2);
+        if (parts.length < 2) {
+          throw new CommandException(
+              ExitCode.USAGE, "--header should be in KEY=VALUE format but was " + header);
+        }
+        parsedHeaders.put(parts[0], parts[1]);
+      }
+    }
+    return parsedHeaders;
   }
 
   Duration timeout() {

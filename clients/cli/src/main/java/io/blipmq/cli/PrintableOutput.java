@@ -1,38 +1,26 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.Printable;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
 
 /**
- * Writes UTF-8 text to a terminal, which would obey the control characters in it: they could set
- * its title, move the cursor or hide a line. They become {@code \}{@code u001b} and the like, as
- * JSON has them; tabs and line feeds stay. One thread.
+ * Writes UTF-8 text to a terminal, with the characters that {@link Printable} finds unsafe escaped.
+ * Tabs and line feeds stay. One thread.
  */
 final class PrintableOutput extends OutputStream {
-  /** The first byte of U+0080 to U+00BF; the first half of these are control characters. */
-  private static final int C2 = 0xc2;
-
   private final OutputStream terminal;
   private final ByteArrayOutputStream printable = new ByteArrayOutputStream();
-  private boolean behindC2;
+
+  /** The bytes so far of a character of two or three bytes; no longer one is unsafe. */
+  private final byte[] pending = new byte[3];
+
+  private int pendingBytes;
 
   PrintableOutput(OutputStream terminal) {
     this.terminal = terminal;
-  }
-
-  /** The same for a text. */
-  static String printable(String text) {
-    var bytes = new ByteArrayOutputStream();
-    try (var out = new PrintableOutput(bytes)) {
-      out.write(text.getBytes(StandardCharsets.UTF_8));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return bytes.toString(StandardCharsets.UTF_8);
   }
 
   @Override
@@ -50,26 +38,23 @@ final class PrintableOutput extends OutputStream {
   }
 
   private void add(int unit) {
-    if (behindC2) {
-      behindC2 = false;
-      if (unit >= 0x80 && unit < 0xa0) {
-        escape(unit);
-        return;
+    if (pendingBytes > 0 && (unit & 0xc0) != 0x80) {
+      printable.write(pending, 0, pendingBytes); // not UTF-8
+      pendingBytes = 0;
+    }
+    pending[pendingBytes++] = (byte) unit;
+    int first = pending[0] & 0xff;
+    int length = first < 0xc2 || first > 0xef ? 1 : first < 0xe0 ? 2 : 3;
+    if (pendingBytes == length) {
+      int character =
+          first < 0x80 ? first : new String(pending, 0, length, StandardCharsets.UTF_8).charAt(0);
+      if (character != '\n' && character != '\t' && Printable.isUnsafe(character)) {
+        printable.writeBytes(Printable.escape(character).getBytes(StandardCharsets.US_ASCII));
+      } else {
+        printable.write(pending, 0, length);
       }
-      printable.write(C2);
+      pendingBytes = 0;
     }
-    if (unit == C2) {
-      behindC2 = true;
-    } else if ((unit < 0x20 && unit != '\n' && unit != '\t') || unit == 0x7f) {
-      escape(unit);
-    } else {
-      printable.write(unit);
-    }
-  }
-
-  private void escape(int unit) {
-    printable.writeBytes(
-        ("\\u00" + HexFormat.of().toHexDigits((byte) unit)).getBytes(StandardCharsets.US_ASCII));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.Printable;
 import io.blipmq.journal.tool.Progress;
 import java.util.Locale;
 
@@ -30,7 +31,7 @@ final class ProgressLine implements Progress, AutoCloseable {
           String.format(
               Locale.ROOT,
               "\r%s: %d%% of %,d bytes",
-              what,
+              Printable.of(what),
               100 * doneBytes / totalBytes,
               totalBytes));
     }

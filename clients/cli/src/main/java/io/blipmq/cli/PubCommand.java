@@ -8,11 +8,13 @@ import io.blipmq.api.Topic;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,11 +34,15 @@ import picocli.CommandLine.Parameters;
       "refused, or you press Ctrl+C, publishing stops, and standard error reports the",
       "first unconfirmed line.",
       "",
+      "--text reads the input as text instead: it converts UTF-16 to UTF-8, and removes",
+      "a byte order mark and the carriage returns of line ends.",
+      "",
       "Examples:",
       "  blipmq pub news/today 'It works.'",
       "  blipmq pub orders -k 4711 -H kind=created '{\"id\":4711}'",
       "  date | blipmq pub clock -",
       "  blipmq pub log --lines /var/log/syslog",
+      "  blipmq pub orders --lines --text from-windows.csv",
       "  tail -F app.log | blipmq pub log --lines --qos 0 -",
       "  blipmq pub reminder --delay 1m 'One minute is over.'",
       "  blipmq pub reminder --at 2030-01-31T09:00 'Good morning.'",
@@ -58,6 +64,16 @@ final class PubCommand implements Callable<Integer> {
 
   @Option(names = "--lines", description = "Each line of the file is a message.")
   private boolean lines;
+
+  @Option(names = "--text", description = "Read the file or standard input as text, see below.")
+  private boolean asText;
+
+  @Option(
+      names = "--encoding",
+      paramLabel = "NAME",
+      converter = Converters.Encoding.class,
+      description = "Read it as text in this encoding, for example windows-1252.")
+  private @Nullable Charset encoding;
 
   @Mixin private MessageOptions options = new MessageOptions();
 
@@ -82,12 +98,15 @@ final class PubCommand implements Callable<Integer> {
   }
 
   private InputStream source(Shell shell) throws IOException {
-    if (text.equals("-")) {
-      return shell.in();
+    if (!lines && !text.equals("-")) {
+      return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
     }
-    return lines
-        ? Files.newInputStream(Path.of(text))
-        : new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
+    InputStream bytes = text.equals("-") ? shell.in() : Files.newInputStream(Path.of(text));
+    return readsText() ? new TextInput(bytes, encoding) : bytes;
+  }
+
+  private boolean readsText() {
+    return asText || encoding != null;
   }
 
   private int publishOne(Topic topic, InputStream source) throws IOException, InterruptedException {
@@ -100,10 +119,16 @@ final class PubCommand implements Callable<Integer> {
 
   private int publishLines(Topic topic, InputStream source) throws IOException {
     Interruption interruption = blipmq.shell().interruption();
+    var notice = new TextNotice(blipmq);
     var publisher =
         new LinePublisher(
             topic,
-            line -> options.message(line.array(), line.start(), line.length()),
+            line -> {
+              if (!readsText()) {
+                notice.check(line);
+              }
+              return options.message(line.array(), line.start(), line.length());
+            },
             interruption);
     LinePublisher.Outcome outcome =
         publisher.publish(new Lines(source, PublishReport.MAX_MESSAGE_BYTES));

@@ -4,6 +4,8 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Topic;
+import io.blipmq.api.internal.Printable;
+import io.blipmq.api.internal.ShellCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -65,7 +67,11 @@ final class PubFileCommand implements Callable<Integer> {
     } catch (BlipException.TooLarge e) {
       throw new CommandException(
           ExitCode.FAILED,
-          path + ": " + e.getMessage() + "; to split it: split -b 1M " + path + " part.",
+          path
+              + ": "
+              + e.getMessage()
+              + "; to split it: "
+              + ShellCommand.of("split -b 1M").argument(path.toString()).argument("part."),
           e);
     }
   }
@@ -107,7 +113,7 @@ final class PubFileCommand implements Callable<Integer> {
               Locale.ROOT,
               "\r%s %s: %d%% of %,d bytes",
               what,
-              path,
+              Printable.of(path.toString()),
               100 * done / Math.max(1, total),
               total);
       blipmq.shell().err().flush();

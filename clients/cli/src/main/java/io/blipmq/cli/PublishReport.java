@@ -54,10 +54,7 @@ final class PublishReport {
           hasOffset
               ? " at partition " + confirmation.partition() + ", offset " + confirmation.offset()
               : "";
-      blipmq
-          .shell()
-          .err()
-          .println(bytes + " bytes in " + topic + where + ", safe in: " + durability);
+      blipmq.tell(bytes + " bytes in " + topic + where + ", safe in: " + durability);
     }
   }
 

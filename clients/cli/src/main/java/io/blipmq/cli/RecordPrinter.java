@@ -1,6 +1,7 @@
 package io.blipmq.cli;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.journal.FoundRecord;
 import io.blipmq.journal.tool.Names;
@@ -24,7 +25,7 @@ final class RecordPrinter {
             "%8d  %-19s  %s%n",
             found.id(),
             RecordType.of(found.content()),
-            describe(found, names)));
+            Printable.of(describe(found, names))));
     if (format != PayloadFormat.NONE
         && found.content() instanceof FoundRecord.Content.Stored(LogRecord record)) {
       for (Message message : messages(record)) {

@@ -1,7 +1,6 @@
 package io.blipmq.cli;
 
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -34,16 +33,16 @@ final class RetainedCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<JsonNode> all = blipmq.api().list(RETAINED, HttpApi.path(RETAINED));
-    var table = new TextTable("topic", "bytes", "since", "expires");
-    for (JsonNode each : all) {
-      table.row(
+    var listing = new Listing(blipmq, "topic", "bytes", "since", "expires");
+    for (JsonNode each : blipmq.api().list(RETAINED, HttpApi.path(RETAINED))) {
+      listing.add(
+          each,
           each.path("topic").asString(),
           TextTable.bytes(each.path("bytes").asLong()),
           each.path("created").asString(),
           each.path("expires").asString("-"));
     }
-    blipmq.list(all, table, "no retained messages");
+    listing.finish("no retained messages");
     return ExitCode.OK;
   }
 

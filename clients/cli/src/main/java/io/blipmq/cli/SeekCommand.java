@@ -59,6 +59,17 @@ final class SeekCommand implements Callable<Integer> {
       look();
       return ExitCode.OK;
     }
+    try {
+      move();
+    } catch (BlipException.NotPermitted e) {
+      // This key may not list groups. Over HTTP, a seek needs only the permission to read.
+      blipmq.api().post(group.path("seek"), position());
+    }
+    blipmq.done(group.json().name("moved").value(true), group + " is moved");
+    return ExitCode.OK;
+  }
+
+  private void move() {
     // None of the group's messages comes here.
     SubscribeOptions options = SubscribeOptions.group(group.name()).withPrefetch(0);
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
@@ -76,14 +87,15 @@ final class SeekCommand implements Callable<Integer> {
         throw e;
       }
     }
-    blipmq.done(group.json().name("moved").value(true), group + " is moved");
-    return ExitCode.OK;
+  }
+
+  private ObjectNode position() {
+    return JsonNodeFactory.instance.objectNode().put("from", to.text());
   }
 
   private void look() throws IOException {
-    ObjectNode body = JsonNodeFactory.instance.objectNode().put("from", to.text());
     JsonNode found =
-        blipmq.api().post(HttpApi.query(group.path("seek"), Map.of("dry_run", "true")), body);
+        blipmq.api().post(HttpApi.query(group.path("seek"), Map.of("dry_run", "true")), position());
     String from =
         found
             .path("from")

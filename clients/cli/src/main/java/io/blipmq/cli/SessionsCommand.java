@@ -2,7 +2,6 @@ package io.blipmq.cli;
 
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -26,17 +25,18 @@ final class SessionsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<JsonNode> all = blipmq.api().list(SESSIONS, HttpApi.path(SESSIONS));
-    var table = new TextTable("client", "queued", "subscriptions", "offline since", "expires");
-    for (JsonNode each : all) {
-      table.row(
+    var listing =
+        new Listing(blipmq, "client", "queued", "subscriptions", "offline since", "expires");
+    for (JsonNode each : blipmq.api().list(SESSIONS, HttpApi.path(SESSIONS))) {
+      listing.add(
+          each,
           each.path("client").asString(),
           "%,d".formatted(each.path("queued").asLong()),
           each.path("subscriptions").size(),
           each.path("since").asString("connected"),
           each.path("expires").asString("-"));
     }
-    blipmq.list(all, table, "no sessions");
+    listing.finish("no sessions");
     return ExitCode.OK;
   }
 

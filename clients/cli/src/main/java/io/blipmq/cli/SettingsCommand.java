@@ -1,8 +1,6 @@
 package io.blipmq.cli;
 
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -33,20 +31,19 @@ final class SettingsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<JsonNode> shown = new ArrayList<>();
-    var table = new TextTable("key", "value", "default", "from");
+    var listing = new Listing(blipmq, "key", "value", "default", "from");
     for (JsonNode each : blipmq.api().get(HttpApi.path("settings")).path("settings")) {
       String source = each.path("source").asString();
       if (all || !source.equals("default")) {
-        shown.add(each);
-        table.row(
+        listing.add(
+            each,
             each.path("key").asString(),
             each.path("value").asString(),
             each.path("default").asString(),
             each.path("origin").asString(source));
       }
     }
-    blipmq.list(shown, table, "all settings are at their defaults; --all shows them");
+    listing.finish("all settings are at their defaults; --all shows them");
     return ExitCode.OK;
   }
 }

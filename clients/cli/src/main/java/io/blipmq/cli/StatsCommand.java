@@ -34,7 +34,7 @@ final class StatsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var report = new StatsReport(blipmq.shell().out());
+    var report = new StatsReport(blipmq.shell());
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
       if (topic != null) {
         report.topic(broker.topics().describe(topic), blipmq.json());

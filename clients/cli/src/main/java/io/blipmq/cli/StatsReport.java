@@ -5,6 +5,7 @@ import io.blipmq.api.PartitionStats;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.Units;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.wire.JsonWriter;
 import io.blipmq.wire.StatsFields;
 import java.io.IOException;
@@ -23,10 +24,15 @@ import java.util.TreeMap;
  * Figures as tables for people or as JSON for programs, with the same names in both. One thread.
  */
 final class StatsReport {
-  private final OutputStream out;
+  /** The broker's own group that tracks which dead letters have been resent. */
+  private static final String RESENDING = "blip-resend";
 
-  StatsReport(OutputStream out) {
-    this.out = out;
+  private final OutputStream out;
+  private final boolean terminal;
+
+  StatsReport(Shell shell) {
+    this.out = shell.out();
+    this.terminal = shell.terminal();
   }
 
   void broker(BrokerStats stats, boolean json) throws IOException {
@@ -49,7 +55,8 @@ final class StatsReport {
         .forEach((name, value) -> text.append(String.format("%-20s%16s%n", name, value)));
     for (SubscriptionStats subscription : stats.subscriptions()) {
       String paused = subscription.paused() ? ", paused" : "";
-      text.append(String.format("%nsubscription %s%s%n", title(subscription), paused));
+      text.append(
+          String.format("%nsubscription %s%s%n", Printable.of(title(subscription)), paused));
       StatsFields.of(subscription)
           .forEach(
               (name, value) -> text.append(String.format("  %-18s%,16d%n", words(name), value)));
@@ -67,7 +74,7 @@ final class StatsReport {
             partition.firstOffset(),
             partition.nextOffset());
       }
-      write("\n" + table);
+      write("\n" + table.text(terminal));
     }
   }
 
@@ -87,7 +94,7 @@ final class StatsReport {
           groups.size(),
           number(groups.stream().mapToLong(SubscriptionStats::lag).max().orElse(0)));
     }
-    write(table.toString());
+    write(table.text(terminal));
   }
 
   /** How far each group is behind, on all of its topics together. */
@@ -117,16 +124,16 @@ final class StatsReport {
           number(parts.stream().mapToLong(SubscriptionStats::inFlight).sum()),
           oldest.isZero() ? "-" : Units.text(oldest.truncatedTo(ChronoUnit.SECONDS)));
     });
-    write("\n" + table);
+    write("\n" + table.text(terminal));
   }
 
   private static String title(SubscriptionStats one) {
     return one.name() + " (" + (one.pattern().isEmpty() ? "MQTT session" : one.pattern()) + ")";
   }
 
-  /** Whether it outlives its consumers; others have a number for a name. */
+  /** Whether it is a user's and outlives its consumers; others have a number for a name. */
   private static boolean isGroup(SubscriptionStats subscription) {
-    return !subscription.name().startsWith("#");
+    return !subscription.name().startsWith("#") && !subscription.name().equals(RESENDING);
   }
 
   private static String number(long number) {

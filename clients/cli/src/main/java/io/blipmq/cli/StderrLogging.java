@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.Printable;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
@@ -33,12 +34,24 @@ public final class StderrLogging implements SLF4JServiceProvider {
 
   /** Chooses this kind of logging, unless the arguments start the daemon. */
   static void use(String... arguments) {
-    if (List.of(arguments).contains("start")) {
+    if (startsDaemon(List.of(arguments))) {
       return;
     }
     System.setProperty("slf4j.provider", StderrLogging.class.getName());
     System.setProperty("slf4j.internal.verbosity", "ERROR");
     System.setProperty(LEVEL, List.of(arguments).contains("--debug") ? "DEBUG" : "WARN");
+  }
+
+  /** Whether the command is {@code start}, and not a topic or message of that name. */
+  static boolean startsDaemon(List<String> arguments) {
+    int start = arguments.indexOf("start");
+    for (int i = 0; i < start; i++) {
+      boolean isValue = i > 0 && arguments.get(i - 1).matches("--(addr|connect-timeout)");
+      if (!isValue && !arguments.get(i).startsWith("-")) {
+        return false;
+      }
+    }
+    return start >= 0;
   }
 
   @Override
@@ -117,7 +130,8 @@ public final class StderrLogging implements SLF4JServiceProvider {
         String pattern,
         Object @Nullable [] arguments,
         @Nullable Throwable error) {
-      String text = MessageFormatter.basicArrayFormat(pattern, arguments);
+      String text =
+          Printable.of(String.valueOf(MessageFormatter.basicArrayFormat(pattern, arguments)));
       PrintStream err = System.err;
       err.println("blipmq: " + level.toString().toLowerCase(Locale.ROOT) + ": " + text);
       if (error != null && least == Level.DEBUG) {

@@ -76,7 +76,11 @@ final class SubCommand implements Callable<Integer> {
       description = "Stop when no message has come for this long, for example 5s.")
   private Duration patience = FOR_EVER;
 
-  @Option(names = "--group", paramLabel = "NAME", description = "The consumer group.")
+  @Option(
+      names = "--group",
+      paramLabel = "NAME",
+      preprocessor = Converters.Literal.class,
+      description = "The consumer group.")
   private @Nullable String group;
 
   @Option(

@@ -1,15 +1,17 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
 /**
- * Rows of cells in columns as wide as their widest cell; the first is set left, numbers right. A
- * name that would make the table wider than a terminal gets a line of its own.
+ * Rows of cells in columns as wide as their widest cell; the first is set left, numbers right.
+ * Control characters in cells are escaped, so that each row is one line.
  */
 final class TextTable {
   private static final int TERMINAL = 80;
+  private static final int MIN_NAME = 12;
   private static final String GAP = "  ";
   private static final String UNITS = " KMGTPE";
 
@@ -36,29 +38,35 @@ final class TextTable {
   void row(Object... cells) {
     String[] texts = new String[cells.length];
     for (int i = 0; i < cells.length; i++) {
-      texts[i] = cells[i].toString();
+      texts[i] = Printable.of(cells[i].toString());
     }
     rows.add(texts);
   }
 
-  @Override
-  public String toString() {
+  /**
+   * The table as lines.
+   *
+   * @param terminal whether a name that is too long for the screen may get a line of its own
+   */
+  String text(boolean terminal) {
     int[] widths = new int[rows.getFirst().length];
     int others = 0;
     for (int i = 1; i < widths.length; i++) {
       widths[i] = width(i, Integer.MAX_VALUE);
       others += GAP.length() + widths[i];
     }
-    widths[0] = width(0, Math.max(rows.getFirst()[0].length(), TERMINAL - others));
+    // A break helps only where the other columns leave room for most names.
+    boolean breaks = terminal && TERMINAL - others >= MIN_NAME;
+    widths[0] = width(0, breaks ? TERMINAL - others : TERMINAL);
     var text = new StringBuilder();
     for (String[] row : rows) {
       text.append(row[0]);
       int used = row[0].length();
-      if (used > widths[0]) {
+      if (breaks && used > widths[0]) {
         text.append('\n');
         used = 0;
       }
-      text.repeat(' ', widths[0] - used);
+      text.repeat(' ', Math.max(0, widths[0] - used));
       for (int i = 1; i < widths.length; i++) {
         text.append(GAP).repeat(' ', widths[i] - row[i].length()).append(row[i]);
       }

@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.Printable;
 import io.blipmq.cli.StyledLine.Style;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,9 +62,7 @@ record TopTable(String title, List<String> heads, List<Row> rows) {
     List<StyledLine> lines = new ArrayList<>();
     lines.add(new StyledLine(Style.BAR, line(title, heads, name)));
     for (Row row : rows) {
-      lines.add(
-          new StyledLine(
-              row.style(), line(PrintableOutput.printable(row.name()), row.numbers(), name)));
+      lines.add(new StyledLine(row.style(), line(Printable.of(row.name()), row.numbers(), name)));
     }
     if (rows.isEmpty()) {
       lines.add(StyledLine.plain("None."));

@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.Printable;
 import io.blipmq.cli.StyledLine.Style;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -142,7 +143,7 @@ final class TopView {
           Style.BAR, "Names begin with: " + typed + "_   Enter, or Esc to cancel");
     }
     if (!failure.isEmpty()) {
-      return new StyledLine(Style.ERROR, PrintableOutput.printable(failure));
+      return new StyledLine(Style.ERROR, Printable.of(failure));
     }
     return new StyledLine(paused ? Style.WARNING : Style.FAINT, paused ? "PAUSED  " + KEYS : KEYS);
   }
@@ -267,7 +268,7 @@ final class TopView {
   }
 
   private static String text(JsonNode node, String name) {
-    return PrintableOutput.printable(node.path(name).asString(""));
+    return Printable.of(node.path(name).asString(""));
   }
 
   private static String cut(String text, int width) {

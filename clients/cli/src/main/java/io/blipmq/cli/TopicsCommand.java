@@ -37,7 +37,7 @@ final class TopicsCommand implements Callable<Integer> {
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
       topics = broker.topics().list();
     }
-    var report = new StatsReport(blipmq.shell().out());
+    var report = new StatsReport(blipmq.shell());
     if (blipmq.json()) {
       report.topicsAsJson(topics);
     } else if (!topics.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.ShellCommand;
 import io.blipmq.journal.DamagedStretch;
 import io.blipmq.journal.OfflineFolder;
 import java.nio.file.Path;
@@ -29,13 +30,12 @@ final class WalDamages {
           .err()
           .printf(
               Locale.ROOT,
-              "blipmq: segment %s cannot be read at %d, %d bytes, from record %d on; see: blipmq"
-                  + " wal verify %s%n",
+              "blipmq: segment %s cannot be read at %d, %d bytes, from record %d on; see: %s%n",
               OfflineFolder.fileName(stretch.segment()),
               stretch.from(),
               stretch.to() - stretch.from(),
               stretch.firstLostId(),
-              folder);
+              ShellCommand.of("blipmq wal verify").argument(folder.toString()));
     }
   }
 

@@ -26,14 +26,10 @@ final class WalFolder {
     try {
       OfflineJournal journal = OfflineJournal.open(path);
       if (!journal.isLocked()) {
-        blipmq
-            .shell()
-            .err()
-            .println(
-                "blipmq: "
-                    + path
-                    + " may only be read, so a broker could not be kept out of it; if one runs on"
-                    + " it elsewhere, what follows may be wrong");
+        blipmq.warn(
+            path
+                + " may only be read, so a broker could not be kept out of it; if one runs on"
+                + " it elsewhere, what follows may be wrong");
       }
       return journal;
     } catch (FileSystemException e) {

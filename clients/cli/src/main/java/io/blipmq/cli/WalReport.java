@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.Printable;
 import io.blipmq.journal.Damage;
 import io.blipmq.journal.IndexState;
 import io.blipmq.journal.OfflineFolder;
@@ -48,7 +49,7 @@ final class WalReport {
           index(segment.index()),
           segment.damages());
     }
-    write(table.toString());
+    write(table.text(false));
     for (Damage damage : inspection.setAside()) {
       line(String.format(Locale.ROOT, "set aside: %s (%s)", damage.file(), damage.lost()));
     }
@@ -138,7 +139,7 @@ final class WalReport {
               finding.firstLostId() + finding.lostRecords() - 1));
     }
     if (!finding.apparent().isEmpty()) {
-      text.append("; it seems to have been: ").append(finding.apparent());
+      text.append("; it seems to have been: ").append(Printable.of(finding.apparent()));
     }
     return text.toString();
   }
@@ -158,7 +159,7 @@ final class WalReport {
                 Locale.ROOT,
                 "topic %s, partition %d: offsets %d to %d are lost, if they were published at QoS"
                     + " 1",
-                lost.topic(),
+                Printable.of(lost.topic()),
                 lost.partition(),
                 lost.from(),
                 lost.to()));

@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.ShellCommand;
 import io.blipmq.journal.tool.Inspection;
 import io.blipmq.journal.tool.OfflineJournal;
 import java.io.IOException;
@@ -42,8 +43,12 @@ final class WalVerifyCommand implements Callable<Integer> {
                 + inspection.moreFindings();
         throw new CommandException(
             ExitCode.FAILED,
-            "the journal in %s is damaged in %d %s; restore the folder from a backup, or go on without what is lost: blipmq wal repair %s"
-                .formatted(folder.path(), places, places == 1 ? "place" : "places", folder.path()));
+            "the journal in %s is damaged in %d %s; restore the folder from a backup, or go on without what is lost: %s"
+                .formatted(
+                    folder.path(),
+                    places,
+                    places == 1 ? "place" : "places",
+                    ShellCommand.of("blipmq wal repair").argument(folder.path().toString())));
       }
     }
     return ExitCode.OK;

@@ -70,6 +70,32 @@ final class LookAfterCommandsIT {
   }
 
   @Test
+  void aKeyAsAFileLeavesItWorksAndIsNeverPrinted() {
+    for (String command : new String[] {"groups", "stats"}) {
+      Run saved = as("\uFEFFroot\r\n");
+      Run twoLines = as("root\nsecond");
+
+      assertThat(saved.exit(command)).as(saved.errText()).isZero();
+      assertThat(twoLines.exit(command, "--debug")).isEqualTo(ExitCode.DENIED);
+
+      assertThat(twoLines.errText()).contains("invalid API key").doesNotContain("second");
+    }
+  }
+
+  @Test
+  void aKeyThatMayOnlyReadMovesItsGroupAndMakesNone() {
+    String key = run("keys add reader --subscribe orders").strip();
+    run("pub orders a");
+    run("sub orders --group billing --count 1");
+
+    assertThat(as(key).exit("seek", "orders", "--group", "billing", "--to", "earliest")).isZero();
+    assertThat(as(key).exit("seek", "orders", "--group", "bilking", "--to", "earliest"))
+        .isEqualTo(ExitCode.FAILED);
+
+    assertThat(run("groups --json").lines()).singleElement().asString().contains("\"lag\":1,");
+  }
+
+  @Test
   void connectionsAreShownAndClosed() throws InterruptedException {
     ConnectOptions options = ConnectOptions.to("127.0.0.1:" + server.port()).withApiKey("root");
     try (BlipMQ client = BlipMQ.connect(options)) {

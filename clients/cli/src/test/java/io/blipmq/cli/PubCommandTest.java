@@ -150,7 +150,9 @@ final class PubCommandTest {
     assertThat(run.exit("pub", "demo", "--lines", "-", "-v")).isEqualTo(ExitCode.OK);
 
     assertThat(texts()).containsExactly("one\r", "", " three ", "last");
-    assertThat(run.errText()).startsWith("4 of 4 lines confirmed in ");
+    assertThat(run.errText())
+        .startsWith("blipmq: line 1 has a carriage return; ")
+        .contains("\n4 of 4 lines confirmed in ");
   }
 
   @Test

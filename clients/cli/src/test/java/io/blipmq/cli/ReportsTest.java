@@ -97,6 +97,7 @@ final class ReportsTest {
             new Rates(999_999, 9_999_999),
             orders.subscriptions()));
     Run run = Run.with(broker);
+    run.terminal = true;
 
     assertThat(run.exit("topics")).isZero();
     assertThat(run.exit("stats")).isZero();

@@ -102,6 +102,16 @@ final class TerminalTest {
   }
 
   @Test
+  void norDoOverridesOfTheDirectionOfText() throws InterruptedException {
+    broker.topic("t").publish("\u202eab \u20ac \ud83d\ude00");
+    Run run = person();
+
+    assertThat(run.exit("sub", "t", "--from", "earliest", "--wait", "0")).isZero();
+
+    assertThat(run.outText()).isEqualTo("\\u202eab \u20ac \ud83d\ude00\n");
+  }
+
+  @Test
   void rawIsRawThereToo() throws InterruptedException {
     broker.topic("t").publish("\u001b[1m");
     Run run = person();

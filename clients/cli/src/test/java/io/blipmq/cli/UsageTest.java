@@ -59,6 +59,9 @@ final class UsageTest {
         "unsub a|Missing required option: '--group=NAME'",
         "seek a --group g|Missing required option: '--to=WHERE'",
         "seek a --group g --to never|'never' is no position; use earliest",
+        "seek a --group g --to time:1896094800|looks like seconds since 1970",
+        "pub a b --at 20300131|looks like a date",
+        "pub a - --encoding ansi|'ansi' is no known encoding",
         "resend a|Missing required option: '--group=NAME'",
         "wal|no command; use one of ls, verify, dump, repair, export, help",
         "wal ls|Missing required parameter: '<folder>'",
@@ -218,6 +221,12 @@ final class UsageTest {
     assertThat(run.errText())
         .isEqualTo(
             "{\"error\":\"queue full\",\"code\":429,\"message\":\"words in lines\",\"exit\":1}\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"start,true", "--debug --addr h start,true", "sub start,false", "topics,false"})
+  void onlyTheCommandStartGetsTheLogOfTheDaemon(String arguments, boolean daemon) {
+    assertThat(StderrLogging.startsDaemon(List.of(arguments.split(" ")))).isEqualTo(daemon);
   }
 
   @Test

@@ -51,6 +51,11 @@ public final class BrokerHttp {
    * @throws BlipException.InvalidRequest if the address or a file for TLS is not right
    */
   public static BrokerHttp to(ConnectOptions options) {
+    // The JDK would refuse such a header with an exception that shows the key.
+    if (options.apiKey().filter(key -> key.chars().anyMatch(Character::isISOControl)).isPresent()) {
+      throw new BlipException.Unauthenticated(
+          "invalid API key: it has a line break or another control character");
+    }
     return new BrokerHttp(options);
   }
 

@@ -12,6 +12,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * When the launcher builds, and what it shows meanwhile: in a checkout of its own, with a JDK and a
@@ -109,6 +111,43 @@ final class LauncherSystemTest {
 
     assertThat(runOnATerminal("./blipmq stats")).startsWith("java: ");
     assertThat(builds()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "''|-Xmx1048576k",
+        "128m|-Xmx131072k",
+        "1GB|-Xmx1048576k",
+        "1.5 GiB|-Xmx1572864k",
+        "0,5Gi|-Xmx524288k",
+        "'0512 MB\r'|-Xmx524288k",
+        "268435456|-Xmx262144k",
+        "12.5 %|-XX:MaxRAMPercentage=12.500",
+      })
+  void theHeapIsReadAsOtherSizesAre(String heap, String flag) throws Exception {
+    built(false);
+
+    assertThat(run("env", "BLIPMQ_HEAP=" + heap, "./blipmq", "start")).contains(" " + flag + " ");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "512|has no unit",
+        "1,024M|has a comma that could separate thousands or decimals",
+        "150%|is not between 0% and 100%",
+        "1k|is too small",
+        "much|is no size",
+      })
+  void aWrongHeapIsRefusedWithItsCause(String heap, String cause) throws Exception {
+    built(false);
+
+    assertThat(run("env", "BLIPMQ_HEAP=" + heap, "sh", "-c", "./blipmq start; echo $?"))
+        .isEqualTo(
+            "blipmq: BLIPMQ_HEAP: '%s' %s; write for example 512M, 4G or 50%%\n2\n", heap, cause);
   }
 
   @Test
