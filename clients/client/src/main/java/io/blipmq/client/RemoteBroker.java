@@ -6,6 +6,7 @@ import io.blipmq.api.BrokerStats;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.PublishOptions;
+import io.blipmq.api.Schedules;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.TopicName;
@@ -82,6 +83,11 @@ final class RemoteBroker implements BlipMQ {
   @Override
   public Topics topics() {
     return topics;
+  }
+
+  @Override
+  public Schedules schedules() {
+    return new RemoteSchedules(clientSession);
   }
 
   @Override

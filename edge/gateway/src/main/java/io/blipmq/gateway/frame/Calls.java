@@ -6,6 +6,7 @@ import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Audit;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.wire.ClientFrame;
+import io.blipmq.wire.ScheduleTags;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.Tags;
 import java.util.ArrayList;
@@ -34,9 +35,17 @@ record Calls(Broker broker, Access access, Audit audit, ClientConnection connect
     return frames;
   }
 
+  private ScheduleCalls schedules() {
+    return new ScheduleCalls(broker.schedules(), access, audit, connection);
+  }
+
   private List<Tags> run(String operation, Tags arguments) {
     return switch (operation) {
       case "ping" -> List.of(arguments.knowing());
+      case ScheduleTags.DECLARE -> schedules().declare(arguments);
+      case ScheduleTags.DELETE -> schedules().delete(arguments);
+      case ScheduleTags.FIND -> schedules().find(arguments);
+      case ScheduleTags.LIST -> schedules().list(arguments);
       default ->
           throw new BlipException.InvalidRequest(
               "this broker does not support "

@@ -6,13 +6,12 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
+import io.blipmq.api.Units;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog.AppendListener;
 import io.blipmq.core.timer.Timeout;
-import java.time.DateTimeException;
 import java.time.Duration;
-import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -107,12 +106,14 @@ public final class DelayedMessages {
       return message;
     }
     try {
-      long dueMillis = OffsetDateTime.parse(time).toInstant().toEpochMilli();
+      long dueMillis = Units.time(time).toEpochMilli();
       return message.toBuilder()
           .headers(message.headers().without(Message.DELIVER_AT))
           .delayMillis(Math.max(nowMillis, dueMillis) - nowMillis)
           .build();
-    } catch (DateTimeException | ArithmeticException e) {
+    } catch (BlipException.InvalidRequest e) {
+      throw new BlipException.InvalidRequest("the delivery time: " + e.getMessage());
+    } catch (ArithmeticException e) {
       throw new BlipException.InvalidRequest(
           "the delivery time is \"%.64s\"; use one like 2030-01-31T09:00:00Z".formatted(time));
     }

@@ -64,6 +64,11 @@ public abstract class PartitionReader {
    */
   protected abstract long readTo();
 
+  /** Whether it has read and settled everything. Any thread. */
+  protected boolean isCaughtUp() {
+    return false;
+  }
+
   /** Whether it may still ask the log for something between two offsets, both included. */
   protected abstract boolean needs(long first, long last);
 

@@ -41,6 +41,14 @@ public abstract class ApiContracts {
   }
 
   @Nested
+  final class Scheduling extends ScheduleContract {
+    @Override
+    protected BlipMQ open() {
+      return ApiContracts.this.open();
+    }
+  }
+
+  @Nested
   final class Requests extends RequestContract {
     @Override
     protected BlipMQ open() {
