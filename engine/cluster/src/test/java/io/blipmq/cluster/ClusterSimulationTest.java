@@ -20,7 +20,7 @@ final class ClusterSimulationTest {
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
 
   @Test
-  @Timeout(value = 6, unit = TimeUnit.HOURS)
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void keepsItsPromisesInRandomHistories() {
     Long only = Long.getLong("blipmq.seed");
     long from = Long.getLong("blipmq.seeds", 0);

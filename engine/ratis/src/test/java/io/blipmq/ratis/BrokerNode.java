@@ -1,7 +1,7 @@
 package io.blipmq.ratis;
 
+import static io.blipmq.ratis.Nodes.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Durability;

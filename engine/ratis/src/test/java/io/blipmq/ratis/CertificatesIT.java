@@ -1,8 +1,8 @@
 package io.blipmq.ratis;
 
+import static io.blipmq.ratis.Nodes.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.ClusterConfig.Tls;

@@ -1,5 +1,6 @@
 package io.blipmq.ratis;
 
+import static io.blipmq.ratis.Nodes.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.cluster.Change;
@@ -8,14 +9,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,11 +43,7 @@ class ClusterNodeIT {
 
   @AfterEach
   void close() {
-    nodes.forEach(BrokerNode::close);
-  }
-
-  private static ConditionFactory await() {
-    return Awaitility.await().atMost(Duration.ofSeconds(40));
+    Nodes.closeAll(nodes, BrokerNode::close);
   }
 
   private BrokerNode leader() {

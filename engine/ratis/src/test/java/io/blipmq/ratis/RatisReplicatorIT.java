@@ -1,16 +1,15 @@
 package io.blipmq.ratis;
 
+import static io.blipmq.ratis.Nodes.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.blipmq.cluster.Change;
 import io.blipmq.cluster.Member;
 import io.blipmq.cluster.Standing.Role;
+import io.blipmq.testkit.daemon.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,7 @@ class RatisReplicatorIT {
   private final List<TestNode> nodes = new ArrayList<>();
 
   @BeforeEach
-  void start() throws IOException {
+  void start() {
     List<Member> members = members("a", "b", "c");
     for (Member member : members) {
       nodes.add(new TestNode(member.node(), members, folder, Optional.empty()));
@@ -49,21 +49,11 @@ class RatisReplicatorIT {
 
   @AfterEach
   void close() {
-    nodes.forEach(TestNode::close);
+    Nodes.closeAll(nodes, TestNode::close);
   }
 
-  static List<Member> members(String... names) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    List<Member> members = new ArrayList<>();
-    for (String name : names) {
-      var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-      sockets.add(socket);
-      members.add(new Member(name, "127.0.0.1:" + socket.getLocalPort()));
-    }
-    for (ServerSocket socket : sockets) {
-      socket.close();
-    }
-    return members;
+  static List<Member> members(String... names) {
+    return Stream.of(names).map(name -> new Member(name, "127.0.0.1:" + Ports.reserve())).toList();
   }
 
   private TestNode leader() {
@@ -172,7 +162,6 @@ class RatisReplicatorIT {
 
   private static void changeUntil(TestNode asked, Change wanted, BooleanSupplier done) {
     await()
-        .atMost(Duration.ofSeconds(40))
         .until(() ->
             done.getAsBoolean() || asked.replicator.change(wanted).handle((_, _) -> false).join());
   }

@@ -3,9 +3,9 @@ package io.blipmq.stress;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.testkit.daemon.DaemonProcess;
+import io.blipmq.testkit.daemon.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -27,15 +27,9 @@ final class BrokerProcess extends DaemonProcess {
   BrokerProcess(Path folder, Path jar) {
     super(folder, jar, Duration.ofMinutes(10));
     this.folder = folder;
-    try (ServerSocket first = new ServerSocket(0);
-        ServerSocket second = new ServerSocket(0);
-        ServerSocket third = new ServerSocket(0)) {
-      sparePort = third.getLocalPort();
-      settings().put("PORT", Integer.toString(first.getLocalPort()));
-      settings().put("METRICS_PORT", Integer.toString(second.getLocalPort()));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    sparePort = Ports.reserve();
+    settings().put("PORT", Integer.toString(Ports.reserve()));
+    settings().put("METRICS_PORT", Integer.toString(Ports.reserve()));
     settings().put("BIND_ADDR", "127.0.0.1");
     settings().put("METRICS_ADDR", "127.0.0.1");
     settings().put("WAL_PATH", folder.resolve("wal").toString());

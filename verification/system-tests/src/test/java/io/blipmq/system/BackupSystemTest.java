@@ -38,22 +38,19 @@ final class BackupSystemTest {
   }
 
   /** A command for a broker; what it says on standard error is for a person. */
-  private Daemon command(Daemon broker, String... command) throws IOException {
+  private Daemon command(int port, String... command) throws IOException {
     Path place = Files.createTempDirectory(folder, "command");
-    return Daemon.in(place)
-        .with("BLIPMQ_ADDR", "127.0.0.1:" + broker.port())
-        .running(command)
-        .launch();
+    return Daemon.in(place).with("BLIPMQ_ADDR", "127.0.0.1:" + port).running(command).launch();
   }
 
   private void succeeds(Daemon broker, String... command) throws Exception {
-    try (Daemon running = command(broker, command)) {
+    try (Daemon running = command(broker.port(), command)) {
       assertThat(running.exitCode()).as(running.errors()).isZero();
     }
   }
 
   private String fails(int exitCode, Daemon broker, String... command) throws Exception {
-    try (Daemon running = command(broker, command)) {
+    try (Daemon running = command(broker.port(), command)) {
       assertThat(running.exitCode()).as(running.errors()).isEqualTo(exitCode);
       return running.errors();
     }
@@ -129,17 +126,16 @@ final class BackupSystemTest {
     Path backup = folder.resolve("backup");
     try (Daemon broker = broker("wal").start()) {
       try (BlipMQ client = broker.client()) {
-        for (int i = 0; i < 100; i++) {
+        for (int i = 0; i < 10; i++) {
           client.topic("t").publish("x".repeat(900_000));
         }
       }
-      try (Daemon killed = command(broker, "backup", backup.toString())) {
-        Awaitility.await()
-            .pollInterval(Duration.ofMillis(1))
-            .until(() -> Files.exists(backup.resolve("incoming")));
+      try (StallingProxy proxy = StallingProxy.open(broker.port(), 4_000_000);
+          Daemon killed = command(proxy.port(), "backup", backup.toString())) {
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(proxy::hasStalled);
         killed.kill();
       }
-      assumeTrue(Files.exists(backup.resolve("incomplete")), "it was faster than the kill");
+      assertThat(backup.resolve("incomplete")).exists();
       try (Daemon early = broker("backup").launch()) {
         assertThat(early.exitCode()).isEqualTo(1);
         assertThat(early.errors()).contains("incomplete");

@@ -1,7 +1,6 @@
 package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
@@ -12,9 +11,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.connectors.bridge.Bridge;
 import io.blipmq.connectors.bridge.BridgeOptions;
 import io.blipmq.connectors.bridge.Remote;
-import java.io.IOException;
-import java.net.ServerSocket;
-import java.nio.file.Files;
+import io.blipmq.testkit.daemon.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,15 +23,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
-import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Bridges under load whose brokers are killed in turn: nothing confirmed is lost, the messages of
- * each key arrive in order, and nothing goes round in a circle.
+ * A bridge in a program, under load, whose two brokers are killed in turn: nothing confirmed is
+ * lost, the messages of each key arrive in order, and nothing goes round in a circle. {@code
+ * bridge-kill-loop.sh} kills the bridge itself, and mosquitto.
  */
 @Timeout(900)
 final class BridgeKillSystemTest {
@@ -97,14 +94,8 @@ final class BridgeKillSystemTest {
     }
   }
 
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    }
-  }
-
-  private static Daemon daemon(Path folder) throws IOException {
-    return Daemon.in(folder).with("PORT", Integer.toString(freePort())).start();
+  private static Daemon daemon(Path folder) {
+    return Daemon.in(folder).with("PORT", Integer.toString(Ports.reserve())).start();
   }
 
   @Test
@@ -135,65 +126,6 @@ final class BridgeKillSystemTest {
         checkArrived(near, "down/t", down.stop());
         checkArrived(far, "both", both.stop());
       }
-    }
-  }
-
-  @Test
-  void betweenADaemonAndMosquitto() throws Exception {
-    assumeTrue(Programs.exists("mosquitto", "-h"), "no mosquitto: apt install mosquitto");
-    int port = freePort();
-    Path configuration = farFolder.resolve("mosquitto.conf");
-    Files.writeString(
-        configuration,
-        """
-        listener %d 127.0.0.1
-        allow_anonymous true
-        persistence true
-        persistence_location %s/
-        max_queued_messages 0
-        user root
-        """
-            .formatted(port, farFolder));
-    String[] mosquitto = {"mosquitto", "-c", configuration.toString()};
-    Running far = Running.of(farFolder, mosquitto);
-    try (Daemon near = daemon(nearFolder);
-        BlipMQ own = near.client();
-        LastingClient reader = new LastingClient(port, "reader");
-        LastingClient writer = new LastingClient(port, "writer")) {
-      reader.connect();
-      reader.subscribe("up/#", 1);
-      writer.connect();
-      BridgeOptions options =
-          new BridgeOptions(
-              "edge", Remote.Mqtt.at("127.0.0.1", port), List.of("up/#"), List.of("#"));
-      try (Bridge bridge = Bridge.start(own, options);
-          Writer up = new Writer(near.client(), "up/t")) {
-        Awaitility.await().atMost(LONG).until(() -> bridge.stats().connected());
-        writer.publishAsLongAsOpen("down/t", 1);
-        for (int kill = 1; kill <= KILLS; kill++) {
-          int messages = kill * MESSAGES;
-          up.await(messages);
-          Awaitility.await().atMost(LONG).until(() -> writer.completed() >= messages / 2);
-          if (kill % 2 == 0) {
-            near.kill();
-            near.start();
-          } else {
-            // It writes its messages to disk only when it is asked to end.
-            far.end();
-            far = Running.of(farFolder, mosquitto);
-          }
-        }
-        Set<Integer> sent = up.stop();
-        Awaitility.await()
-            .atMost(LONG)
-            .untilAsserted(() -> assertThat(reader.got()).containsAll(sent));
-        checkOrder(reader.got().stream().collect(Collectors.groupingBy(each -> each % KEYS)));
-        List<Integer> all = writer.stopPublishing();
-        Awaitility.await().atMost(LONG).until(() -> writer.completed() >= all.size());
-        checkArrived(near, "down/t", new TreeSet<>(all));
-      }
-    } finally {
-      far.close();
     }
   }
 

@@ -7,18 +7,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Each screen of the console with a busy broker behind it, as a picture in {@code target/console};
- * {@code verification/scripts/screenshots.sh} puts them elsewhere.
+ * Opens each screen of the console with a busy broker behind it. For {@code
+ * verification/scripts/screenshots.sh} it also saves pictures, in the folder {@code
+ * -Dblipmq.pictures}.
  */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class ConsolePicturesSystemTest {
-  private static final Path PICTURES =
-      Path.of(System.getProperty("blipmq.pictures", "target/console"));
+  private static final @Nullable String PICTURES = System.getProperty("blipmq.pictures");
 
   /** How long the broker is busy before the pictures are taken: charts need some time. */
   private static final int SECONDS = Integer.getInteger("blipmq.pictures.after", 5);
@@ -62,7 +63,6 @@ final class ConsolePicturesSystemTest {
 
   @Test
   void showsEachScreen() throws Exception {
-    Files.createDirectories(PICTURES);
     try (Browser browser = Browser.open(folder);
         Daemon daemon = Daemon.in(folder).with("BLIPMQ_CONNECTORS_WEBHOOKS", WEBHOOK).start();
         BusyShop shop = BusyShop.open(daemon)) {
@@ -72,16 +72,23 @@ final class ConsolePicturesSystemTest {
       for (Screen screen : SCREENS) {
         browser.look(1280, 800, false);
         window.go(screen.address()).see(screen.text());
-        Files.write(PICTURES.resolve(screen.name() + ".png"), window.picture());
-        if (screen.variants()) {
-          browser.look(1280, 800, true);
-          Files.write(PICTURES.resolve(screen.name() + "-dark.png"), window.picture());
-          browser.look(390, 844, false);
-          Files.write(PICTURES.resolve(screen.name() + "-narrow.png"), window.picture());
+        if (PICTURES != null) {
+          savePictures(screen, browser, window, Files.createDirectories(Path.of(PICTURES)));
         }
       }
       shop.expectBusy();
       assertThat(browser.complaints()).isEmpty();
+    }
+  }
+
+  private static void savePictures(Screen screen, Browser browser, ConsoleWindow window, Path into)
+      throws Exception {
+    Files.write(into.resolve(screen.name() + ".png"), window.picture());
+    if (screen.variants()) {
+      browser.look(1280, 800, true);
+      Files.write(into.resolve(screen.name() + "-dark.png"), window.picture());
+      browser.look(390, 844, false);
+      Files.write(into.resolve(screen.name() + "-narrow.png"), window.picture());
     }
   }
 }

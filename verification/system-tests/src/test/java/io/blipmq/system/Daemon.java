@@ -32,7 +32,23 @@ final class Daemon extends DaemonProcess {
 
   /** Not started yet; the journal and the output go to that folder. */
   static Daemon in(Path folder) {
+    Daemon daemon = cold(folder);
+    daemon.jvmFlags().addAll(QuickStart.daemonFlags());
+    return daemon;
+  }
+
+  /** Like {@link #in}, without the flags of {@link QuickStart}. */
+  static Daemon cold(Path folder) {
     return new Daemon(folder);
+  }
+
+  /** Makes the permissions of files apply to it, even if the tests run as root. */
+  Daemon unprivileged() {
+    if ("root".equals(System.getProperty("user.name"))) {
+      wrapper()
+          .addAll(List.of("setpriv", "--inh-caps=-dac_override", "--bounding-set=-dac_override"));
+    }
+    return this;
   }
 
   Daemon with(String variable, String value) {
@@ -49,6 +65,7 @@ final class Daemon extends DaemonProcess {
 
   /** Runs another command than start. */
   Daemon running(String... command) {
+    jvmFlags().replaceAll(flag -> flag.replace(QuickStart.DAEMON, QuickStart.COMMAND));
     arguments().clear();
     arguments().addAll(List.of(command));
     return this;

@@ -87,7 +87,8 @@ final class DocumentationSystemTest {
     Files.createDirectories(home.resolve(".local/bin"));
     Path command = home.resolve("blipmq");
     // With -v, because a terminal gets those words too.
-    String java = "'" + java() + "' -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
+    String java =
+        "'" + java() + "' -XX:+UseSerialGC '" + String.join("' '", QuickStart.commandFlags()) + "'";
     Files.writeString(
         command, "#!/bin/sh\nexec " + java + " -jar '" + Daemon.jar() + "' -v \"$@\"\n");
     assertThat(command.toFile().setExecutable(true)).isTrue();

@@ -8,7 +8,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
-import java.net.ServerSocket;
+import io.blipmq.testkit.daemon.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,10 +38,7 @@ class KillSystemTest {
   @Test
   @Timeout(110)
   void nothingConfirmedIsLostAndNothingSettledComesBack() throws Exception {
-    int port;
-    try (ServerSocket socket = new ServerSocket(0)) {
-      port = socket.getLocalPort();
-    }
+    int port = Ports.reserve();
     try (Daemon daemon = Daemon.in(folder).with("PORT", Integer.toString(port)).start();
         BlipMQ publisher = daemon.client();
         BlipMQ one = daemon.client();

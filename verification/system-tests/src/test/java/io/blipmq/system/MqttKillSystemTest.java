@@ -2,7 +2,7 @@ package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.net.ServerSocket;
+import io.blipmq.testkit.daemon.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -31,10 +31,7 @@ class MqttKillSystemTest {
   @ValueSource(ints = {1, 2})
   @Timeout(900)
   void nothingIsLostAndQos2ComesOnceAndInOrder(int qos) throws Exception {
-    int port;
-    try (ServerSocket socket = new ServerSocket(0)) {
-      port = socket.getLocalPort();
-    }
+    int port = Ports.reserve();
     try (Daemon daemon = Daemon.in(folder).with("PORT", Integer.toString(port)).start();
         LastingClient writer = new LastingClient(port, "writer");
         LastingClient reader = new LastingClient(port, "reader");

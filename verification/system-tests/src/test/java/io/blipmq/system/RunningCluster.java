@@ -5,9 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.testkit.daemon.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Real brokers that are the nodes n1, n2, … of a cluster, on ports that are free. One thread. */
 final class RunningCluster implements AutoCloseable {
@@ -31,7 +31,7 @@ final class RunningCluster implements AutoCloseable {
 
   /** So many, none started yet. */
   RunningCluster(Path folder, int count) throws IOException {
-    List<Integer> free = freePorts(2 * count);
+    List<Integer> free = Stream.generate(Ports::reserve).limit(2L * count).toList();
     ports.addAll(free.subList(0, count));
     List<String> members = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -47,24 +47,8 @@ final class RunningCluster implements AutoCloseable {
               .with("BLIPMQ_CLUSTER_MIN_FREE_BYTES", "0")
               .withJvmFlag("--sun-misc-unsafe-memory-access=allow")
               .withJvmFlag("--enable-native-access=ALL-UNNAMED")
-              .withJvmFlag("-XX:TieredStopAtLevel=1")
               .withJvmFlag("-Xmx256m");
       nodes.put(name, node);
-    }
-  }
-
-  /** All different, because they are held until all are known. */
-  private static List<Integer> freePorts(int count) throws IOException {
-    List<ServerSocket> held = new ArrayList<>();
-    try {
-      for (int i = 0; i < count; i++) {
-        held.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-      }
-      return held.stream().map(ServerSocket::getLocalPort).toList();
-    } finally {
-      for (ServerSocket each : held) {
-        each.close();
-      }
     }
   }
 

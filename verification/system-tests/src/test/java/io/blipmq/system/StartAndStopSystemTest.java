@@ -7,7 +7,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
-import java.net.ServerSocket;
+import io.blipmq.testkit.daemon.Ports;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -22,12 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 class StartAndStopSystemTest {
   @TempDir Path folder;
-
-  private static int freePort() throws Exception {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    }
-  }
 
   private Path file(String name, String text) throws Exception {
     return Files.writeString(folder.resolve(name), text);
@@ -50,7 +44,7 @@ class StartAndStopSystemTest {
 
   @Test
   void startsWithTheFlatFile() throws Exception {
-    int port = freePort();
+    int port = Ports.reserve();
     Path config =
         file(
             "flat.toml",
@@ -65,7 +59,7 @@ class StartAndStopSystemTest {
             retry_backoff_ms = 100
             allowed_api_keys = ["dev-key-1", "dev-key-2"]
             """
-                .formatted(port, freePort()));
+                .formatted(port, Ports.reserve()));
     try (Daemon daemon = Daemon.in(folder).withConfig(config).start()) {
       assertThat(daemon.port()).isEqualTo(port);
       assertThat(daemon.output()).doesNotContain("dev-key-1");
@@ -102,7 +96,7 @@ class StartAndStopSystemTest {
             fanout_shards = 0
             default_ttl_ms = 0
             """
-                .formatted(freePort(), freePort()));
+                .formatted(Ports.reserve(), Ports.reserve()));
     try (Daemon daemon = Daemon.in(folder).withConfig(config).start()) {
       try (BlipMQ client = daemon.client()) {
         assertThat(client.topic("t").publish("a").offset()).isZero();

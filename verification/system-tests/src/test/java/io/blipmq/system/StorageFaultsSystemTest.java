@@ -1,7 +1,6 @@
 package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
@@ -95,13 +94,17 @@ class StorageFaultsSystemTest {
 
   @Test
   void aFolderWithoutPermissionStopsTheStart() throws Exception {
-    assumeFalse("root".equals(System.getProperty("user.name")), "root may write anywhere");
     Path closed = Files.createDirectory(folder.resolve("closed"));
     Files.setPosixFilePermissions(closed, PosixFilePermissions.fromString("r-xr-xr-x"));
     try (Daemon broker =
-        Daemon.in(folder).with("BLIPMQ_WAL_DIRECTORY", closed.resolve("wal").toString()).launch()) {
+        Daemon.in(folder)
+            .with("BLIPMQ_WAL_DIRECTORY", closed.resolve("wal").toString())
+            .unprivileged()
+            .launch()) {
       assertThat(broker.exitCode()).isEqualTo(1);
-      assertThat(broker.errors()).contains("no permission", closed.toString()).hasLineCount(1);
+      assertThat(broker.errors())
+          .contains("no permission", closed.toString(), "wal_path")
+          .hasLineCount(1);
     }
   }
 

@@ -25,6 +25,9 @@ public record CertificateFiles(Path certificate, Path key) {
       Files.deleteIfExists(store);
       run(
           Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+          // RSA needs the optimizing compiler to find its primes; other algorithms only wait for
+          // it.
+          "-J-XX:TieredStopAtLevel=" + (algorithm.equals("RSA") ? 4 : 1),
           "-genkeypair",
           "-alias",
           "a",
