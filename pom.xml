@@ -119,6 +119,14 @@
 
     <!-- Long campaigns of property, fuzz and simulation tests: -Pcampaign -->
     <blipmq.campaign>false</blipmq.campaign>
+    <test.excluded.tags>campaign</test.excluded.tags>
+    <!-- Each test has a time limit, and so has the JVM that runs a module's tests. -->
+    <test.timeout.mode>disabled_on_debug</test.timeout.mode>
+    <test.jvm.timeout.seconds>1500</test.jvm.timeout.seconds>
+    <!-- How many JVMs share the *IT and *SystemTest classes of a module. -->
+    <test.forks>1</test.forks>
+    <!-- Most tests end before the optimizing compiler pays off. A module that needs it empties this. -->
+    <test.jvm.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</test.jvm.compiler>
     <!-- What a test JVM may do with sun.misc.Unsafe; Jazzer's modules need more than deny. -->
     <test.jvm.unsafe>deny</test.jvm.unsafe>
     <!-- -DskipTests leaves out tests with sockets, too. -->
@@ -133,7 +141,7 @@
     <test.jvm.args/>
     <test.jvm>-ea -Xmx1g -XX:+UseSerialGC -XX:+EnableDynamicAgentLoading -Xlog:disable -Xlog:all=error:stderr
       --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=${test.jvm.unsafe}
-      -Dslf4j.internal.verbosity=ERROR ${test.jvm.args}</test.jvm>
+      -Dslf4j.internal.verbosity=ERROR ${test.jvm.compiler} ${test.jvm.args}</test.jvm>
   </properties>
 
   <dependencyManagement>
@@ -520,38 +528,10 @@
               -->
               <arg>-Xlint:all,-processing,-classfile,-path,-requires-automatic,-requires-transitive-automatic,-serial,-missing-explicit-ctor</arg>
               <arg>-Werror</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <!-- One line: javac takes a plugin and its options as one argument. -->
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.blipmq -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepOpt:NullAway:CheckOptionalEmptiness=true</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-              <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
-              <!-- A short life: without the second compiler all is built in three quarters of the time. -->
+              <!-- javac is short-lived, and a quarter faster without the optimizing compiler. -->
               <arg>-J-XX:+UseSerialGC</arg>
               <arg>-J-XX:TieredStopAtLevel=1</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
           <executions>
             <execution>
@@ -572,6 +552,8 @@
             <trimStackTrace>false</trimStackTrace>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             <argLine>${test.jvm}</argLine>
+            <excludedGroups>${test.excluded.tags}</excludedGroups>
+            <forkedProcessTimeoutInSeconds>${test.jvm.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <includes>
               <include>**/*Test.java</include>
             </includes>
@@ -585,7 +567,7 @@
             <properties>
               <configurationParameters>
                 junit.jupiter.execution.timeout.default = 60 s
-                junit.jupiter.execution.timeout.mode = disabled_on_debug
+                junit.jupiter.execution.timeout.mode = ${test.timeout.mode}
                 junit.jupiter.execution.timeout.threaddump.enabled = true
               </configurationParameters>
             </properties>
@@ -600,6 +582,10 @@
             <trimStackTrace>false</trimStackTrace>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             <argLine>${test.jvm}</argLine>
+            <excludedGroups>${test.excluded.tags}</excludedGroups>
+            <forkedProcessTimeoutInSeconds>${test.jvm.timeout.seconds}</forkedProcessTimeoutInSeconds>
+            <forkCount>${test.forks}</forkCount>
+            <runOrder>alphabetical</runOrder>
             <includes>
               <include>**/*IT.java</include>
               <include>**/*SystemTest.java</include>
@@ -611,7 +597,7 @@
             <properties>
               <configurationParameters>
                 junit.jupiter.execution.timeout.default = 120 s
-                junit.jupiter.execution.timeout.mode = disabled_on_debug
+                junit.jupiter.execution.timeout.mode = ${test.timeout.mode}
                 junit.jupiter.execution.timeout.threaddump.enabled = true
               </configurationParameters>
             </properties>
@@ -648,6 +634,10 @@
           </executions>
         </plugin>
 
+        <!--
+          Modules build in parallel (.mvn/maven.config). This goal is not marked as thread-safe, but it has
+          found the JDKs in the parent, which builds first and alone. .mvn/jvm.config silences the warning.
+        -->
         <plugin>
           <artifactId>maven-toolchains-plugin</artifactId>
           <version>3.2.0</version>
@@ -701,10 +691,88 @@
       </build>
     </profile>
     <profile>
+      <!-- What CI checks beyond mvn verify. Error Prone and NullAway make compiling three times as slow. -->
+      <id>ci</id>
+      <activation>
+        <property>
+          <name>env.CI</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <compilerArgs combine.children="append">
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                  <!-- One line: javac takes a plugin and its options as one argument. -->
+                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.blipmq -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepOpt:NullAway:CheckOptionalEmptiness=true</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                  <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
+                </compilerArgs>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_core</artifactId>
+                    <version>${errorprone.version}</version>
+                  </path>
+                  <path>
+                    <groupId>com.uber.nullaway</groupId>
+                    <artifactId>nullaway</artifactId>
+                    <version>${nullaway.version}</version>
+                  </path>
+                </annotationProcessorPaths>
+              </configuration>
+            </plugin>
+            <plugin>
+              <artifactId>maven-antrun-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>no-skipped-tests</id>
+                  <phase>verify</phase>
+                  <goals>
+                    <goal>run</goal>
+                  </goals>
+                  <configuration>
+                    <skip>${skipTests}</skip>
+                    <target>
+                      <pathconvert property="skipped" setonempty="false" pathsep=", ">
+                        <fileset dir="${project.basedir}" includes="target/*-reports/TEST-*.xml">
+                          <contains text="&lt;skipped"/>
+                        </fileset>
+                      </pathconvert>
+                      <fail if="skipped" message="No test may be skipped in CI. The reason is in ${skipped}"/>
+                    </target>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
       <!-- Property, fuzz and simulation tests run for minutes instead of moments. -->
       <id>campaign</id>
       <properties>
         <blipmq.campaign>true</blipmq.campaign>
+        <test.excluded.tags/>
+        <test.jvm.compiler/>
+        <test.timeout.mode>disabled</test.timeout.mode>
+        <test.jvm.timeout.seconds>21600</test.jvm.timeout.seconds>
       </properties>
     </profile>
     <profile>

@@ -17,6 +17,8 @@
 
   <properties>
     <publish.skip>false</publish.skip>
+    <!-- Only the optimizing compiler reorders memory accesses enough to show a missing barrier. -->
+    <test.jvm.compiler/>
   </properties>
 
   <dependencies>

@@ -18,6 +18,8 @@
   <properties>
     <!-- The Netty and Protocol Buffers inside Ratis. -->
     <test.jvm.unsafe>allow</test.jvm.unsafe>
+    <!-- These tests mostly wait for elections. -->
+    <test.forks>2</test.forks>
   </properties>
 
   <!-- No module-info: packages of Ratis are spread over several of its jars. -->

@@ -14,6 +14,12 @@
   <artifactId>blipmq-system-tests</artifactId>
   <name>BlipMQ system tests</name>
 
+  <properties>
+    <test.forks>2</test.forks>
+    <!-- MessageCostSystemTest counts the garbage that optimized code leaves. -->
+    <test.jvm.compiler/>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.blipmq</groupId>
