@@ -17,11 +17,13 @@ package curl curl
 package unzip unzip
 package jq jq
 package iproute2 ip
+package systemd systemd-analyze
 package chromium chromium
 package nodejs node
 package npm npm
 PATH=$PATH:/usr/sbin package mosquitto mosquitto
 package mosquitto-clients mosquitto_rr
+PATH=$PATH:/usr/sbin package nats-server nats-server
 package paho.mqtt.c-examples paho_c_sub
 package shellcheck shellcheck
 package python3 /usr/bin/python3

@@ -12,6 +12,7 @@ source "$repository/verification/scripts/broker.sh"
 # shellcheck source=verification/scripts/programs.sh
 source "$repository/verification/scripts/programs.sh"
 export JAVA_HOME=${java%/bin/java}
+export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
 
 # What others have published comes from the usual local repository, and goes there.
 usual=$HOME/.m2/repository
