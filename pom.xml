@@ -691,7 +691,7 @@
       </build>
     </profile>
     <profile>
-      <!-- What CI checks beyond mvn verify. Error Prone and NullAway make compiling three times as slow. -->
+      <!-- What CI checks beyond mvn verify. Error Prone and NullAway double the time of compiling. -->
       <id>ci</id>
       <activation>
         <property>
