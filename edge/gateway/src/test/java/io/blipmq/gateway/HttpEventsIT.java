@@ -42,6 +42,37 @@ final class HttpEventsIT {
     await().atMost(SOON).until(() -> server.broker().stats().subscriptions() == 0);
   }
 
+  private RawHttp follow(String headers) {
+    RawHttp events = RawHttp.connect(server.port());
+    events.send(
+        "GET " + T + "/messages HTTP/1.0\r\nAccept: text/event-stream\r\n" + headers + "\r\n");
+    assertThat(events.head()).contains("200 OK", "x-accel-buffering: no");
+    return events;
+  }
+
+  @Test
+  void aStreamThatBreaksBeforeItsFirstEventResumesWithoutAGap() {
+    for (int offset = 0; offset < 2; offset++) {
+      try (RawHttp events = follow("")) {
+        assertThat(events.until("\n\n")).isEqualTo("id: " + (offset - 1) + "\n\n");
+      }
+      http.post(T + "/messages", "meanwhile").expect(200);
+      try (RawHttp events = follow("Last-Event-ID: " + (offset - 1) + "\r\n")) {
+        assertThat(events.until("\n\n")).startsWith("id: " + offset + "\ndata: {");
+      }
+    }
+  }
+
+  @Test
+  void theFirstIdIsTakenBackIfTheTopicGetsSeveralPartitions() {
+    try (RawHttp events = follow("")) {
+      events.until("id: -1\n\n");
+      http.send("PUT", T, "{\"partitions\":2}").expect(200);
+      http.post(T + "/messages", "x").expect(200);
+      assertThat(events.until("\n\n")).startsWith("id: \ndata: {");
+    }
+  }
+
   @Test
   void eventsEndWithTheTopic() {
     http.post(T + "/messages", "zero").expect(200);

@@ -410,6 +410,41 @@ final class HttpMessagesIT {
   }
 
   @Test
+  void aBatchIsTakenAsUsualProgramsWriteIt() {
+    String lines =
+        "\uFEFF{\"payload\":\"a\",\"key\":null,\"headers\":null,\"qos\":null,\"ttl_ms\":\"1h\"}\r\n"
+            + "{\"payload\":\"b\",\"headers\":{\"h\":null},\"encoding\":null,\"ttl_ms\":60000.0}\r\n";
+    for (String type : List.of("application/jsonl", "Application/X-JSONLines; charset=utf-8")) {
+      http.post(T + "/messages", lines, "Content-Type", type).expect(200);
+    }
+    assertThat(http.get(T + "/messages?after=").payloads()).containsExactly("a", "b", "a", "b");
+  }
+
+  @Test
+  void everyRefusalOfABatchNamesItsLine() {
+    for (String members :
+        List.of(
+            "\"payload\":null",
+            "\"payload\":\"b\",\"key\":7",
+            "\"payload\":\"b\",\"qos\":2",
+            "\"payload\":\"b\",\"ttl_ms\":1.5",
+            "\"payload\":\"b\",\"headers\":{\"\":\"v\"}",
+            "\"payload\":\"" + "x".repeat((1 << 20) + 1) + "\"")) {
+      String batch = "{\"payload\":\"a\"}\n\n{" + members + "}";
+      JsonNode problem = http.post(T + "/messages", batch, "Content-Type", LINES).json();
+      assertThat(problem.path("detail").asString("")).startsWith("line 3: ");
+    }
+    assertThat(server.broker().hasTopic("t")).isFalse();
+  }
+
+  @Test
+  void namesThatAreDotsHaveAFormThatBrowsersLeaveAlone() {
+    http.post("/api/v1/topics/+../messages", "x").expect(200);
+    assertThat(server.broker().hasTopic("..")).isTrue();
+    http.post("/api/v1/topics/%2B../messages", "x").problem(400, 400);
+  }
+
+  @Test
   void readingATopicThatDoesNotExistMakesNone() {
     assertThat(http.get("/api/v1/topics/none/messages?wait=0").messages()).isEmpty();
     http.get("/api/v1/topics/none").problem(404, 404);

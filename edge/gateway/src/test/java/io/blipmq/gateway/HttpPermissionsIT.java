@@ -81,8 +81,8 @@ final class HttpPermissionsIT {
     try (var body = answer.body()) {
       assertThat(answer.statusCode()).isEqualTo(200);
       http.post(T + "out%2Fa/messages", "seen", ALL).expect(200);
-      assertThat(new String(body.readNBytes(6), java.nio.charset.StandardCharsets.UTF_8))
-          .isEqualTo("id: 0\n");
+      assertThat(new String(body.readNBytes(14), java.nio.charset.StandardCharsets.UTF_8))
+          .isEqualTo("id: -1\n\nid: 0\n");
     }
   }
 

@@ -9,6 +9,7 @@ import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Pages through a topic's messages, forwards or backwards; those of several partitions by the times
@@ -35,6 +36,9 @@ public final class MessageBrowser {
   private final int parts;
   private long searched;
 
+  /** The size of the messages that the walks so far have kept. */
+  private long keptBytes;
+
   /**
    * What is looked for.
    *
@@ -56,7 +60,13 @@ public final class MessageBrowser {
   public record Page(List<Found> messages, List<Long> first, List<Long> next, long searched) {}
 
   /** What one partition has, in the order of the way from one offset to the other. */
-  private record Walk(List<Found> found, long start, long end) {}
+  private record Walk(List<Hit> found, long start, long end) {}
+
+  /**
+   * A candidate for the page. Each partition has at least one, so with many partitions most of them
+   * do not keep their message, and those that reach the page read it again.
+   */
+  private record Hit(int partition, long offset, long createdMillis, @Nullable Message message) {}
 
   MessageBrowser(Broker broker, String topic, Choice choice) {
     this.broker = broker;
@@ -144,7 +154,8 @@ public final class MessageBrowser {
   private List<Long> merge(List<Walk> walks, boolean forwards, List<Found> page) {
     int[] taken = new int[walks.size()];
     int best = 0;
-    while (page.size() < choice.most() && best >= 0) {
+    long bytes = 0;
+    while (page.size() < choice.most() && bytes < MOST_BYTES && best >= 0) {
       best = -1;
       for (int i = 0; i < taken.length; i++) {
         if (taken[i] < walks.get(i).found().size()
@@ -153,7 +164,7 @@ public final class MessageBrowser {
         }
       }
       if (best >= 0) {
-        page.add(walks.get(best).found().get(taken[best]++));
+        bytes += add(walks.get(best).found().get(taken[best]++), page);
       }
     }
     List<Long> rest = new ArrayList<>();
@@ -166,7 +177,37 @@ public final class MessageBrowser {
   }
 
   private static long created(List<Walk> walks, int[] taken, int walk) {
-    return walks.get(walk).found().get(taken[walk]).message().createdMillis();
+    return walks.get(walk).found().get(taken[walk]).createdMillis();
+  }
+
+  /** Adds a message to the page, unless it has gone since it was found; returns its size. */
+  private long add(Hit hit, List<Found> page) {
+    int before = page.size();
+    MessageScan.Visitor visitor =
+        (offset, message) -> page.add(new Found(hit.partition(), offset, message));
+    if (hit.message() != null) {
+      var ignored = visitor.see(hit.offset(), hit.message());
+    } else {
+      var ignored =
+          MessageScan.run(
+              topic.partitions().get(hit.partition()), hit.offset(), hit.offset() + 1, visitor);
+    }
+    return page.size() > before ? page.getLast().message().memoryBytes() : 0;
+  }
+
+  private Walk walk(List<Found> found, long start, long end) {
+    List<Hit> hits = new ArrayList<>();
+    for (Found one : found) {
+      Message message = one.message();
+      hits.add(
+          new Hit(
+              one.partition(),
+              one.offset(),
+              message.createdMillis(),
+              keptBytes < 2 * MOST_BYTES ? message : null));
+      keptBytes += message.memoryBytes();
+    }
+    return new Walk(hits, start, end);
   }
 
   private Walk forwards(Partition partition, long from) {
@@ -180,7 +221,7 @@ public final class MessageBrowser {
               search.look(offset, message);
               return !search.isOver();
             });
-    return new Walk(search.found, from, end);
+    return walk(search.found, from, end);
   }
 
   /** In stretches, each of which is read forwards, as the log is. */
@@ -209,7 +250,7 @@ public final class MessageBrowser {
       from = search.takeBackwards(stretch.found, before);
       length = Math.min(2 * length, MOST_SEARCHED / parts);
     }
-    return new Walk(search.found, to, from);
+    return walk(search.found, to, from);
   }
 
   /** What is found in one partition, within its share of what a page may cost. */

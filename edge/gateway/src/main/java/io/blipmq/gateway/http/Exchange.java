@@ -11,10 +11,14 @@ import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.PublishedTopics;
 import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -27,17 +31,28 @@ import org.jspecify.annotations.Nullable;
 public final class Exchange {
   private static final Releasable NOTHING = answered -> {};
 
+  /** A response that its event loop has not taken by then no longer holds up the others. */
+  private static final long HAND_OVER_SECONDS = 5;
+
+  private static final long LOGIN_CHECK_MILLIS = 1_000;
+
   private final HttpConnection connection;
   private final Request request;
   private final Access access;
+  private final Optional<String> login;
   private Releasable releasable = NOTHING;
+  private @Nullable Future<?> loginCheck;
   private boolean streaming;
-  private boolean over;
+  private volatile boolean over;
+
+  /** The wait for the journal that is in progress, if any. */
+  private @Nullable Recorded recording;
 
   Exchange(HttpConnection connection, Request request, Access access) {
     this.connection = connection;
     this.request = request;
     this.access = access;
+    this.login = LoginCookie.used(request.headers());
   }
 
   public Request request() {
@@ -63,9 +78,18 @@ public final class Exchange {
     return connection.connection();
   }
 
-  /** Notes that the request has changed something; see {@link Audit#changed}. */
+  /**
+   * Notes that the request has changed something; see {@link Audit#changed}. If the request is
+   * waiting for the journal, the event is written only when the journal has the change. So call
+   * {@link #whenRecorded} or {@link #whenStored} first.
+   */
   public void changed(String action, String target, Map<String, ?> detail) {
-    services().audit().changed(connection(), action, target, detail);
+    Runnable audit = () -> services().audit().changed(connection(), action, target, detail);
+    if (recording == null) {
+      audit.run();
+    } else {
+      recording.audit = audit;
+    }
   }
 
   /** The same without a detail. */
@@ -86,6 +110,34 @@ public final class Exchange {
   /** Is to be told of the end. */
   public void hold(Releasable what) {
     releasable = what;
+    if (login.isPresent()) {
+      checkLoginLater();
+    }
+  }
+
+  private void checkLoginLater() {
+    loginCheck =
+        after(
+            LOGIN_CHECK_MILLIS,
+            () -> {
+              if (isOpen()) {
+                checkLoginLater();
+              }
+            });
+  }
+
+  /**
+   * Whether the peer may be sent anything. A request that waits or streams ends with the console
+   * login that it came with, be that by a logout or by its age.
+   */
+  private boolean isOpen() {
+    if (!over
+        && loginCheck != null
+        && login.flatMap(services().authenticator()::loggedIn).isEmpty()) {
+      connection.breakOff();
+      return false;
+    }
+    return !over;
   }
 
   /** Runs something later, unless it is cancelled: who no longer waits for it must. */
@@ -100,7 +152,7 @@ public final class Exchange {
 
   /** Answers. */
   public void answer(Response response) {
-    if (!over) {
+    if (isOpen()) {
       connection.answer(this, response);
     }
   }
@@ -115,12 +167,18 @@ public final class Exchange {
    * it was not done if the journal refuses it.
    */
   public ConsumerState.RecordedListener whenRecorded(Runnable next) {
-    return new Recorded(next);
+    return record(next);
   }
 
   /** The same for what is in one of the engine's tables. */
   public MessageLog.AppendListener whenStored(Runnable next) {
-    return new Recorded(next);
+    return record(next);
+  }
+
+  private Recorded record(Runnable next) {
+    Recorded recorded = new Recorded(next);
+    recording = recorded;
+    return recorded;
   }
 
   /** Answers that it was done once the journal has it. */
@@ -128,9 +186,17 @@ public final class Exchange {
     return whenRecorded(() -> answer(Response.empty(HttpResponseStatus.NO_CONTENT)));
   }
 
-  /** Answers with what may take long to find out, and is found out by another thread. */
+  /**
+   * Answers with what may take long to find out, and is found out by another thread. Responses to
+   * GET can be large, so only a few of them are built at a time.
+   */
   public void answerSlowly(Supplier<Response> work) {
-    slowly(work, this::answer);
+    if (request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD)) {
+      Slow<Response> slow = new Slow<>(work, this::answer);
+      Thread.startVirtualThread(() -> slow.runWithPermit(connection.responsePermits()));
+    } else {
+      slowly(work, this::answer);
+    }
   }
 
   /**
@@ -165,7 +231,7 @@ public final class Exchange {
 
   /** Sends a part of it. */
   public void send(ByteBuf part) {
-    if (!over) {
+    if (isOpen()) {
       connection.send(part);
     }
   }
@@ -191,6 +257,9 @@ public final class Exchange {
   void end(boolean answered) {
     if (!over) {
       over = true;
+      if (loginCheck != null) {
+        loginCheck.cancel(false);
+      }
       releasable.ended(answered);
     }
   }
@@ -199,6 +268,7 @@ public final class Exchange {
       implements ConsumerState.RecordedListener, MessageLog.AppendListener {
     private final Runnable next;
     private @Nullable BlipException reason;
+    private Runnable audit = () -> {};
 
     Recorded(Runnable next) {
       this.next = next;
@@ -222,9 +292,13 @@ public final class Exchange {
 
     @Override
     protected void read() {
+      recording = null;
       if (reason != null) {
         refuse(reason);
-      } else if (!over) {
+        return;
+      }
+      audit.run();
+      if (!over) {
         next.run();
       }
     }
@@ -233,6 +307,7 @@ public final class Exchange {
   private final class Slow<T> extends Mailbox.Letter implements Runnable {
     private final Supplier<T> work;
     private final Consumer<T> next;
+    private final CountDownLatch taken = new CountDownLatch(1);
     private Runnable outcome = () -> {};
 
     Slow(Supplier<T> work, Consumer<T> next) {
@@ -253,10 +328,29 @@ public final class Exchange {
       post(this);
     }
 
+    /** Holds a permit from the start of the work until the result has been written. */
+    void runWithPermit(Semaphore permits) {
+      permits.acquireUninterruptibly();
+      try {
+        if (!over) {
+          run();
+          var ignored = taken.await(HAND_OVER_SECONDS, TimeUnit.SECONDS);
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      } finally {
+        permits.release();
+      }
+    }
+
     @Override
     protected void read() {
-      if (!over) {
-        outcome.run();
+      try {
+        if (!over) {
+          outcome.run();
+        }
+      } finally {
+        taken.countDown();
       }
     }
   }

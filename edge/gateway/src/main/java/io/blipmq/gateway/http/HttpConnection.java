@@ -25,6 +25,7 @@ import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +76,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   GatewayServices services() {
     return httpContext.services();
+  }
+
+  Semaphore responsePermits() {
+    return httpContext.responsePermits();
   }
 
   ClientConnection connection() {

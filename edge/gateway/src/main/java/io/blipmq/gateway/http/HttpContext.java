@@ -2,12 +2,18 @@ package io.blipmq.gateway.http;
 
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.HttpConfig;
+import java.util.concurrent.Semaphore;
 
-/** What all HTTP connections share. Any thread. */
+/**
+ * What all HTTP connections share. Any thread.
+ *
+ * @param responsePermits one for each response that may be built outside the event loops at a time
+ */
 record HttpContext(
     HttpConfig config,
     GatewayServices services,
     Routes routes,
     Upgrade upgrade,
     Cors cors,
-    Body.Budget bodies) {}
+    Body.Budget bodies,
+    Semaphore responsePermits) {}

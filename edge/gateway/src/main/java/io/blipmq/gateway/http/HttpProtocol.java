@@ -11,6 +11,7 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.HttpResponseEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** HTTP/1.1, and what it can be upgraded to. Any thread; shared by all connections. */
@@ -20,6 +21,12 @@ public final class HttpProtocol implements Protocol {
           "GET ", "POST ", "PUT ", "PATCH ", "DELETE ", "HEAD ", "OPTIONS ", "TRACE ", "CONNECT ");
   private static final int LONGEST_METHOD = "OPTIONS ".length();
 
+  /**
+   * A list takes up to about ten megabytes until it is written, and counts as a buffer only then.
+   */
+  private static final int MAX_RESPONSES_IN_PROGRESS = 4;
+
+  private final Semaphore responsePermits = new Semaphore(MAX_RESPONSES_IN_PROGRESS, true);
   private final HttpConfig config;
   private final Routes routes;
   private final Upgrade upgrade;
@@ -62,7 +69,13 @@ public final class HttpProtocol implements Protocol {
   public ChannelHandler handler(GatewayServices services) {
     HttpContext httpContext =
         new HttpContext(
-            config, services, routes, upgrade, new Cors(config.allowedOrigins()), bodies);
+            config,
+            services,
+            routes,
+            upgrade,
+            new Cors(config.allowedOrigins()),
+            bodies,
+            responsePermits);
     return new ChannelInitializer<Channel>() {
       @Override
       protected void initChannel(Channel channel) {

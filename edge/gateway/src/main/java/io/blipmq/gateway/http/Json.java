@@ -76,6 +76,11 @@ public final class Json {
     }
   }
 
+  /** Treats members whose value is {@code null} as absent, as many serializers mean them. */
+  public static Member skipNull(Member member) {
+    return (name, json) -> json.currentToken() == JsonToken.VALUE_NULL || member.read(name, json);
+  }
+
   /** The string that is the current value. */
   public static String string(String name, JsonParser json) {
     if (json.currentToken() != JsonToken.VALUE_STRING) {
@@ -84,10 +89,19 @@ public final class Json {
     return json.getString();
   }
 
-  /** The whole number that is the current value. */
+  /**
+   * The whole number that is the current value. If the name has a unit, the value may also be a
+   * string with one: {@code "ttl_ms":"30s"}.
+   */
   public static long number(String name, JsonParser json, long least, long most) {
-    if (json.currentToken() == JsonToken.VALUE_NUMBER_INT) {
+    JsonToken token = json.currentToken();
+    boolean hasUnit = name.endsWith("_ms") || name.endsWith("_bytes");
+    if (token == JsonToken.VALUE_NUMBER_INT || (token == JsonToken.VALUE_STRING && hasUnit)) {
       return Values.number(name, json.getString(), least, most);
+    }
+    if (token == JsonToken.VALUE_NUMBER_FLOAT && json.getString().endsWith(".0")) {
+      String text = json.getString();
+      return Values.number(name, text.substring(0, text.length() - ".0".length()), least, most);
     }
     throw new BlipException.InvalidRequest(
         name + " is no whole number; use one from " + least + " to " + most);

@@ -40,6 +40,11 @@ public final class LoginCookie {
         .findFirst();
   }
 
+  /** Its value, if the request is authenticated by it: an API key in a header comes first. */
+  static Optional<String> used(HttpHeaders headers) {
+    return headers.contains(HttpHeaderNames.AUTHORIZATION) ? Optional.empty() : of(headers);
+  }
+
   /** Browsers share cookies between the ports of a host, so the port is in the name. */
   private static String name(HttpHeaders headers) {
     String host = headers.get(HttpHeaderNames.HOST, "");

@@ -117,8 +117,8 @@ sealed interface RequestAdmission {
 
   /** Browsers that have logged in show a cookie, all others an API key. */
   private static Principal principal(HttpRequest head, Query query, GatewayServices services) {
-    Optional<String> cookie = LoginCookie.of(head.headers());
-    if (cookie.isEmpty() || head.headers().contains(HttpHeaderNames.AUTHORIZATION)) {
+    Optional<String> cookie = LoginCookie.used(head.headers());
+    if (cookie.isEmpty()) {
       return ApiKey.principal(head, query, services);
     }
     Principal principal =

@@ -19,6 +19,14 @@ public record RequestTarget(List<String> segments, Query query) {
   }
 
   /**
+   * Browsers and proxies remove the segments {@code .} and {@code ..} from a path, even if they are
+   * percent-encoded. These two names are therefore written with a plus in front.
+   */
+  public static String protectDots(String segment) {
+    return segment.equals(".") || segment.equals("..") ? "+" + segment : segment;
+  }
+
+  /**
    * Reads a request target in origin form or, as a proxy sends it, in absolute form [RFC 9112 3.2].
    *
    * @throws BlipException.InvalidRequest if it is neither
@@ -43,7 +51,8 @@ public record RequestTarget(List<String> segments, Query query) {
                 + MOST_SEGMENTS
                 + " parts in the path; write a topic's own / as %2F: a%2Fb");
       }
-      segments.add(Percent.decode(raw, false));
+      segments.add(
+          raw.equals("+.") || raw.equals("+..") ? raw.substring(1) : Percent.decode(raw, false));
     }
     return new RequestTarget(
         segments, Query.parse(question < 0 ? "" : origin.substring(question + 1)));

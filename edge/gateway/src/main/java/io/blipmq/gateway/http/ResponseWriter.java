@@ -86,8 +86,7 @@ final class ResponseWriter {
     }
     finish(full);
     countSent(length);
-    timer.sending(httpContext.config().requestTimeout().toMillis());
-    return write(full);
+    return writeLast(full);
   }
 
   private void countSent(int bytes) {
@@ -118,6 +117,8 @@ final class ResponseWriter {
     last = true;
     HttpResponse begun = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
     begun.headers().set(HttpHeaderNames.CONTENT_TYPE, contentType);
+    // Without this, nginx holds events back until its buffer is full.
+    begun.headers().set("x-accel-buffering", "no");
     HttpUtil.setTransferEncodingChunked(begun, chunks);
     stream(begun);
   }
@@ -152,7 +153,15 @@ final class ResponseWriter {
   }
 
   ChannelFuture endStream() {
-    return ctx.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
+    streaming = false;
+    return writeLast(LastHttpContent.EMPTY_LAST_CONTENT);
+  }
+
+  /** Writes the end of a response. The peer must keep reading until it has all of it. */
+  private ChannelFuture writeLast(HttpObject part) {
+    ChannelFuture written = write(part);
+    timer.sending(httpContext.config().requestTimeout().toMillis());
+    return written;
   }
 
   /** Closes behind the last answer. */

@@ -42,7 +42,7 @@ public final class Api {
    */
   public static Routes routes(HttpConfig config, MqttAdministration mqtt, List<Route> more) {
     LeasedConsumers leased = new LeasedConsumers(config.maxConsumers());
-    Messages messages = new Messages(config, leased, new BrowseEndpoint());
+    Messages messages = new Messages(config, leased);
     LiveFigures live = new LiveFigures();
     SessionRequests sessions = new SessionRequests(mqtt);
     RetainedRequests retained = new RetainedRequests(mqtt);

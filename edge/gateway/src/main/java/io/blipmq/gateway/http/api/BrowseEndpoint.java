@@ -13,7 +13,6 @@ import io.blipmq.wire.JsonWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -31,17 +30,14 @@ final class BrowseEndpoint {
       List.of(BEFORE, AFTER, PARTITION, TEXT, "filter", "max");
   private static final int MOST_PARTITIONS = 1 << 20;
 
-  /** A page takes up to ten megabytes while it is made; others wait for their turn. */
-  private static final int MOST_AT_ONCE = 4;
-
-  private final Semaphore turns = new Semaphore(MOST_AT_ONCE);
+  private BrowseEndpoint() {}
 
   /** Whether a request wants a page, and not what comes from a position on. */
   static boolean isMeant(Query query) {
     return query.text(BEFORE).isPresent() || query.text(AFTER).isPresent();
   }
 
-  void answer(Exchange exchange) {
+  static void answer(Exchange exchange) {
     Query query = exchange.request().query();
     query.allow(PARAMETERS);
     if (query.text(BEFORE).isPresent() && query.text(AFTER).isPresent()) {
@@ -60,18 +56,13 @@ final class BrowseEndpoint {
     String topic = exchange.request().path("topic");
     Broker broker = exchange.services().broker();
     exchange.answerSlowly(() -> {
-      turns.acquireUninterruptibly();
-      try {
-        MessageBrowser browser = broker.operations().browse(topic, choice);
-        MessageBrowser.Page page =
-            before.isPresent()
-                ? browser.before(place(browser, before.get()))
-                : browser.after(place(browser, query.text(AFTER).orElse("")));
-        return Response.json(
-            json -> write(json, topic, page, exchange.access().principal().payloads()));
-      } finally {
-        turns.release();
-      }
+      MessageBrowser browser = broker.operations().browse(topic, choice);
+      MessageBrowser.Page page =
+          before.isPresent()
+              ? browser.before(place(browser, before.get()))
+              : browser.after(place(browser, query.text(AFTER).orElse("")));
+      return Response.json(
+          json -> write(json, topic, page, exchange.access().principal().payloads()));
     });
   }
 

@@ -47,12 +47,16 @@ final class ConnectionRequests {
           HttpResponseStatus.OK,
           Json.bytes(json -> {
             json.beginObject();
-            page.write(
-                json,
-                "connections",
-                found,
-                one -> Long.toString(one.id()),
-                one -> write(json, one));
+            if (sort.equals("id")) {
+              page.write(
+                  json,
+                  "connections",
+                  found,
+                  one -> Long.toString(one.id()),
+                  one -> write(json, one));
+            } else {
+              Page.writeBounded(json, "connections", found, one -> write(json, one));
+            }
             json.endObject();
           }));
     });

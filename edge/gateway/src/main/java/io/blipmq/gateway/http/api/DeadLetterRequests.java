@@ -81,7 +81,7 @@ final class DeadLetterRequests {
       DeadLetterQueue letters =
           broker.operations().deadLetters(request.path("topic"), request.path("group"));
       long count = dryRun ? letters.count(selection) : deal.with(letters, selection);
-      if (!dryRun) {
+      if (!dryRun && count > 0) {
         exchange.changed(
             action, request.path("topic"), Map.of("group", request.path("group"), "count", count));
       }

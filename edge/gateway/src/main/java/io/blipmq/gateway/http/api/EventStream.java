@@ -10,6 +10,8 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.Partition;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Releasable;
@@ -19,6 +21,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.util.concurrent.Future;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +53,13 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   private final boolean numbered;
   private final long heartbeatMillis;
   private @Nullable ConsumerState consumer;
+
+  /** The events of the poll in progress. Empty between polls: nothing counts this memory. */
   private JsonWriter part = new JsonWriter();
+
+  /** Whether the peer has been given an id before it was known that the topic has one partition. */
+  private boolean provisionalId;
+
   private boolean sending;
   private @Nullable Future<?> timer;
 
@@ -72,10 +81,15 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
         throw new BlipException.InvalidRequest(
             "the events of a pattern have no ids; leave " + LAST_EVENT_ID + " out");
       }
-      long seen = Values.number(LAST_EVENT_ID, last.get(), 0, Long.MAX_VALUE >> 1);
+      long seen =
+          last.get().equals("-1")
+              ? -1
+              : Values.number(LAST_EVENT_ID, last.get(), 0, Long.MAX_VALUE >> 1);
       options = options.from(new StartPosition.Offset(seen + 1));
     }
-    new EventStream(exchange, numbered, heartbeat.toMillis()).run(topic, options);
+    EventStream stream = new EventStream(exchange, numbered, heartbeat.toMillis());
+    stream.provisionalId = last.filter("-1"::equals).isPresent();
+    stream.run(topic, options);
   }
 
   private void run(String topic, SubscribeOptions options) {
@@ -83,9 +97,29 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     consumer = attached;
     exchange.hold(this);
     exchange.stream(TYPE);
+    if (numbered) {
+      sendFirstId(options.start().orElseGet(StartPosition.Latest::new));
+    }
     attached.addCredit(POLL_MESSAGES, 0);
     send();
     beatLater();
+  }
+
+  /**
+   * Tells a peer that follows from the latest message where that is, by an id without an event. If
+   * the connection breaks before the first event, the peer then resumes without a gap.
+   */
+  private void sendFirstId(StartPosition start) {
+    Subscription subscription = consumer().subscription();
+    List<Partition> partitions = subscription.partitions();
+    boolean latest =
+        start instanceof StartPosition.Latest || start instanceof StartPosition.LastCommitted;
+    if (latest && partitions.size() <= 1) {
+      long next = partitions.isEmpty() ? 0 : subscription.committed(partitions.getFirst());
+      provisionalId = partitions.isEmpty();
+      part.raw(ID).value(next - 1).raw(LINE_END).raw(LINE_END);
+      flush();
+    }
   }
 
   private ConsumerState consumer() {
@@ -116,13 +150,18 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     }
   }
 
+  private void flush() {
+    JsonWriter events = part;
+    part = new JsonWriter();
+    exchange.send(Unpooled.wrappedBuffer(events.view()));
+  }
+
   /** Sends what is there; false if that was all. */
   private boolean sendPart() {
-    part = new JsonWriter();
     int taken = consumer().poll(this, POLL_MESSAGES);
     if (taken > 0) {
       consumer().addCredit(taken, 0);
-      exchange.send(Unpooled.wrappedBuffer(part.view()));
+      flush();
       return true;
     }
     if (consumer().ended().isPresent()) {
@@ -138,7 +177,11 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     }
     if (numbered && cursor.partition().topic().partitions().size() == 1) {
       part.raw(ID).value(offset).raw(LINE_END);
+    } else if (provisionalId) {
+      // An empty id makes the peer forget the one that it has.
+      part.raw(ID).raw(LINE_END);
     }
+    provisionalId = false;
     part.raw(DATA);
     MessageJson.write(
         part,

@@ -9,6 +9,7 @@ import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Exchange;
+import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Releasable;
 import io.blipmq.gateway.http.Response;
@@ -27,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  * connection's event loop.
  */
 final class FetchEndpoint extends Mailbox.Letter implements Releasable {
-  /** After so many bytes an answer gets no further message. */
-  private static final int FULL_BYTES = 1 << 20;
-
   private static final DeliverySink NOTHING_MORE = (cursor, offset, attempt, qos, message) -> false;
 
   private final Exchange exchange;
@@ -40,7 +38,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
   private @Nullable ConsumerState consumer;
 
   /** What has come; null once it has been answered. */
-  private @Nullable Page page;
+  private @Nullable Batch batch;
 
   /** Whether the consumer goes on without this request. */
   private boolean kept;
@@ -53,7 +51,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     this.broker = exchange.services().broker();
     this.max = max;
     this.id = group ? leased.newId() : 0;
-    this.page = new Page(id, exchange.access().principal().payloads());
+    this.batch = new Batch(id, exchange.access().principal().payloads());
   }
 
   static void begin(Exchange exchange, LeasedConsumers leased, Duration mostWait) {
@@ -79,7 +77,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
   private void take(Duration wait) {
     consumer().addCredit(max, 0);
     poll();
-    if (page != null) {
+    if (batch != null) {
       timer = exchange.after(wait.toMillis(), this::answer);
     }
   }
@@ -98,7 +96,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
   }
 
   private void poll() {
-    Page open = page;
+    Batch open = batch;
     if (open == null) {
       return;
     }
@@ -109,18 +107,18 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
       consumer()
           .ended()
           .ifPresent(reason -> {
-            page = null;
+            batch = null;
             exchange.refuse(reason);
           });
     }
   }
 
   private void answer() {
-    Page whole = page;
+    Batch whole = batch;
     if (whole == null || exchange.over()) {
       return;
     }
-    page = null;
+    batch = null;
     takeNoMore();
     if (whole.toSettle > 0) {
       kept = true;
@@ -147,7 +145,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
 
   @Override
   public void ended(boolean answered) {
-    page = null;
+    batch = null;
     if (timer != null) {
       timer.cancel(false);
     }
@@ -162,14 +160,14 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
   }
 
   /** Messages as an answer has them. */
-  private static final class Page implements DeliverySink {
+  private static final class Batch implements DeliverySink {
     private final long id;
     private final boolean payloads;
     private final JsonWriter json = new JsonWriter();
     private int taken;
     private int toSettle;
 
-    Page(long id, boolean payloads) {
+    Batch(long id, boolean payloads) {
       this.id = id;
       this.payloads = payloads;
       json.beginObject();
@@ -178,7 +176,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
 
     @Override
     public boolean accept(Cursor cursor, long offset, int attempt, QoS qos, Message message) {
-      if (json.size() >= FULL_BYTES) {
+      if (json.size() >= Page.MAX_BYTES) {
         return false;
       }
       String receipt = null;

@@ -3,6 +3,8 @@ package io.blipmq.gateway.http.api;
 import io.blipmq.core.explain.Action;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Report;
+import io.blipmq.gateway.http.Page;
+import io.blipmq.gateway.http.RequestTarget;
 import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpMethod;
 import java.net.URLEncoder;
@@ -18,9 +20,8 @@ final class FindingJson {
   private FindingJson() {}
 
   static void write(JsonWriter json, Report report) {
-    json.beginObject().name("findings").beginArray();
-    report.findings().forEach(finding -> write(json, finding));
-    json.endArray();
+    json.beginObject();
+    Page.writeBounded(json, "findings", report.findings(), finding -> write(json, finding));
     if (report.more() > 0) {
       json.name("more").value(report.more());
     }
@@ -69,7 +70,7 @@ final class FindingJson {
               "Read them",
               "blipmq sub " + word(topic) + " --from earliest --wait 1s --format json",
               HttpMethod.GET,
-              Api.ROOT + "/topics/" + encoded(topic) + "/messages?from=earliest");
+              Api.ROOT + "/topics/" + segment(topic) + "/messages?from=earliest");
       case Action.ResumeGroup(String topic, String group) ->
           new Help(
               "Resume it",
@@ -86,7 +87,11 @@ final class FindingJson {
   }
 
   private static String group(String topic, String group) {
-    return Api.ROOT + "/topics/" + encoded(topic) + "/groups/" + encoded(group);
+    return Api.ROOT + "/topics/" + segment(topic) + "/groups/" + segment(group);
+  }
+
+  private static String segment(String name) {
+    return RequestTarget.protectDots(encoded(name));
   }
 
   private static String encoded(String text) {

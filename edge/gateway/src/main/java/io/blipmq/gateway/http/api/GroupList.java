@@ -9,6 +9,7 @@ import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Response;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -60,15 +61,16 @@ final class GroupList {
               .toList();
       return Response.json(json -> {
         json.beginObject();
-        page.write(
-            json,
-            "groups",
-            found,
-            Entry::place,
+        Consumer<Entry> element =
             entry -> {
               json.beginObject().name("topic").value(entry.topic());
               json.subscription(entry.stats()).endObject();
-            });
+            };
+        if (byLag) {
+          Page.writeBounded(json, "groups", found, element);
+        } else {
+          page.write(json, "groups", found, Entry::place, element);
+        }
         json.endObject();
       });
     });
@@ -89,8 +91,8 @@ final class GroupList {
 
   private static Stream<Entry> all(Broker broker) {
     return broker.admin().list().stream()
-        .flatMap(
-            topic -> topic.subscriptions().stream().map(stats -> new Entry(topic.name(), stats)))
+        .flatMap(topic ->
+            TopicJson.subscriptions(topic).stream().map(stats -> new Entry(topic.name(), stats)))
         .filter(Entry::isGroup);
   }
 }

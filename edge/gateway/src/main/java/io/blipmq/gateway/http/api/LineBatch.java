@@ -4,20 +4,41 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 
 /** Messages as JSON, one on a line. Stateless. */
 final class LineBatch {
   static final int MOST_MESSAGES = 10_000;
 
+  /** The media types in use for JSON lines. */
+  private static final Set<String> TYPES =
+      Set.of(
+          "application/x-ndjson",
+          "application/ndjson",
+          "application/jsonl",
+          "application/x-jsonl",
+          "application/jsonlines",
+          "application/x-jsonlines",
+          "application/json-lines");
+
   private LineBatch() {}
+
+  /** Whether a {@code Content-Type} announces a batch. */
+  static boolean isType(String contentType) {
+    return TYPES.contains(contentType.split("[;,]", 2)[0].strip().toLowerCase(Locale.ROOT));
+  }
 
   /**
    * Reads the lines; empty ones are passed over.
    *
    * @throws BlipException.InvalidRequest with the number of the line that is wrong
-   * @throws BlipException.TooLarge if there are too many
+   * @throws BlipException.TooLarge if there are too many, or a payload is too large
    */
-  static List<Message> read(byte[] body) {
+  static List<Message> read(byte[] body, int maxMessageBytes) {
+    if (body.length > 1 && (body[0] == (byte) 0xFF || body[0] == (byte) 0xFE || body[1] == 0)) {
+      throw new BlipException.InvalidRequest("the batch looks like UTF-16; send it as UTF-8");
+    }
     List<Message> messages = new ArrayList<>();
     int line = 0;
     int from = 0;
@@ -32,7 +53,11 @@ final class LineBatch {
           throw new BlipException.TooLarge(
               "more than " + MOST_MESSAGES + " messages in a batch; send several");
         }
-        messages.add(MessageJson.read("line " + line, body, from, to - from));
+        Message message = MessageJson.read("line " + line, body, from, to - from);
+        if (message.size() > maxMessageBytes) {
+          throw PublishEndpoint.tooLarge("line " + line + ": ", message, maxMessageBytes);
+        }
+        messages.add(message);
       }
       from = to + 1;
     }

@@ -15,12 +15,12 @@ import io.blipmq.wire.StatsFields;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * The figures that consoles show, once a second as long as one is open: made once for all that look
@@ -142,42 +142,42 @@ final class LiveFigures {
     BrokerStats stats = services.broker().stats();
     long lag = services.broker().lag();
     long wrong = findings(services.broker());
-    Map<View, ByteBuffer> events = new HashMap<>();
-    for (LiveStream stream : streams) {
-      stream.tell(
-          events.computeIfAbsent(
-              stream.view(),
-              view -> {
-                JsonWriter json = new JsonWriter().raw(DATA).beginObject();
-                json.name("at").value(now.toString()).name("broker").beginObject();
-                json.fields(StatsFields.of(stats)).name("lag").value(lag);
-                json.name("connections").value(services.stats().connections()).endObject();
-                json.name("findings").value(wrong);
-                write(json, services.broker(), view);
-                return json.endObject().raw(END).view();
-              }));
-    }
+    // One event at a time: together, those of many views could fill the heap.
+    streams.stream()
+        .collect(Collectors.groupingBy(LiveStream::view))
+        .forEach((view, readers) -> {
+          JsonWriter json = new JsonWriter().raw(DATA).beginObject();
+          json.name("at").value(now.toString()).name("broker").beginObject();
+          json.fields(StatsFields.of(stats)).name("lag").value(lag);
+          TopicJson.write(json, stats.rates());
+          json.name("connections").value(services.stats().connections()).endObject();
+          json.name("findings").value(wrong);
+          write(json, services.broker(), view);
+          ByteBuffer event = json.endObject().raw(END).view();
+          readers.forEach(stream -> stream.tell(event));
+        });
   }
 
   private static void write(JsonWriter json, Broker broker, View view) {
-    if (view.topic().isEmpty()) {
-      view.page()
-          .write(
-              json,
-              "topics",
-              view.topics(broker),
-              TopicStats::name,
-              topic -> TopicJson.write(json, topic, null));
-      return;
+    Consumer<TopicStats> element = topic -> TopicJson.write(json, topic, null);
+    if (!view.topic().isEmpty()) {
+      writeTopic(json, broker, view);
+    } else if (view.busiest()) {
+      Page.writeBounded(json, "topics", view.topics(broker), element);
+    } else {
+      view.page().write(json, "topics", view.topics(broker), TopicStats::name, element);
     }
+  }
+
+  private static void writeTopic(JsonWriter json, Broker broker, View view) {
     try {
       TopicStats topic = broker.admin().describe(view.topic());
       TopicJson.write(json.name("topic"), topic, null);
-      json.name("subscriptions").beginArray();
-      topic.subscriptions().stream()
-          .limit(view.page().limit())
-          .forEach(each -> json.beginObject().subscription(each).endObject());
-      json.endArray();
+      Page.writeBounded(
+          json,
+          "subscriptions",
+          TopicJson.subscriptions(topic).stream().limit(view.page().limit()).toList(),
+          each -> json.beginObject().subscription(each).endObject());
     } catch (BlipException.TopicNotFound e) {
       // It may come.
     }

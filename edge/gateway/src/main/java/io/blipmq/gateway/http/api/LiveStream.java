@@ -41,15 +41,10 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
   @Override
   protected void read() {
     ByteBuffer event = last;
+    last = null;
     if (event != null && exchange.writable()) {
-      last = null;
       exchange.send(Unpooled.wrappedBuffer(event.duplicate()));
     }
-  }
-
-  @Override
-  public void writable() {
-    read();
   }
 
   @Override

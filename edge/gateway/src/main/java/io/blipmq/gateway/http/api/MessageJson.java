@@ -64,8 +64,12 @@ final class MessageJson {
    */
   static Message read(String what, byte[] bytes, int from, int length) {
     Draft draft = new Draft();
-    Json.object(what, bytes, from, length, draft::member);
-    return draft.message(what);
+    try {
+      Json.object("the message", bytes, from, length, Json.skipNull(draft::member));
+      return draft.message("the message");
+    } catch (BlipException e) {
+      throw BlipException.of(e.code(), what + ": " + e.getMessage());
+    }
   }
 
   /** A message of which some members have been read. One thread. */
@@ -102,7 +106,7 @@ final class MessageJson {
       Json.members(
           "headers",
           json,
-          (name, value) -> {
+          Json.skipNull((name, value) -> {
             if (pairs.size() >= 2 * Headers.MAX_COUNT) {
               throw new BlipException.InvalidRequest(
                   "a message has at most " + Headers.MAX_COUNT + " headers");
@@ -110,7 +114,7 @@ final class MessageJson {
             pairs.add(name);
             pairs.add(Json.string("header " + name, value));
             return true;
-          });
+          }));
       return Headers.ofPairs(pairs.toArray(String[]::new));
     }
 

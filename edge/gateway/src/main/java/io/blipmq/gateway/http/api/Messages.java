@@ -13,14 +13,14 @@ import io.netty.handler.codec.http.HttpResponseStatus;
  * Messages of a topic. To read it leaves nothing behind, so it is a GET, which web pages can send
  * by an image; to receive for a group moves the group, so it is a POST.
  */
-record Messages(HttpConfig config, LeasedConsumers leased, BrowseEndpoint pages) {
+record Messages(HttpConfig config, LeasedConsumers leased) {
   /**
    * Shows messages: a page of what is there, or what comes, as one answer or as a stream of events,
    * as the client accepts it.
    */
   void read(Exchange exchange) {
     if (BrowseEndpoint.isMeant(exchange.request().query())) {
-      pages.answer(exchange);
+      BrowseEndpoint.answer(exchange);
       return;
     }
     boolean events =

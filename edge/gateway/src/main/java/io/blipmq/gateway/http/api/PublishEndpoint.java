@@ -23,7 +23,6 @@ import java.util.Locale;
 
 /** Publishes a message, or a batch of them; answers once the broker has confirmed all. */
 final class PublishEndpoint implements Endpoint {
-  static final String LINES = "application/x-ndjson";
   static final String DURABILITY = "blipmq-durability";
   static final String DEADLINE = "blipmq-deadline-ms";
 
@@ -34,20 +33,13 @@ final class PublishEndpoint implements Endpoint {
   public void handle(Exchange exchange) {
     Request request = exchange.request();
     request.query().allow(List.of());
-    boolean batch =
-        request
-            .header("Content-Type")
-            .filter(type -> type.toLowerCase(Locale.ROOT).startsWith(LINES))
-            .isPresent();
+    boolean batch = request.header("Content-Type").filter(LineBatch::isType).isPresent();
     MessageRequest.check(request, batch);
-    List<Message> messages =
-        batch ? LineBatch.read(request.body()) : List.of(MessageRequest.read(request));
     int limit = exchange.services().limits().maxMessageBytes();
-    for (Message message : messages) {
-      if (message.size() > limit) {
-        throw new BlipException.TooLarge(
-            "payload of " + message.size() + " bytes, limit " + limit + "; split it");
-      }
+    List<Message> messages =
+        batch ? LineBatch.read(request.body(), limit) : List.of(MessageRequest.read(request));
+    if (messages.getFirst().size() > limit) {
+      throw tooLarge("", messages.getFirst(), limit);
     }
     Durability atLeast = durability(exchange);
     long deadline =
@@ -64,6 +56,11 @@ final class PublishEndpoint implements Endpoint {
     } catch (BlipException e) {
       answer.refused(e.code(), String.valueOf(e.getMessage()));
     }
+  }
+
+  static BlipException tooLarge(String where, Message message, int limit) {
+    return new BlipException.TooLarge(
+        where + "payload of " + message.size() + " bytes, limit " + limit + "; split it");
   }
 
   private static Durability durability(Exchange exchange) {

@@ -17,7 +17,6 @@ import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,39 +24,22 @@ import java.util.concurrent.CompletableFuture;
 
 /** Retained messages of MQTT: shown, and forgotten. Any thread. */
 record RetainedRequests(MqttAdministration mqtt) {
-  /** After so many bytes of payload a page ends. */
-  private static final int FULL_BYTES = 1 << 20;
-
   void list(Exchange exchange) {
     Query query = exchange.request().query();
     query.allow(List.of("filter", "after", "limit"));
     String filter = filter(query);
     Page page = Page.of(query);
-    exchange.answerSlowly(() -> {
-      List<Map.Entry<String, Message>> found = new ArrayList<>();
-      long bytes = 0;
-      for (Map.Entry<String, Message> each : mqtt.retained(filter, page.after())) {
-        found.add(each);
-        if (found.size() > page.limit() || bytes >= FULL_BYTES) {
-          break;
-        }
-        bytes += each.getValue().size();
-      }
-      boolean full = bytes >= FULL_BYTES && found.size() > 1;
-      Page shown = full ? new Page(page.after(), Math.min(page.limit(), found.size() - 1)) : page;
-      return Response.json(
-          HttpResponseStatus.OK,
-          Json.bytes(json -> {
-            json.beginObject();
-            shown.write(
-                json,
-                "retained",
-                found,
-                Map.Entry::getKey,
-                each -> write(json, each.getKey(), each.getValue(), exchange.access()));
-            json.endObject();
-          }));
-    });
+    exchange.answerSlowly(() ->
+        Response.json(json -> {
+          json.beginObject();
+          page.write(
+              json,
+              "retained",
+              mqtt.retained(filter, page.after()),
+              Map.Entry::getKey,
+              each -> write(json, each.getKey(), each.getValue(), exchange.access()));
+          json.endObject();
+        }));
   }
 
   /** The payload is for those who may read the topic. */
@@ -125,11 +107,11 @@ record RetainedRequests(MqttAdministration mqtt) {
         bytes += message.size();
       }
     }
+    // The journal has them in order.
+    stored.await();
     if (!dry && count > 0) {
       exchange.changed("retained.cleared", filter, Map.of("count", count));
     }
-    // The journal has them in order.
-    stored.await();
     long messages = count;
     long all = bytes;
     return Response.json(

@@ -41,12 +41,16 @@ record SessionRequests(MqttAdministration mqtt) {
     json.name("connected").value(session.offlineSince().isEmpty());
     session.offlineSince().ifPresent(at -> json.name("since").value(at.toString()));
     session.expires().ifPresent(at -> json.name("expires").value(at.toString()));
-    json.name("queued").value(queued).name("subscriptions").beginArray();
-    session
-        .subscriptions()
-        .forEach((filter, qos) ->
-            json.beginObject().name("filter").value(filter).name("qos").value(qos).endObject());
-    json.endArray().endObject();
+    json.name("queued").value(queued);
+    Page.writeBounded(
+        json,
+        "subscriptions",
+        session.subscriptions().entrySet(),
+        each -> {
+          json.beginObject().name("filter").value(each.getKey());
+          json.name("qos").value(each.getValue()).endObject();
+        });
+    json.endObject();
   }
 
   void end(Exchange exchange) {

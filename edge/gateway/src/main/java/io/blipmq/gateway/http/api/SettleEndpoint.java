@@ -58,7 +58,7 @@ record SettleEndpoint(LeasedConsumers leased, boolean accept) implements Endpoin
   /** Reads a body. */
   static Order read(byte[] body, boolean accept) {
     Order order = new Order(accept);
-    Json.object("the body", body, 0, body.length, order::member);
+    Json.object("the body", body, 0, body.length, Json.skipNull(order::member));
     order.check();
     return order;
   }

@@ -38,7 +38,7 @@ final class SubscriptionRequests {
     exchange.answerSlowly(() -> {
       TopicStats stats = broker.admin().describe(topic);
       List<SubscriptionStats> found =
-          stats.subscriptions().stream()
+          TopicJson.subscriptions(stats).stream()
               .filter(each -> each.name().compareTo(page.after()) > 0)
               .toList();
       return Response.json(
@@ -149,8 +149,8 @@ final class SubscriptionRequests {
     String group = request.path("group");
     Broker broker = exchange.services().broker();
     broker.admin().deleteGroup(pattern, group);
-    changed(exchange, "group.deleted", Map.of());
     broker.afterRecorded(pattern, group, exchange.doneWhenRecorded());
+    changed(exchange, "group.deleted", Map.of());
   }
 
   static void pause(Exchange exchange) {
@@ -167,8 +167,8 @@ final class SubscriptionRequests {
     String group = exchange.request().path("group");
     Broker broker = exchange.services().broker();
     broker.operations().pause(pattern, group, pause);
-    changed(exchange, pause ? "group.paused" : "group.resumed", Map.of());
     broker.afterRecorded(pattern, group, exchange.doneWhenRecorded());
+    changed(exchange, pause ? "group.paused" : "group.resumed", Map.of());
   }
 
   static void resend(Exchange exchange) {
@@ -181,7 +181,9 @@ final class SubscriptionRequests {
               .admin()
               .resendDeadLetters(
                   exchange.request().path("topic"), exchange.request().path("group"));
-      changed(exchange, "dead_letters.resent", Map.of("count", resent));
+      if (resent > 0) {
+        changed(exchange, "dead_letters.resent", Map.of("count", resent));
+      }
       return Response.json(
           HttpResponseStatus.OK,
           Json.bytes(json -> {
@@ -205,7 +207,9 @@ final class SubscriptionRequests {
           body,
           0,
           body.length,
-          (name, json) -> (name.equals("from") || name.equals(other)) && member(name, json));
+          (name, json) ->
+              (name.equals("from") || name.equals(other))
+                  && Json.skipNull(this::member).read(name, json));
     }
 
     private boolean member(String name, JsonParser json) {

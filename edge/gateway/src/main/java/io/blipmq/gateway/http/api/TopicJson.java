@@ -2,14 +2,18 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.Rates;
 import io.blipmq.api.Retention;
+import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.WhenFull;
+import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.wire.JsonWriter;
 import io.blipmq.wire.StatsFields;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -29,7 +33,11 @@ final class TopicJson {
     json.beginObject();
     json.name("topic").value(topic.name());
     json.fields(StatsFields.of(topic));
-    json.name("subscriptions").value(topic.subscriptions().size());
+    List<SubscriptionStats> subscriptions = subscriptions(topic);
+    json.name("subscriptions").value(subscriptions.size());
+    json.name("lag")
+        .value(subscriptions.stream().mapToLong(SubscriptionStats::lag).max().orElse(0));
+    write(json, topic.rates());
     if (options != null) {
       json.name("partition").beginArray();
       topic
@@ -38,6 +46,21 @@ final class TopicJson {
       json.endArray().options(options);
     }
     json.endObject();
+  }
+
+  /** Writes the rates with their fractions; the {@code …_per_second} members are whole numbers. */
+  static void write(JsonWriter json, Rates rates) {
+    json.name("publish_rate").value(rates.publishedPerSecond());
+    json.name("delivery_rate").value(rates.deliveredPerSecond());
+  }
+
+  /** A topic's subscriptions, without the one that the broker uses to resend dead letters. */
+  static List<SubscriptionStats> subscriptions(TopicStats topic) {
+    return topic.name().startsWith(DeadLetters.PREFIX)
+        ? topic.subscriptions().stream()
+            .filter(each -> !each.name().equals(DeadLetters.RESENDING))
+            .toList()
+        : topic.subscriptions();
   }
 
   /** Options with what a body says changed; an empty body changes nothing. */
@@ -85,12 +108,19 @@ final class TopicJson {
     }
 
     boolean member(String name, JsonParser json) {
+      if (name.equals("retention")) {
+        retention = retention(json);
+        return true;
+      }
+      return Json.skipNull(this::option).read(name, json);
+    }
+
+    private boolean option(String name, JsonParser json) {
       switch (name) {
         case "partitions" ->
             options =
                 options.withPartitions(
                     (int) Json.number(name, json, 1, TopicOptions.MAX_PARTITIONS));
-        case "retention" -> retention = retention(json);
         case "when_full" -> whenFull = choice(name, json, WhenFull.values(), WhenFull::text);
         case "capacity" ->
             options = options.withCapacity((int) Json.number(name, json, 0, Integer.MAX_VALUE));
@@ -115,7 +145,7 @@ final class TopicJson {
         throw new BlipException.InvalidRequest("retention is no object");
       }
       RetentionDraft draft = new RetentionDraft();
-      Json.members("retention", json, draft::member);
+      Json.members("retention", json, Json.skipNull(draft::member));
       return Optional.of(
           new Retention(draft.messages, draft.bytes, Duration.ofMillis(draft.ageMillis)));
     }
@@ -129,7 +159,7 @@ final class TopicJson {
     boolean member(String name, JsonParser json) {
       switch (name) {
         case "messages" -> messages = Json.number(name, json, 0, MOST);
-        case "bytes" -> bytes = Json.number(name, json, 0, MOST);
+        case "bytes" -> bytes = Json.number("retention_bytes", json, 0, MOST);
         case "age_ms" -> ageMillis = Json.number(name, json, 0, MOST);
         default -> {
           return false;

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.http.api;
 
+import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.Broker;
@@ -71,10 +72,10 @@ final class TopicRequests {
     broker
         .admin()
         .create(name, TopicJson.options(exchange.request().body(), TopicOptions.defaults()));
+    broker.afterRecorded(name, exchange.whenRecorded(() -> show(exchange)));
     if (!there) {
       exchange.changed("topic.created", name);
     }
-    broker.afterRecorded(name, exchange.whenRecorded(() -> show(exchange)));
   }
 
   static void alter(Exchange exchange) {
@@ -84,8 +85,10 @@ final class TopicRequests {
     Broker broker = exchange.services().broker();
     TopicOptions before = broker.options(name);
     broker.admin().alter(name, TopicJson.options(exchange.request().body(), before));
-    exchange.changed("topic.altered", name);
     broker.afterRecorded(name, exchange.whenRecorded(() -> show(exchange)));
+    if (!broker.options(name).equals(before)) {
+      exchange.changed("topic.altered", name);
+    }
   }
 
   static void delete(Exchange exchange) {
@@ -97,8 +100,8 @@ final class TopicRequests {
       return;
     }
     broker.admin().delete(name);
-    exchange.changed("topic.deleted", name);
     broker.afterRecorded(name, exchange.doneWhenRecorded());
+    exchange.changed("topic.deleted", name);
   }
 
   private static Response wouldDelete(Broker broker, String name) {
@@ -106,11 +109,13 @@ final class TopicRequests {
     Operations.Purge all = broker.operations().previewPurge(name, List.of());
     return Response.json(json -> {
       json.beginObject().name("messages").value(all.messages()).name("bytes").value(all.bytes());
-      json.name("groups").beginArray();
-      topic.subscriptions().stream()
-          .filter(each -> each.pattern().equals(name) && !each.name().startsWith("#"))
-          .forEach(each -> json.value(each.name()));
-      json.endArray().name("delayed").value(topic.delayed()).endObject();
+      List<String> groups =
+          TopicJson.subscriptions(topic).stream()
+              .filter(each -> each.pattern().equals(name) && !each.name().startsWith("#"))
+              .map(SubscriptionStats::name)
+              .toList();
+      Page.writeBounded(json, "groups", groups, json::value);
+      json.name("delayed").value(topic.delayed()).endObject();
     });
   }
 
@@ -136,8 +141,8 @@ final class TopicRequests {
       return;
     }
     Operations.Purge purge = broker.operations().purge(name, upTo);
-    exchange.changed("topic.purged", name, Map.of("messages", purge.messages()));
     broker.afterRecorded(name, exchange.whenRecorded(() -> exchange.answer(purged(purge))));
+    exchange.changed("topic.purged", name, Map.of("messages", purge.messages()));
   }
 
   private static Response purged(Operations.Purge purge) {

@@ -2,6 +2,8 @@ package io.blipmq.gateway.http.websocket;
 
 import io.blipmq.gateway.connection.GatewayStats;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -15,6 +17,7 @@ import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
 import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Between the frames of a WebSocket and the bytes of its sub-protocol; answers pings and the
@@ -26,6 +29,10 @@ abstract class Bridge extends ChannelDuplexHandler {
 
   private final GatewayStats stats;
   private boolean closing;
+  private boolean pongUnsent;
+
+  /** The content of the latest ping that came while a pong was unsent. */
+  private byte @Nullable [] nextPong;
 
   Bridge(GatewayStats stats) {
     this.stats = stats;
@@ -48,12 +55,7 @@ abstract class Bridge extends ChannelDuplexHandler {
       }
       switch (read) {
         case CloseWebSocketFrame close -> answerClose(ctx, close);
-        case PingWebSocketFrame ping -> {
-          // A peer that only sends, and never reads, gets no heap of pongs.
-          if (ctx.channel().isWritable()) {
-            var ignored = ctx.writeAndFlush(new PongWebSocketFrame(ping.content().retain()));
-          }
-        }
+        case PingWebSocketFrame ping -> pong(ctx, ByteBufUtil.getBytes(ping.content()));
         case PongWebSocketFrame pong -> {}
         case WebSocketFrame data -> data(ctx, data);
         default -> {}
@@ -76,12 +78,31 @@ abstract class Bridge extends ChannelDuplexHandler {
     }
   }
 
+  /** A peer that does not read has one pong waiting for it, then the latest [RFC 6455 5.5.3]. */
+  private void pong(ChannelHandlerContext ctx, byte[] content) {
+    if (pongUnsent) {
+      nextPong = content;
+      return;
+    }
+    pongUnsent = true;
+    ctx.writeAndFlush(new PongWebSocketFrame(Unpooled.wrappedBuffer(content)))
+        .addListener(sent -> {
+          byte[] next = nextPong;
+          nextPong = null;
+          pongUnsent = false;
+          if (next != null && sent.isSuccess() && !closing) {
+            pong(ctx, next);
+          }
+        });
+  }
+
   private void answerClose(ChannelHandlerContext ctx, CloseWebSocketFrame close) {
     if (closing) {
       var ignored = ctx.close();
       return;
     }
     closing = true;
+    endSoon(ctx);
     ctx.writeAndFlush(close.retain()).addListener(ChannelFutureListener.CLOSE);
   }
 
@@ -118,15 +139,20 @@ abstract class Bridge extends ChannelDuplexHandler {
     closing = true;
     ctx.channel().config().setAutoRead(true);
     ctx.channel().closeFuture().addListener(closed -> promise.trySuccess());
+    endSoon(ctx);
     ctx.writeAndFlush(new CloseWebSocketFrame(status))
         .addListener(written -> {
           if (!written.isSuccess() || ctx.channel().eventLoop().isShuttingDown()) {
             end(ctx);
-          } else {
-            var ignored =
-                ctx.executor().schedule(() -> end(ctx), CLOSING_MILLIS, TimeUnit.MILLISECONDS);
           }
         });
+  }
+
+  /** The time counts from now: the close frame may wait behind data that the peer never reads. */
+  private static void endSoon(ChannelHandlerContext ctx) {
+    if (!ctx.channel().eventLoop().isShuttingDown()) {
+      var ignored = ctx.executor().schedule(() -> end(ctx), CLOSING_MILLIS, TimeUnit.MILLISECONDS);
+    }
   }
 
   private static void end(ChannelHandlerContext ctx) {

@@ -48,7 +48,7 @@ final class BodyFuzzTest {
   void aBatchComesBackAsItWasWritten(long seed) {
     Random random = new Random(seed);
     List<Message> messages = messages(random);
-    List<Message> read = LineBatch.read(written(messages));
+    List<Message> read = LineBatch.read(written(messages), Integer.MAX_VALUE);
     assertThat(read).hasSameSizeAs(messages);
     for (int i = 0; i < read.size(); i++) {
       Message expected = messages.get(i);
@@ -75,7 +75,7 @@ final class BodyFuzzTest {
   private static void readOrRefuse(byte[] body) {
     List<Runnable> readers =
         List.of(
-            () -> LineBatch.read(body),
+            () -> LineBatch.read(body, Integer.MAX_VALUE),
             () -> TopicJson.options(body, TopicOptions.defaults()),
             () -> SettleEndpoint.read(body, true),
             () -> SettleEndpoint.read(body, false));

@@ -9,6 +9,8 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
@@ -17,6 +19,7 @@ import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.util.ReferenceCountUtil;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -170,6 +173,31 @@ final class BridgeTest {
     channel.writeInbound(new CloseWebSocketFrame(1000, ""));
     assertThat(channel.isOpen()).isFalse();
     channel.finishAndReleaseAll();
+  }
+
+  /** A socket whose peer reads nothing. */
+  private static final class Stalled extends ChannelOutboundHandlerAdapter {
+    private int writes;
+
+    @Override
+    public void write(ChannelHandlerContext ctx, Object frame, ChannelPromise promise) {
+      writes++;
+      ReferenceCountUtil.release(frame);
+    }
+  }
+
+  @Test
+  void aPeerThatDoesNotReadHoldsOnePongAndCannotPutOffItsEnd() {
+    Stalled socket = new Stalled();
+    EmbeddedChannel channel = new EmbeddedChannel(socket, new LineBridge(new GatewayStats()));
+    for (int i = 0; i < 100; i++) {
+      channel.writeInbound(new PingWebSocketFrame(bytes("p")));
+    }
+    assertThat(socket.writes).isOne();
+    var _ = channel.pipeline().close();
+    channel.advanceTimeBy(2, TimeUnit.SECONDS);
+    channel.runScheduledPendingTasks();
+    assertThat(channel.isOpen()).isFalse();
   }
 
   @Test
