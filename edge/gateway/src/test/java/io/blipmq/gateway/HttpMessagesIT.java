@@ -412,8 +412,10 @@ final class HttpMessagesIT {
   @Test
   void aBatchIsTakenAsUsualProgramsWriteIt() {
     String lines =
-        "\uFEFF{\"payload\":\"a\",\"key\":null,\"headers\":null,\"qos\":null,\"ttl_ms\":\"1h\"}\r\n"
-            + "{\"payload\":\"b\",\"headers\":{\"h\":null},\"encoding\":null,\"ttl_ms\":60000.0}\r\n";
+        """
+        \uFEFF{"payload":"a","key":null,"headers":null,"qos":null,"ttl_ms":"1h"}\r
+        {"payload":"b","headers":{"h":null},"encoding":null,"ttl_ms":60000.0}\r
+        """;
     for (String type : List.of("application/jsonl", "Application/X-JSONLines; charset=utf-8")) {
       http.post(T + "/messages", lines, "Content-Type", type).expect(200);
     }

@@ -34,7 +34,7 @@ final class HttpPagingIT {
   private static final int NAMES = 320;
   private static final int LETTERS = 110;
   private static final int MESSAGES = 16;
-  private static final int CLIENTS = 200;
+  private static final int CLIENTS = 360;
 
   private final RunningGateway server = RunningGateway.start();
   private final HttpPeer http = new HttpPeer(server.port());
@@ -100,7 +100,7 @@ final class HttpPagingIT {
       http.settle(topic + "/nack", receipts, ",\"dead_letter\":true").expect(200);
     }
     for (int i = 0; i < CLIENTS; i++) {
-      clients.add(MqttPeer.three(server.port(), LONG + i, false));
+      clients.add(MqttPeer.three(server.port(), "€".repeat(1_000) + i, false));
     }
     String messages = ROOT + "/topics/" + encoded(LONG) + "/messages";
     for (int i = 0; i < MESSAGES; i++) {

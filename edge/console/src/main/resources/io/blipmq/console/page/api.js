@@ -57,8 +57,11 @@ function query(parameters) {
   return given.length === 0 ? '' : '?' + given.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&');
 }
 
+/** A browser would remove the names . and .. from a path; the API takes them with a plus in front. @param {string} path */
+const protectDots = path => path.replace(/\/(\.\.?)(?=\/|$)/g, '/+$1');
+
 /** The address of something, for links and streams. @param {string} path @param {Record<string, any>} [parameters] */
-export const url = (path, parameters = {}) => API + path + query(parameters);
+export const url = (path, parameters = {}) => API + protectDots(path) + query(parameters);
 
 /** @param {string} path @param {Record<string, any>} [parameters] @param {AbortSignal} [signal] */
 export const get = (path, parameters = {}, signal = undefined) => send(url(path, parameters), { signal });

@@ -71,7 +71,7 @@ export const app = {
     app.broker = figures.broker;
     screen?.live?.(figures);
     app.draw();
-  }),
+  }, () => app.draw()),
 
   /** The parameters in the address: filters live there, so that a view can be sent to a colleague. */
   query: new URLSearchParams(),

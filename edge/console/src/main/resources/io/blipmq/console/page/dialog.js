@@ -10,13 +10,14 @@ export const STAY = Symbol('stay');
  * @param {string} dialog.title
  * @param {() => unknown} dialog.body drawn again after each input
  * @param {string} dialog.button
+ * @param {string} [dialog.dismiss] the text of the button that does nothing
  * @param {boolean} [dialog.danger]
  * @param {boolean} [dialog.wide]
  * @param {boolean} [dialog.only] there is nothing to cancel
  * @param {() => boolean} [dialog.ready] whether the button can be pressed
  * @param {(data: FormData) => Promise<unknown>} dialog.submit may throw: the dialog says why and stays, as it does with {@link STAY}
  */
-export function ask({ title, body, button, danger = false, wide = false, only = false, ready = () => true, submit }) {
+export function ask({ title, body, button, dismiss = 'Cancel', danger = false, wide = false, only = false, ready = () => true, submit }) {
   const element = document.createElement('dialog');
   element.className = wide ? 'wide' : '';
   element.setAttribute('aria-labelledby', 'dialog-title');
@@ -49,7 +50,7 @@ export function ask({ title, body, button, danger = false, wide = false, only = 
       ${body()}
       ${failure ? html`<p class="error-text" role="alert">${failure}</p>` : ''}
       <div class="buttons">
-        ${only ? '' : html`<button type="button" @click=${() => element.close()}>Cancel</button>`}
+        ${only ? '' : html`<button type="button" @click=${() => element.close()}>${dismiss}</button>`}
         <button class=${danger ? 'primary danger' : 'primary'} ?disabled=${busy || !ready()}>${button}</button>
       </div>
     </form>`, element);

@@ -42,7 +42,7 @@ function act(app, finding, action, changed) {
   if (action.method === 'GET') {
     const topic = action.path.match(/\/topics\/([^/?]+)\/messages/)?.[1];
     const letters = topic?.startsWith('%24dlq') && finding.group;
-    return topic ? html`<a class="button small" href=${letters ? `#${api.path('dead-letters', finding.topic, finding.group)}` : `#/topics/${topic}?tab=messages`}>${action.label}</a>` : '';
+    return topic ? html`<a class="button small" href=${letters ? `#${api.path('dead-letters', finding.topic, finding.group)}` : `#/topics/${topic.replace(/^\+/, '')}?tab=messages`}>${action.label}</a>` : '';
   }
   if (!app.may.change) {
     return '';

@@ -2,6 +2,7 @@
 
 const numbers = new Intl.NumberFormat('en');
 const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
+const small = new Intl.NumberFormat('en', { maximumSignificantDigits: 2 });
 const clock = new Intl.DateTimeFormat(undefined, { hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' });
 const day = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' });
 
@@ -12,8 +13,8 @@ export const number = value => (value === undefined || value === null ? '–' : 
 export const compact = value =>
   value === undefined || value === null ? '–' : value < 100_000 ? number(Math.round(value)) : short.format(value);
 
-/** 1,240/s @param {number | undefined | null} value */
-export const rate = value => (value === undefined || value === null ? '–' : value === 0 ? '0' : `${compact(value)}/s`);
+/** 1,240/s, 0.33/s @param {number | undefined | null} value */
+export const rate = value => (value === undefined || value === null ? '–' : value === 0 ? '0' : `${value < 10 ? small.format(value) : compact(value)}/s`);
 
 /** 3 messages, 1 message @param {number} count @param {string} thing @param {string} [things] */
 export const count = (count, thing, things = `${thing}s`) => `${number(count)} ${count === 1 ? thing : things}`;

@@ -62,7 +62,7 @@ export function frame(app, place, screen) {
       </footer>
     </div>
     <main id="main" tabindex="-1" @click=${() => app.menu && toggle(app)}>
-      ${app.live.connected ? '' : html`<p class="notice error" role="alert"><span><b>The broker does not answer.</b> This page tries again by itself.</span></p>`}
+      ${app.live.connected ? '' : html`<p class="notice error" role="alert"><span><b>The broker does not answer.</b> The figures are the last that it sent. This page tries again by itself.</span></p>`}
       ${screen ? screen.view() : ''}
     </main>
   </div>${notes(app)}`;
@@ -108,7 +108,7 @@ export function head(app, title, { crumb, actions } = {}) {
 function pace(app) {
   const { live } = app;
   return html`<span class="choice" role="group" aria-label="Live figures">
-    ${[[1, 'Live'], [5, '5 s'], [0, 'Paused']].map(([seconds, text]) => html`<button type="button"
+    ${[[1, live.connected ? 'Live' : 'Offline'], [5, '5 s'], [0, 'Frozen']].map(([seconds, text]) => html`<button type="button"
       aria-pressed=${live.pace === seconds}
       @click=${() => { live.setPace(/** @type {number} */ (seconds)); app.draw(); }}>${text}</button>`)}
   </span>`;

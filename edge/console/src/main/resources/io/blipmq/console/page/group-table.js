@@ -23,11 +23,11 @@ export const groupColumns = [
     ? html`<a href=${address(group)}>${group.group}</a> ${state(group)}`
     : html`<span class="muted">one client ${group.group}</span>` },
   { title: 'Waiting', right: true, by: group => group.lag, cell: group => compact(group.lag) },
-  { title: 'In flight', right: true, by: group => group.in_flight, cell: group => compact(group.in_flight) },
+  { title: 'In flight', right: true, minor: true, by: group => group.in_flight, cell: group => compact(group.in_flight) },
   { title: 'Oldest unsettled', right: true, minor: true, by: group => group.oldest_unsettled_ms, cell: group => (group.oldest_unsettled_ms > 0 ? duration(group.oldest_unsettled_ms) : '–') },
   { title: 'Redelivered', right: true, minor: true, by: group => group.redelivered, cell: group => compact(group.redelivered) },
   { title: 'Dead letters', right: true, minor: true, by: group => group.dead_lettered, cell: group => compact(group.dead_lettered) },
-  { title: 'Consumers', right: true, by: group => group.consumers, cell: group => number(group.consumers) },
+  { title: 'Consumers', right: true, minor: true, by: group => group.consumers, cell: group => number(group.consumers) },
 ];
 
 /**

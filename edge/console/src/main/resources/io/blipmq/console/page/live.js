@@ -1,6 +1,9 @@
 // The live figures: one stream for the whole page, and none while nobody sees it.
 import * as api from './api.js';
 
+/** Figures come every second. A stream that is silent for this long leads to a broker that hangs or is cut off. */
+const SILENCE_MILLIS = 8_000;
+
 export class Live {
   /** @type {Record<string, any>} */
   #wanted = {};
@@ -8,14 +11,16 @@ export class Live {
   #stream;
   #running = false;
   #taken = 0;
+  #silence = 0;
   /** Seconds between two updates; 0 while paused. */
   pace = 1;
   /** Whether the broker answers. */
   connected = true;
 
-  /** @param {(figures: any) => void} take */
-  constructor(take) {
+  /** @param {(figures: any) => void} take @param {() => void} disconnected */
+  constructor(take, disconnected) {
     this.take = take;
+    this.disconnected = disconnected;
     document.addEventListener('visibilitychange', this.#open);
   }
 
@@ -41,12 +46,15 @@ export class Live {
   #open = () => {
     this.#stream?.close();
     this.#stream = undefined;
+    clearTimeout(this.#silence);
     if (!this.#running || this.pace === 0 || document.hidden) {
       return;
     }
     const stream = new EventSource(api.url('/live', this.#wanted));
     this.#stream = stream;
+    this.#expect();
     stream.onmessage = event => {
+      this.#expect();
       // Some milliseconds early is not a second too early.
       if (performance.now() - this.#taken > this.pace * 1000 - 300) {
         this.#taken = performance.now();
@@ -55,12 +63,25 @@ export class Live {
       }
     };
     stream.onerror = () => {
-      this.connected = false;
+      this.#disconnect();
       if (stream.readyState === EventSource.CLOSED) {
         this.lost();
       }
     };
   };
+
+  #expect() {
+    clearTimeout(this.#silence);
+    this.#silence = setTimeout(() => {
+      this.#disconnect();
+      this.#open();
+    }, SILENCE_MILLIS);
+  }
+
+  #disconnect() {
+    this.connected = false;
+    this.disconnected();
+  }
 
   /** The broker has refused the stream: perhaps it has restarted, and the login is over. */
   lost = () => {};

@@ -1,6 +1,7 @@
 // One message with all that there is to it.
 import { html } from './lit-html.js';
 import * as api from './api.js';
+import { curlCommand, publishCommand } from './commands.js';
 import { explain } from './findings.js';
 import { bytes, time } from './format.js';
 import { icon } from './icons.js';
@@ -27,8 +28,7 @@ export function messageView(app, message, actions) {
         ${actions?.(message) ?? (app.may.change ? html`<button class="small" @click=${() => again(app, message)}>Publish again</button>` : '')}
         ${app.may.manage && !message.topic.startsWith('$') ? html`<button class="small" @click=${() => explain(app, `Offset ${message.offset} of ${message.topic}`,
           { topic: message.topic, partition: message.partition, offset: message.offset })}>Who got it?</button>` : ''}
-        <button class="small" @click=${() => copy(app, command(message), 'The command')}>${icon('copy')} Command</button>
-        <button class="small" @click=${() => copy(app, curl(message), 'The curl command')}>${icon('copy')} curl</button>
+        ${commands(app, message)}
       </div>
     </div>
   </section>`;
@@ -50,17 +50,20 @@ export async function copy(app, text, what) {
   }
 }
 
-/** @param {string} text */
-const quoted = text => `'${text.replaceAll("'", "'\\''")}'`;
-
-/** @param {any} message */
-const command = message =>
-  ['blipmq pub', quoted(message.topic), message.key === undefined ? '' : `--key ${quoted(message.key)}`,
-    ...Object.entries(message.headers ?? {}).map(([name, value]) => `--header ${quoted(`${name}=${value}`)}`), quoted(message.payload ?? '')]
-    .filter(Boolean).join(' ');
-
-/** @param {any} message */
-const curl = message => {
-  const line = JSON.stringify({ payload: message.payload, encoding: message.encoding, key: message.key, headers: message.headers });
-  return `curl -H 'Content-Type: application/x-ndjson' --data-binary ${quoted(line)} ${quoted(api.url(api.path('topics', message.topic, 'messages')))}`;
-};
+/** Buttons that copy a command which publishes the same message, where that is possible. @param {App} app @param {any} message */
+function commands(app, message) {
+  if (message.payload === undefined || message.topic.startsWith('$')) {
+    return '';
+  }
+  const curl = () => copy(app, curlCommand(message, api.url(api.path('topics', message.topic, 'messages')), api.me.key_required ?? false), 'The curl command');
+  function command() {
+    const text = publishCommand(message, payloadBytes(message));
+    if (text) {
+      copy(app, text, 'The command');
+    } else {
+      app.say('The command line cannot express the key or headers of this message. Use the curl command.', true);
+    }
+  }
+  return html`<button class="small" @click=${command}>${icon('copy')} Command</button>
+    <button class="small" @click=${curl}>${icon('copy')} curl</button>`;
+}

@@ -36,6 +36,7 @@ export function messageBrowser(app, topic, { columns = [], actions, empty } = {}
   let before = '';
   let after = '';
   let ended = false;
+  let failed = false;
   let turn = 0;
   let asked = '';
 
@@ -49,7 +50,8 @@ export function messageBrowser(app, topic, { columns = [], actions, empty } = {}
     }
     loading = false;
     // Nobody asks again by themselves for what was refused.
-    ended ||= !page;
+    failed = !page;
+    ended ||= failed;
     searched += page?.searched ?? 0;
     app.draw();
     return page;
@@ -145,7 +147,7 @@ export function messageBrowser(app, topic, { columns = [], actions, empty } = {}
             chosen = message;
             app.draw();
           },
-          empty: loading ? '' : empty ?? html`<strong>No messages</strong>${isFiltered() ? 'Nothing here matches the filter.' : 'The topic is empty.'}`,
+          empty: loading ? '' : failed ? html`<strong>The messages could not be loaded</strong>` : empty ?? html`<strong>No messages</strong>${isFiltered() ? 'Nothing here matches the filter.' : 'The topic is empty.'}`,
           columns: [
             ...columns,
             { title: 'Offset', right: true, cell: message => (messages.some(each => each.partition > 0) ? place(message) : message.offset) },

@@ -91,7 +91,7 @@ export function table({ label, columns, rows, key, scroll, more, sorted, sort, s
       <tbody>
         ${gap(first)}
         ${repeat(rows.slice(first, last), key, (row, i) => html`<tr class=${`${choose ? 'choosable' : ''} ${row.gone ? 'gone' : ''}`}
-            aria-rowindex=${first + i + 2} aria-selected=${selected?.(row) ?? false} @click=${() => choose?.(row)}>
+            aria-rowindex=${first + i + 2} aria-selected=${selected?.(row) ?? false} @click=${() => choose && reveal(() => choose(row))}>
           ${columns.map(column => html`<td class=${style(column)}>${column.cell(row)}</td>`)}</tr>`)}
         ${gap(rows.length - last)}
       </tbody>
@@ -99,6 +99,12 @@ export function table({ label, columns, rows, key, scroll, more, sorted, sort, s
   </div>`;
   // It shrinks to what the window has, but not to nothing.
   return scroll ? html`<div class="card tall" .style=${`min-height:${Math.min(rows.length + 1, 6) * ROW}px`}>${body}</div>` : body;
+}
+
+/** Chooses a row. On a narrow screen its details stand below the table, so this scrolls to them. @param {() => void} choose */
+function reveal(choose) {
+  choose();
+  requestAnimationFrame(() => document.querySelector('.beside > .message')?.scrollIntoView({ block: 'nearest' }));
 }
 
 /** @param {Column<any>} column */

@@ -54,7 +54,7 @@ export function tail(app, topic) {
     view: () => html`
       <p class="muted" role="status">${skipped > 0
         ? html`<b>${number(skipped)} not shown:</b> this is a sample, of at most ${PER_SECOND} messages a second.`
-        : 'New messages appear on top. Pause with the switch above.'}</p>
+        : 'New messages appear on top. To stop that, choose Frozen above.'}</p>
       <div class="beside fill">
         ${table({
           label: 'Messages as they come',

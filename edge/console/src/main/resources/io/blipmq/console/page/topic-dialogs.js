@@ -95,7 +95,7 @@ export function deleteTopic(app, topic) {
     button: 'Delete',
     preview: () => api.change('DELETE', path, undefined, { dry_run: true }),
     describe: found => html`<p>This deletes the topic with <b>${count(found.messages, 'message')}</b> (${bytes(found.bytes)})
-      ${found.groups.length > 0 ? html` and ${found.groups.length === 1 ? 'its group' : 'its groups'} <b>${found.groups.join(', ')}</b>` : ''}.
+      ${found.groups.length > 0 ? html` and ${found.groups.length === 1 ? 'its group' : 'its groups'} <b>${found.groups.join(', ')}</b>${found.more_groups ? ` and ${found.more_groups} more` : ''}` : ''}.
       ${found.delayed > 0 ? html`${count(found.delayed, 'delayed message')} will not be delivered.` : ''}</p>`,
     act: async () => {
       await api.change('DELETE', path);

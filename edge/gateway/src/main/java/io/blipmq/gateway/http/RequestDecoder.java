@@ -5,8 +5,8 @@ import io.netty.handler.codec.http.HttpRequestDecoder;
 
 /** Decodes one thing for each call, and says what it still has. On the connection's event loop. */
 final class RequestDecoder extends HttpRequestDecoder {
-  /** A topic's name has up to 1,024 bytes, each of which may be written with three characters. */
-  private static final int MAX_LINE = 8 * 1024;
+  /** An MQTT client identifier has up to 1,024 characters, each written with up to nine here. */
+  private static final int MAX_LINE = 16 * 1024;
 
   private static final int MAX_HEADERS = 16 * 1024;
 

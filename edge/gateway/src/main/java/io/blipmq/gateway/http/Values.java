@@ -3,7 +3,9 @@ package io.blipmq.gateway.http;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.Units;
+import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.Optional;
 
 /** Texts of parameters, headers and members, read strictly. Stateless. */
 public final class Values {
@@ -20,6 +22,10 @@ public final class Values {
         return value;
       }
     }
+    Optional<String> problem = isNumber(number) ? Optional.empty() : Units.problem(name, text);
+    if (problem.isPresent()) {
+      throw new BlipException.InvalidRequest(name + ": " + problem.get());
+    }
     throw new BlipException.InvalidRequest(
         name + " is \"" + text + "\"; use a number from " + least + " to " + most);
   }
@@ -28,6 +34,15 @@ public final class Values {
     return !text.isEmpty()
         && text.length() <= MOST_DIGITS
         && text.chars().allMatch(c -> c >= '0' && c <= '9');
+  }
+
+  /** A point in time as {@link Units} reads it; without a zone, it is in UTC. */
+  public static Instant time(String name, String text) {
+    try {
+      return Units.time(text, ZoneOffset.UTC);
+    } catch (BlipException.InvalidRequest e) {
+      throw new BlipException.InvalidRequest(name + ": " + e.getMessage());
+    }
   }
 
   /** Where to start, in the words of the command line; a time without a zone is one in UTC. */

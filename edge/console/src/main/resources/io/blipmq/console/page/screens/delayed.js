@@ -1,6 +1,7 @@
 // Messages that are not visible yet, by the time at which they will be.
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
+import { ask } from '../dialog.js';
 import { ago, bytes, time } from '../format.js';
 import { head } from '../frame.js';
 import { Listing } from '../listing.js';
@@ -21,8 +22,23 @@ export default function delayed(app) {
       { title: 'Payload', minor: true, wide: true, cell: row => html`<span class="mono">${summary(row)}</span>` },
       ...(app.may.change ? [{ title: '', right: true, cell: (/** @type {any} */ row) => (row.gone ? '' : html`
         <button class="small" @click=${() => after(api.change('POST', api.path('delayed', String(row.id), 'deliver')), 'Delivered now.')}>Deliver now</button>
-        <button class="small danger" @click=${() => after(api.change('DELETE', api.path('delayed', String(row.id))), 'Cancelled.')}>Cancel</button>`) }] : []),
+        <button class="small danger" @click=${() => cancel(row)}>Cancel …</button>`) }] : []),
     ],
+  });
+
+  /** @param {any} row */
+  const cancel = row => ask({
+    title: `Cancel this message to ${row.topic}?`,
+    button: 'Delete the message',
+    dismiss: 'Keep it',
+    danger: true,
+    body: () => html`<p>It is due at ${time(row.due)}${row.key === undefined ? '' : html` and has the key <code>${row.key}</code>`}. It will never be delivered.</p>
+      <pre class="payload" tabindex="0">${summary(row)}</pre>`,
+    submit: async () => {
+      await api.change('DELETE', api.path('delayed', String(row.id)));
+      app.say('Cancelled.');
+      list.reload();
+    },
   });
 
   /** @param {Promise<any>} change @param {string} done */

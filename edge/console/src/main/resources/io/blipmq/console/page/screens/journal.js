@@ -14,7 +14,12 @@ export default function journal(app) {
   let now;
 
   const load = async () => {
-    now = await app.attempt(api.get('/journal', { limit: 1000 }));
+    const first = await app.attempt(api.get('/journal', { limit: 1000 }));
+    for (let page = first; page?.next;) {
+      page = await app.attempt(api.get('/journal', { limit: 1000, after: page.next }));
+      first.segments.push(...(page?.segments ?? []));
+    }
+    now = first;
   };
   load();
 

@@ -73,6 +73,7 @@ export default function letters(app, topic, group) {
   const original = message => ({
     ...message,
     topic,
+    deadLetterOf: group,
     headers: Object.fromEntries(Object.entries(message.headers ?? {}).filter(([name]) => !name.startsWith(OF_LETTERS))),
   });
 

@@ -55,7 +55,7 @@ export default function overview(app) {
 
     /** @param {any} figures */
     live({ broker }) {
-      traffic.add([broker.published_per_second, broker.delivered_per_second]);
+      traffic.add([broker.publish_rate, broker.delivery_rate]);
       backlog.add([broker.lag]);
       if (performance.now() - looked > LOOK_MILLIS) {
         look();
@@ -66,11 +66,11 @@ export default function overview(app) {
       const { broker, about } = app;
       const journal = about?.journal;
       return html`${head(app, 'Overview')}
-        ${report ? state(report) : ''}
+        ${report && app.live.connected ? state(report) : ''}
         ${findings(app, report?.findings ?? [], look)}
         <dl class="figures">
-          ${figure('Messages in', rate(broker?.published_per_second))}
-          ${figure('Messages out', rate(broker?.delivered_per_second))}
+          ${figure('Messages in', rate(broker?.publish_rate))}
+          ${figure('Messages out', rate(broker?.delivery_rate))}
           ${figure('Waiting', compact(broker?.lag))}
           ${figure('Memory', bytes(broker?.memory_bytes), broker?.memory_bytes, broker?.memory_limit_bytes)}
           ${journal ? figure('Journal', bytes(journal.stored_bytes), journal.stored_bytes, journal.limit_bytes) : ''}

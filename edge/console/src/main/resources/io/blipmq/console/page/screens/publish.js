@@ -91,6 +91,9 @@ export default function publish(app) {
   </div>`;
 
   const form = () => html`<form class="card" @submit=${submit}><div class="body fields">
+    ${draft.deadLetterOf ? html`<p class="notice warning wide"><span><b>Every group of ${draft.topic} gets this copy</b>, not only ${draft.deadLetterOf},
+      and the dead letter stays. To retry it unchanged for ${draft.deadLetterOf} alone,
+      <a href=${`#${api.path('dead-letters', draft.topic, draft.deadLetterOf)}`}>send it back</a>.</span></p>` : ''}
     <label class="wide">Topic
       <input name="topic" required list="topics" autocomplete="off" spellcheck="false" value=${draft.topic ?? ''}
         @focus=${(/** @type {any} */ e) => suggest(e.target.value)} @input=${(/** @type {any} */ e) => suggest(e.target.value)}></label>

@@ -1,7 +1,7 @@
 // The last message of each topic that MQTT clients have asked to keep for those who come later.
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
-import { confirm } from '../dialog.js';
+import { ask, confirm } from '../dialog.js';
 import { field } from '../fields.js';
 import { ago, bytes, count } from '../format.js';
 import { head } from '../frame.js';
@@ -23,27 +23,32 @@ export default function retained(app) {
       { title: 'Size', right: true, minor: true, by: row => row.bytes, cell: row => bytes(row.bytes) },
       { title: 'Age', right: true, cell: row => ago(row.created) },
       { title: 'Expires', right: true, minor: true, cell: row => (row.expires ? ago(row.expires) : 'never') },
-      ...(app.may.change ? [{ title: '', right: true, cell: (/** @type {any} */ row) => (row.gone ? '' : html`<button class="small" @click=${() => clear(row.topic)}>Clear</button>`) }] : []),
+      ...(app.may.change ? [{ title: '', right: true, cell: (/** @type {any} */ row) => (row.gone ? '' : html`<button class="small" @click=${() => clear(row)}>Clear …</button>`) }] : []),
     ],
   });
 
-  /** @param {string} topic */
-  async function clear(topic) {
-    if (await app.attempt(api.change('DELETE', api.path('retained', topic)))) {
-      app.say(`${topic} has no retained message any more.`);
+  /** @param {any} row */
+  const clear = row => ask({
+    title: `Clear the retained message of ${row.topic}?`,
+    button: 'Clear',
+    danger: true,
+    body: () => html`<p>New subscribers will not get it.</p><pre class="payload" tabindex="0">${summary(row)}</pre>`,
+    submit: async () => {
+      await api.change('DELETE', api.path('retained', row.topic));
+      app.say(`${row.topic} has no retained message any more.`);
       list.reload();
-    }
-  }
+    },
+  });
 
   const clearAll = () => confirm({
     title: 'Clear retained messages',
     name: filter() ?? '#',
     button: 'Clear',
     preview: () => api.change('DELETE', '/retained', undefined, { filter: filter() ?? '#', dry_run: true }),
-    describe: found => html`<p>This removes <b>${count(found.count, 'retained message')}</b>. New subscribers will not get them.</p>`,
-    act: async () => {
-      const done = await api.change('DELETE', '/retained', undefined, { filter: filter() ?? '#' });
-      app.say(`${count(done.count, 'retained message')} removed.`);
+    describe: found => html`<p>This removes <b>${count(found.messages, 'retained message')}</b>. New subscribers will not get them.</p>`,
+    act: async found => {
+      const done = await api.change('DELETE', '/retained', undefined, { filter: filter() ?? '#', up_to: found.up_to });
+      app.say(`${count(done.messages, 'retained message')} removed.`);
       list.reload();
     },
   });

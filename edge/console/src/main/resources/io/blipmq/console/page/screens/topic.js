@@ -2,6 +2,7 @@
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { Chart } from '../chart.js';
+import { blipmq } from '../commands.js';
 import { bytes, compact, count, duration, number, rate } from '../format.js';
 import { head } from '../frame.js';
 import { groupsTable } from '../group-table.js';
@@ -50,13 +51,13 @@ export default function topic(app, name) {
   choose();
 
   function figures() {
-    const waiting = Math.max(0, ...(now.groups ?? []).map((/** @type {any} */ group) => group.lag));
     return html`
       <dl class="figures">
         ${[
           ['Messages', compact(now.depth)],
           ['Size', bytes(now.bytes)],
-          ['Longest backlog', compact(waiting)],
+          ['Longest backlog', compact(now.lag)],
+          ['Delayed', compact(now.delayed)],
           ['Published', compact(now.published)],
         ].map(([title, value]) => html`<div class="card figure"><dt>${title}</dt><dd>${value}</dd></div>`)}
       </dl>
@@ -67,7 +68,7 @@ export default function topic(app, name) {
       <section class="card" aria-label="Subscriptions">
         <div class="title"><h2>Subscriptions</h2></div>
         ${groupsTable(now.groups ?? [], html`<strong>Nobody reads this topic</strong>Its messages wait for a group that begins at the earliest.
-          <br><code>blipmq sub ${name} --group billing</code>`)}
+          <br><code>${blipmq('sub', [name], [['--group', 'billing']])}</code>`)}
       </section>
       <div class="grid">
         <section class="card" aria-label="Partitions">
@@ -100,7 +101,7 @@ export default function topic(app, name) {
       part?.tick?.();
       if (topic) {
         now = { ...now, ...topic, groups: subscriptions.map((/** @type {any} */ each) => ({ topic: name, ...each })) };
-        traffic.add([topic.published_per_second, topic.delivered_per_second]);
+        traffic.add([topic.publish_rate, topic.delivery_rate]);
       }
     },
     changed: choose,

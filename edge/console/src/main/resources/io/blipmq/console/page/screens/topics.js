@@ -17,8 +17,10 @@ export default function topics(app) {
   const isTree = () => app.query.get('view') === 'tree';
   /** @type {import('../table.js').Column<any>[]} */
   const figures = [
-    { title: 'In', right: true, by: topic => topic.published_per_second, cell: topic => rate(topic.published_per_second) },
-    { title: 'Out', right: true, by: topic => topic.delivered_per_second, cell: topic => rate(topic.delivered_per_second) },
+    { title: 'In', right: true, by: topic => topic.publish_rate, cell: topic => rate(topic.publish_rate) },
+    { title: 'Out', right: true, minor: true, by: topic => topic.delivery_rate, cell: topic => rate(topic.delivery_rate) },
+    { title: 'Backlog', right: true, by: topic => topic.lag, cell: topic => compact(topic.lag) },
+    { title: 'Delayed', right: true, minor: true, by: topic => topic.delayed, cell: topic => compact(topic.delayed) },
     { title: 'Messages', right: true, by: topic => topic.depth, cell: topic => compact(topic.depth) },
     { title: 'Size', right: true, minor: true, by: topic => topic.bytes, cell: topic => bytes(topic.bytes) },
     { title: 'Subscriptions', right: true, minor: true, by: topic => topic.subscriptions, cell: topic => number(topic.subscriptions) },
@@ -106,6 +108,6 @@ const leaves = children => [...children.values()].reduce((all, child) => all + (
 /** The figures of a branch: those of all topics in it. @param {Branch} branch @returns {Record<string, number>} */
 function sum({ topic, children }) {
   const all = [topic, ...[...children.values()].map(sum)].filter(Boolean);
-  return Object.fromEntries(['published_per_second', 'delivered_per_second', 'depth', 'bytes', 'subscriptions'].map(name => [
+  return Object.fromEntries(['publish_rate', 'delivery_rate', 'lag', 'delayed', 'depth', 'bytes', 'subscriptions'].map(name => [
     name, all.reduce((total, one) => total + one[name], 0)]));
 }

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.http.api;
 
+import io.blipmq.api.internal.ShellCommand;
 import io.blipmq.core.explain.Action;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Report;
@@ -9,13 +10,10 @@ import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpMethod;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.util.regex.Pattern;
 
 /** Findings as JSON, with what helps as a command and as a request. Stateless. */
 final class FindingJson {
-  private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_./:@%+,-]+");
-
-  private record Help(String label, String command, HttpMethod method, String path) {}
+  private record Help(String label, ShellCommand command, HttpMethod method, String path) {}
 
   private FindingJson() {}
 
@@ -47,7 +45,11 @@ final class FindingJson {
   }
 
   private static void write(JsonWriter json, Help help) {
-    json.beginObject().name("label").value(help.label()).name("command").value(help.command());
+    json.beginObject()
+        .name("label")
+        .value(help.label())
+        .name("command")
+        .value(help.command().toString());
     json.name("method").value(help.method().name()).name("path").value(help.path()).endObject();
   }
 
@@ -56,31 +58,35 @@ final class FindingJson {
       case Action.ExplainGroup(String topic, String group) ->
           new Help(
               "Say more",
-              "blipmq explain " + word(topic) + " " + word(group),
+              ShellCommand.of("blipmq explain").argument(topic).argument(group),
               HttpMethod.GET,
               Api.ROOT + "/explain?topic=" + encoded(topic) + "&group=" + encoded(group));
       case Action.ResendDeadLetters(String topic, String group) ->
           new Help(
               "Deliver them again",
-              "blipmq resend " + word(topic) + " --group " + word(group),
+              ShellCommand.of("blipmq resend").argument(topic).option("--group", group),
               HttpMethod.POST,
               group(topic, group) + "/resend");
       case Action.ReadMessages(String topic) ->
           new Help(
               "Read them",
-              "blipmq sub " + word(topic) + " --from earliest --wait 1s --format json",
+              ShellCommand.of("blipmq sub")
+                  .argument(topic)
+                  .option("--from", "earliest")
+                  .option("--wait", "1s")
+                  .option("--format", "json"),
               HttpMethod.GET,
               Api.ROOT + "/topics/" + segment(topic) + "/messages?from=earliest");
       case Action.ResumeGroup(String topic, String group) ->
           new Help(
               "Resume it",
-              "blipmq groups resume " + word(topic) + " --group " + word(group),
+              ShellCommand.of("blipmq groups resume").argument(topic).option("--group", group),
               HttpMethod.POST,
               group(topic, group) + "/resume");
       case Action.DeleteGroup(String topic, String group) ->
           new Help(
               "Delete the group",
-              "blipmq unsub " + word(topic) + " --group " + word(group),
+              ShellCommand.of("blipmq unsub").argument(topic).option("--group", group),
               HttpMethod.DELETE,
               group(topic, group));
     };
@@ -96,10 +102,5 @@ final class FindingJson {
 
   private static String encoded(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
-  }
-
-  /** A text as one word of a shell's command. */
-  private static String word(String text) {
-    return PLAIN.matcher(text).matches() ? text : "'" + text.replace("'", "'\\''") + "'";
   }
 }

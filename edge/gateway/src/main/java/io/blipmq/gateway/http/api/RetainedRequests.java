@@ -13,10 +13,10 @@ import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Problem;
 import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Response;
+import io.blipmq.gateway.http.Values;
 import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -89,7 +89,8 @@ record RetainedRequests(MqttAdministration mqtt) {
     }
     String filter = filter(query);
     boolean dry = query.flag("dry_run");
-    Instant upTo = query.text("up_to").map(RetainedRequests::time).orElseGet(Instant::now);
+    Instant upTo =
+        query.text("up_to").map(text -> Values.time("up_to", text)).orElseGet(Instant::now);
     exchange.answerSlowly(() -> clear(exchange, filter, upTo, dry));
   }
 
@@ -141,15 +142,6 @@ record RetainedRequests(MqttAdministration mqtt) {
       if (refusal.isPresent()) {
         throw refusal.get();
       }
-    }
-  }
-
-  private static Instant time(String text) {
-    try {
-      return Instant.parse(text);
-    } catch (DateTimeParseException e) {
-      throw new BlipException.InvalidRequest(
-          "up_to is \"" + text + "\"; use the time that dry_run=true has returned");
     }
   }
 }
