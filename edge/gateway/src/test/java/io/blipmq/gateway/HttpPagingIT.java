@@ -2,6 +2,8 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Message;
+import io.blipmq.api.Schedule;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Broker;
@@ -57,13 +59,18 @@ final class HttpPagingIT {
       if (get.isMissingNode() || get.has("tags") || template.contains("{backup}")) {
         continue;
       }
-      String path = template.replace("{topic}", encoded(LONG)).replace("{group}", "g0");
+      String path =
+          template
+              .replace("{topic}", encoded(LONG))
+              .replace("{group}", "g0")
+              .replace("{schedule}", "s0");
       if (get.toString().contains("parameters/Limit")) {
         listed.put(template.substring(ROOT.length()), readAllPages(path));
       } else {
         bounded(template.endsWith("/messages") ? path + "?from=earliest&max=1000" : path);
       }
     }
+    assertThat(listed.remove("/schedules")).isEqualTo(MESSAGES);
     assertThat(listed)
         .isEqualTo(
             Map.of(
@@ -106,6 +113,7 @@ final class HttpPagingIT {
     for (int i = 0; i < MESSAGES; i++) {
       http.post(messages, LARGE, "Blipmq-Key", "k" + i).expect(200);
       http.post(messages, LARGE, "Blipmq-Delay-Ms", "1h").expect(200);
+      broker.schedules().declare(Schedule.of("s" + i, "@daily", LONG, Message.of(LARGE)));
       clients.getFirst().publish(3, "retained/" + i, 77, "", LARGE).next();
     }
   }

@@ -88,6 +88,7 @@ final class OpenApiIT {
     deprecatedGroupPaths();
     backups();
     delayed();
+    schedules();
     call("stats", "get", "/api/v1/stats", http.get("/api/v1/stats"));
     explain();
     operations();
@@ -313,6 +314,18 @@ final class OpenApiIT {
     call("deliver", "post", all + "/{id}/deliver", http.post(first + "/deliver", ""));
     call("cancel", "delete", all + "/{id}", http.send("DELETE", second, ""));
     call("cancel", "delete", all + "/{id}", http.send("DELETE", second, ""), 404);
+  }
+
+  private void schedules() {
+    String all = "/api/v1/schedules";
+    String one = all + "/{schedule}";
+    String body =
+        "{\"cron\":\"@daily\",\"topic\":\"t\",\"message\":{\"payload\":\"x\",\"key\":\"k\"}}";
+    call("declare", "put", one, http.send("PUT", all + "/s", body));
+    call("schedule", "get", one, http.get(all + "/s"));
+    call("schedules", "get", all, http.get(all));
+    call("schedule", "delete", one, http.send("DELETE", all + "/s", ""));
+    call("schedule", "get", one, http.get(all + "/s"), 404);
   }
 
   private Set<String> described() {

@@ -113,6 +113,10 @@ final class ConsoleKeysSystemTest {
               .go("topics/orders?tab=messages")
               .see("The console shows no payloads here");
       assertThat(window.shows("Purge") || window.shows("two hats")).isFalse();
+
+      window.go("").see("Everything works");
+      daemon.kill();
+      window.see("The broker does not answer").see("Offline").seeNoMore("Everything works");
     }
   }
 }

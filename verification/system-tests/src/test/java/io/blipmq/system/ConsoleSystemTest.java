@@ -9,6 +9,8 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.connectors.webhook.SigningKey;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The console in a real browser, against a real broker: each screen, each action. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
@@ -170,8 +173,84 @@ final class ConsoleSystemTest {
         .press("Deliver now")
         .see("1 message")
         .press("Cancel")
+        .see("It will never be delivered")
+        .press("Keep it")
+        .press("Cancel")
+        .press("Delete the message")
         .see("Nothing is delayed");
     assertThat(broker.topics().describe("reminders").published()).isEqualTo(1);
+  }
+
+  @Test
+  void createsChangesAndDeletesSchedules() throws Exception {
+    ConsoleWindow window =
+        console()
+            .go("schedules")
+            .press("New schedule")
+            .fill("Name", "nightly")
+            .fill("Cron expression", "0 3 1 1 *")
+            .fill("Topic", "cleanup")
+            .fill("Payload", "sweep")
+            .checkAccess()
+            .press("Create")
+            .see("0 3 1 1 *")
+            .press("Change")
+            .fill("Time zone", "Asia/Tokyo")
+            .press("Save")
+            .see("Asia/Tokyo");
+    window.press("Delete").fill("Type nightly", "nightly").press("Delete").see("No schedules");
+  }
+
+  @Test
+  void opensTheTopicThatIsTwoDots() throws Exception {
+    broker.topic("..").publish("upstairs");
+    console().go("topics/..?tab=messages").see("upstairs");
+  }
+
+  /** The shell gets a stand-in for the command line, which prints what it is given. */
+  @Test
+  void aShellReadsSuggestedCommandsAsTheyAreMeant() throws Exception {
+    console().see("This broker");
+    for (String text :
+        List.of(
+            "x; touch M", "it's $(id) `id` !! \\n %s", "-5", "a\u001b[2J\tb", "a\n", "ü\u202e")) {
+      String json = JsonMapper.shared().writeValueAsString(text);
+      String command =
+          suggested("commands.blipmq('sub', [%s], [['--group', %s]])".formatted(json, json));
+      assertThat(command).doesNotContainPattern("[\\p{Cc}\\p{Cf}]");
+      assertThat(shell(command))
+          .asString(StandardCharsets.UTF_8)
+          .isEqualTo(
+              text.startsWith("-")
+                  ? "sub|--group=-5|--|-5|"
+                  : "sub|" + text + "|--group|" + text + "|");
+    }
+    String binary =
+        suggested(
+            "commands.publishCommand({ topic: 't', payload: '', encoding: 'base64' },"
+                + " Uint8Array.of(45, 255, 0, 37, 10))");
+    assertThat(shell(binary)).asString(StandardCharsets.ISO_8859_1).isEqualTo("pub|t|-|-\377\0%\n");
+  }
+
+  private static String suggested(String call) throws IOException, InterruptedException {
+    return browser.run(
+        "import(document.querySelector('script').src.replace('app.js',"
+            + " 'commands.js')).then(commands => "
+            + call
+            + ")");
+  }
+
+  private static byte[] shell(String command) throws IOException {
+    Path script =
+        Files.writeString(
+            folder.resolve("pasted.sh"), "blipmq() { printf '%s|' \"$@\"; cat; }\n" + command);
+    Process shell =
+        new ProcessBuilder("bash", script.toString())
+            .directory(folder.toFile())
+            .redirectErrorStream(true)
+            .start();
+    shell.getOutputStream().close();
+    return shell.getInputStream().readAllBytes();
   }
 
   @Test
@@ -213,6 +292,11 @@ final class ConsoleSystemTest {
           .go("dead-letters")
           .press("mailer")
           .see("third")
+          .press("Edit a copy")
+          .see("Every group of mail gets this copy")
+          .checkAccess()
+          .press("send it back")
+          .see("third")
           .checkAccess()
           .press("Send back")
           .see("sent back");
@@ -225,6 +309,7 @@ final class ConsoleSystemTest {
           .press("Discard")
           .see("2 messages discarded")
           .see("No dead letters");
+      assertThat(console().go("groups").see("mailer").shows("blip-resend")).isFalse();
     }
   }
 
@@ -241,6 +326,7 @@ final class ConsoleSystemTest {
         .see("warm")
         .checkAccess()
         .press("Clear all")
+        .see("1 retained message")
         .fill("Type #", "#")
         .press("Clear")
         .see("No retained messages")

@@ -31,6 +31,7 @@ const screens = {
   'dead-letters': 'dead-letters',
   'dead-letters/one': 'letters',
   delayed: 'delayed',
+  schedules: 'schedules',
   retained: 'retained',
   publish: 'publish',
   connections: 'connections',

@@ -49,6 +49,13 @@ export function duration(millis) {
   return '';
 }
 
+/** 90s: a duration for a field, which the API reads back without loss. @param {number} millis */
+export function exact(millis) {
+  const units = /** @type {[number, string][]} */ ([[86_400_000, 'd'], [3_600_000, 'h'], [60_000, 'm'], [1000, 's']]);
+  const [size, unit] = units.find(([size]) => millis >= size && millis % size === 0) ?? [1, 'ms'];
+  return `${millis / size}${unit}`;
+}
+
 /** 10:02:31, with the day if it is not today's @param {string | number | Date} time */
 export function time(time) {
   const date = new Date(time);

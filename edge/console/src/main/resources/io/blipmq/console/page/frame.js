@@ -14,6 +14,7 @@ export const menu = [
     ['groups', 'Groups', 'groups'],
     ['dead-letters', 'Dead letters', 'dead'],
     ['delayed', 'Delayed', 'delayed'],
+    ['schedules', 'Schedules', 'schedules'],
     ['retained', 'Retained', 'retained'],
     ['publish', 'Publish', 'publish'],
   ]],

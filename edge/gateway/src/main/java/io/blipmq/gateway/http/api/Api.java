@@ -28,6 +28,7 @@ public final class Api {
   static final String ROOT = "/api/v1";
   private static final String TOPIC = ROOT + "/topics/{topic}";
   private static final String GROUP = TOPIC + "/groups/{group}";
+  private static final String SCHEDULE = ROOT + "/schedules/{schedule}";
 
   /** The path of a group in the first release. */
   private static final String DEPRECATED_GROUP = TOPIC + "/subscriptions/{group}";
@@ -116,7 +117,11 @@ public final class Api {
         get(TOPIC + "/delayed", managing(DelayedRequests::ofTopic)),
         without(
             HttpMethod.POST, ROOT + "/delayed/{id}/deliver", managing(DelayedRequests::deliver)),
-        without(HttpMethod.DELETE, ROOT + "/delayed/{id}", managing(DelayedRequests::cancel)));
+        without(HttpMethod.DELETE, ROOT + "/delayed/{id}", managing(DelayedRequests::cancel)),
+        get(ROOT + "/schedules", managing(ScheduleRequests::list)),
+        get(SCHEDULE, managing(ScheduleRequests::show)),
+        with(HttpMethod.PUT, SCHEDULE, managing(ScheduleRequests::declare)),
+        without(HttpMethod.DELETE, SCHEDULE, managing(ScheduleRequests::delete)));
   }
 
   /** For who may publish to the topic. */

@@ -1,9 +1,6 @@
 package io.blipmq.gateway.http.api;
 
-import io.blipmq.api.BlipException;
-import io.blipmq.api.Durability;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.DelayedMessages;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.http.Exchange;
@@ -15,7 +12,11 @@ import io.blipmq.gateway.http.Values;
 import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiPredicate;
 
 /** Messages that are not visible yet: shown, made visible, cancelled. Stateless. */
 final class DelayedRequests {
@@ -68,48 +69,42 @@ final class DelayedRequests {
   }
 
   static void deliver(Exchange exchange) {
-    long id = id(exchange);
-    DelayedMessages delayed = exchange.services().broker().operations().delayed();
-    answer(exchange, "delayed.delivered", delayed.release(id, done(exchange)));
+    change(
+        exchange,
+        "delayed.delivered",
+        exchange.services().broker().operations().delayed()::release);
   }
 
   static void cancel(Exchange exchange) {
-    long id = id(exchange);
-    DelayedMessages delayed = exchange.services().broker().operations().delayed();
-    answer(exchange, "delayed.cancelled", delayed.cancel(id, done(exchange)));
+    change(
+        exchange, "delayed.cancelled", exchange.services().broker().operations().delayed()::cancel);
   }
 
-  private static long id(Exchange exchange) {
+  private static void change(
+      Exchange exchange, String action, BiPredicate<Long, MessageLog.AppendListener> change) {
     exchange.request().query().allow(List.of());
-    return Values.number("id", exchange.request().path("id"), 0, Long.MAX_VALUE >> 1);
-  }
-
-  private static void answer(Exchange exchange, String action, boolean found) {
-    if (found) {
-      exchange.changed(action, exchange.request().path("id"));
+    long id = Values.number("id", exchange.request().path("id"), 0, Long.MAX_VALUE >> 1);
+    Optional<DelayedMessages.Waiting> found =
+        exchange.services().broker().operations().delayed().find(id);
+    Runnable done = () -> exchange.answer(Response.empty(HttpResponseStatus.NO_CONTENT));
+    if (found.isPresent() && change.test(id, exchange.whenStored(done))) {
+      exchange.changed(action, Long.toString(id), detail(found.get()));
     } else {
       exchange.answer(
           Problem.of(
                   HttpResponseStatus.NOT_FOUND,
-                  "there is no delayed message "
-                      + exchange.request().path("id")
-                      + "; perhaps it has become visible")
+                  "there is no delayed message " + id + "; perhaps it has become visible")
               .response());
     }
   }
 
-  private static MessageLog.AppendListener done(Exchange exchange) {
-    ConsumerState.RecordedListener answer = exchange.doneWhenRecorded();
-    return new MessageLog.AppendListener() {
-      @Override
-      public void appended(Durability durability) {
-        answer.recorded();
-      }
-
-      @Override
-      public void failed(BlipException reason) {
-        answer.failed(reason);
-      }
-    };
+  /** Says in the audit which message it was; its id means nothing once it is gone. */
+  private static Map<String, Object> detail(DelayedMessages.Waiting one) {
+    Map<String, Object> detail = new HashMap<>();
+    detail.put("topic", one.topic());
+    detail.put("due", Instant.ofEpochMilli(one.dueMillis()));
+    detail.put("bytes", one.message().size());
+    one.message().key().ifPresent(key -> detail.put("message_key", key));
+    return detail;
   }
 }

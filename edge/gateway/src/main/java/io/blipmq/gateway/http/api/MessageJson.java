@@ -72,6 +72,31 @@ final class MessageJson {
     }
   }
 
+  /** Reads a message to be published that is the current value. */
+  static Message read(String name, JsonParser json) {
+    if (json.currentToken() != JsonToken.START_OBJECT) {
+      throw new BlipException.InvalidRequest(name + " is no object; write {\"payload\":\"…\"}");
+    }
+    Draft draft = new Draft();
+    Json.members(name, json, Json.skipNull(draft::member));
+    return draft.message(name);
+  }
+
+  /** Writes a QoS 1 message without a delay in the form that is read. */
+  static void writeNew(JsonWriter json, Message message) {
+    message.readPayload(json.beginObject()::payload);
+    message.key().ifPresent(key -> json.name("key").value(key));
+    if (message.headers().size() > 0) {
+      json.name("headers").beginObject();
+      message.headers().forEach(header -> json.name(header.name()).value(header.value()));
+      json.endObject();
+    }
+    if (message.ttlMillis() > 0) {
+      json.name("ttl_ms").value(message.ttlMillis());
+    }
+    json.endObject();
+  }
+
   /** A message of which some members have been read. One thread. */
   private static final class Draft {
     private @Nullable String payload;

@@ -10,7 +10,7 @@
  *                                       stays with it in LeasedConsumers until it is settled
  *   SettleEndpoint   POST …/ack, …/nack finds it again by its receipts
  *   EventStream GET  …/messages         server-sent events, as long as the peer stays
- *   TopicRequests, SubscriptionRequests
+ *   TopicRequests, SubscriptionRequests, ScheduleRequests
  *   BackupRequests ──▶ FileStream       a copy of the journal, file by file
  * </pre>
  *

@@ -77,6 +77,7 @@ final class BodyFuzzTest {
         List.of(
             () -> LineBatch.read(body, Integer.MAX_VALUE),
             () -> TopicJson.options(body, TopicOptions.defaults()),
+            () -> ScheduleRequests.read("s", body),
             () -> SettleEndpoint.read(body, true),
             () -> SettleEndpoint.read(body, false));
     for (Runnable reader : readers) {

@@ -1,0 +1,104 @@
+// Recurring jobs: when each is due, and what it publishes.
+import { html } from '../lit-html.js';
+import * as api from '../api.js';
+import { ask, confirm } from '../dialog.js';
+import { ago, exact, time } from '../format.js';
+import { head } from '../frame.js';
+import { Listing } from '../listing.js';
+
+/** @param {typeof import('../app.js').app} app */
+export default function schedules(app) {
+  const list = new Listing(app, {
+    path: '/schedules',
+    member: 'schedules',
+    thing: 'schedule',
+    key: row => row.name,
+    whole: () => true,
+    columns: [
+      { title: 'Schedule', cell: row => html`${row.problem ? html`<span class="tag error">refused</span> ` : ''}<b>${row.name}</b>` },
+      { title: 'When', minor: true, cell: row => html`<span class="mono">${row.cron}</span> <span class="muted">${row.zone}</span>` },
+      { title: 'Topic', minor: true, cell: row => html`<a href=${`#${api.path('topics', row.topic)}`}>${row.topic}</a>` },
+      { title: 'Next', cell: row => html`<span title=${time(row.next_due)}>${ago(row.next_due)}</span>` },
+      { title: 'Last', minor: true, cell: row => (row.last_due ? time(row.last_due) : 'never') },
+      { title: 'Problem', minor: true, wide: true, cell: row => html`<span title=${row.problem ?? ''}>${row.problem}</span>` },
+      ...(app.may.change ? [{ title: '', right: true, cell: buttons }] : []),
+    ],
+  });
+
+  /**
+   * A login that does not see the message cannot edit it.
+   * @param {any} row
+   */
+  function buttons(row) {
+    return row.gone ? '' : html`
+      ${row.message ? html`<button class="small" @click=${() => edit(row)}>Change</button>` : ''}
+      <button class="small danger" @click=${() => remove(row)}>Delete</button>`;
+  }
+
+  /** @param {any} [row] the schedule to change; none for a new one */
+  function edit(row) {
+    ask({
+      title: row ? `Change ${row.name}` : 'New schedule',
+      button: row ? 'Save' : 'Create',
+      body: () => fields(row),
+      submit: async data => {
+        const name = row?.name ?? String(data.get('name'));
+        if (!row && list.rows.some(each => each.name === name && !each.gone)) {
+          throw new Error(`There is already a schedule ${name}. Change that one, or choose another name.`);
+        }
+        const typed = String(data.get('payload'));
+        // A text field rewrites line ends, so a payload that was not edited is sent as it came.
+        const payload = typed === row?.message.payload.replace(/\r\n?/g, '\n') ? row.message.payload : typed;
+        const saved = await api.change('PUT', api.path('schedules', name), {
+          cron: data.get('cron'),
+          zone: data.get('zone'),
+          topic: data.get('topic'),
+          catch_up_ms: data.get('catch_up') || undefined,
+          message: { ...row?.message, payload, key: data.get('key') || undefined },
+        });
+        app.say(`${name} is next due ${ago(saved.next_due)}, at ${time(saved.next_due)}.`);
+        list.reload();
+      },
+    });
+  }
+
+  /** @param {any} row */
+  function remove(row) {
+    confirm({
+      title: `Delete the schedule ${row.name}`,
+      name: row.name,
+      button: 'Delete',
+      preview: async () => row,
+      describe: () => html`<p>It publishes no more messages to <b>${row.topic}</b>. Those that it has published stay.</p>`,
+      act: async () => {
+        await api.change('DELETE', api.path('schedules', row.name));
+        app.say(`The schedule ${row.name} is deleted.`);
+        list.reload();
+      },
+    });
+  }
+
+  return {
+    title: 'Schedules',
+    live: () => list.tick(),
+    view: () => html`
+      ${head(app, 'Schedules', { actions: app.may.change ? html`<button class="primary" @click=${() => edit()}>New schedule</button>` : '' })}
+      <div class="filters">${list.total()}</div>
+      ${list.view(html`<strong>No schedules</strong>A schedule publishes a message at the times of a cron expression.`)}`,
+  };
+}
+
+/** @param {any} [row] */
+const fields = row => html`<div class="fields">
+  ${row ? '' : html`<label class="wide">Name<input name="name" required autofocus autocomplete="off" spellcheck="false"></label>`}
+  <label class="wide">Cron expression <small>minute, hour, day, month, weekday</small>
+    <input name="cron" class="mono" required placeholder="0 6 * * MON-FRI" autocomplete="off" spellcheck="false" value=${row?.cron ?? ''}></label>
+  <label>Time zone
+    <input name="zone" required autocomplete="off" spellcheck="false" value=${row?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone}></label>
+  <label>Catch up <small>times missed within</small>
+    <input name="catch_up" placeholder="1h" autocomplete="off" value=${row ? exact(row.catch_up_ms) : ''}></label>
+  <label>Topic<input name="topic" required autocomplete="off" spellcheck="false" value=${row?.topic ?? ''}></label>
+  <label>Key<input name="key" autocomplete="off" value=${row?.message.key ?? ''}></label>
+  <label class="wide">Payload ${row?.message.encoding === 'base64' ? html`<small>base64</small>` : ''}
+    <textarea name="payload" rows="4" spellcheck="false" .value=${row?.message.payload ?? ''}></textarea></label>
+</div>`;

@@ -1,0 +1,159 @@
+package io.blipmq.gateway.http.api;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.api.Schedule;
+import io.blipmq.api.ScheduleStatus;
+import io.blipmq.api.Schedules;
+import io.blipmq.gateway.connection.Access;
+import io.blipmq.gateway.http.Exchange;
+import io.blipmq.gateway.http.Json;
+import io.blipmq.gateway.http.Page;
+import io.blipmq.gateway.http.Problem;
+import io.blipmq.gateway.http.Response;
+import io.blipmq.wire.JsonWriter;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+
+/** Lists, shows, declares and deletes recurring jobs. Stateless. */
+final class ScheduleRequests {
+  private ScheduleRequests() {}
+
+  static void list(Exchange exchange) {
+    exchange.request().query().allow(List.of("after", "limit"));
+    Page page = Page.of(exchange.request().query());
+    Schedules schedules = exchange.services().broker().schedules();
+    exchange.answerSlowly(() -> {
+      List<ScheduleStatus> found = new ArrayList<>(schedules.list(page.after(), page.limit()));
+      // The engine's page may be short; one more entry tells whether there is a following one.
+      int shown = found.size();
+      if (shown > 0) {
+        found.addAll(schedules.list(found.getLast().schedule().name(), 1));
+      }
+      return Response.json(json -> {
+        new Page(page.after(), shown)
+            .write(
+                json.beginObject(),
+                "schedules",
+                found,
+                one -> one.schedule().name(),
+                one -> write(json, one, exchange.access()));
+        json.endObject();
+      });
+    });
+  }
+
+  static void show(Exchange exchange) {
+    String name = name(exchange);
+    exchange.answerSlowly(() -> shown(exchange, name));
+  }
+
+  static void declare(Exchange exchange) {
+    String name = name(exchange);
+    exchange.services().refuseIfGoingDown();
+    Schedule schedule = read(name, exchange.request().body());
+    exchange.access().publish(schedule.topic());
+    exchange.answerSlowly(() -> {
+      if (exchange.services().broker().schedules().declare(schedule)) {
+        exchange.changed(
+            "schedule.declared",
+            name,
+            Map.of(
+                "topic",
+                schedule.topic(),
+                "cron",
+                schedule.cron(),
+                "zone",
+                schedule.zone().getId()));
+      }
+      return shown(exchange, name);
+    });
+  }
+
+  static void delete(Exchange exchange) {
+    String name = name(exchange);
+    exchange.answerSlowly(() -> {
+      if (!exchange.services().broker().schedules().delete(name)) {
+        return missing(name);
+      }
+      exchange.changed("schedule.deleted", name);
+      return Response.empty(HttpResponseStatus.NO_CONTENT);
+    });
+  }
+
+  private static String name(Exchange exchange) {
+    exchange.request().query().allow(List.of());
+    return exchange.request().path("schedule");
+  }
+
+  private static Response shown(Exchange exchange, String name) {
+    return exchange
+        .services()
+        .broker()
+        .schedules()
+        .find(name)
+        .map(status -> Response.json(json -> write(json, status, exchange.access())))
+        .orElseGet(() -> missing(name));
+  }
+
+  private static Response missing(String name) {
+    return Problem.of(HttpResponseStatus.NOT_FOUND, "there is no schedule " + name).response();
+  }
+
+  private static void write(JsonWriter json, ScheduleStatus status, Access access) {
+    Schedule schedule = status.schedule();
+    json.beginObject().name("name").value(schedule.name()).name("cron").value(schedule.cron());
+    json.name("zone").value(schedule.zone().getId()).name("topic").value(schedule.topic());
+    json.name("catch_up_ms").value(schedule.catchUp().toMillis());
+    json.name("next_due").value(status.next().toString());
+    status.last().ifPresent(last -> json.name("last_due").value(last.toString()));
+    status.problem().ifPresent(problem -> json.name("problem").value(problem));
+    if (access.reads(schedule.topic()) && access.principal().payloads()) {
+      MessageJson.writeNew(json.name("message"), schedule.message());
+    }
+    json.endObject();
+  }
+
+  /** Reads the body of a declaration. */
+  static Schedule read(String name, byte[] body) {
+    Draft draft = new Draft();
+    Json.object("the body", body, 0, body.length, Json.skipNull(draft::member));
+    if (draft.cron == null || draft.topic == null) {
+      throw new BlipException.InvalidRequest(
+          "a schedule needs cron and topic, for example {\"cron\":\"0 6 * *"
+              + " *\",\"topic\":\"reports\"}");
+    }
+    return Schedule.of(name, draft.cron, draft.topic, draft.message)
+        .withZone(draft.zone)
+        .withCatchUp(draft.catchUp);
+  }
+
+  /** The members that have been read. One thread. */
+  private static final class Draft {
+    private @Nullable String cron;
+    private @Nullable String topic;
+    private String zone = "UTC";
+    private Duration catchUp = Schedule.DEFAULT_CATCH_UP;
+    private Message message = Message.of("");
+
+    boolean member(String name, JsonParser json) {
+      switch (name) {
+        case "cron" -> cron = Json.string(name, json);
+        case "topic" -> topic = Json.string(name, json);
+        case "zone" -> zone = Json.string(name, json);
+        case "catch_up_ms" ->
+            catchUp = Duration.ofMillis(Json.number(name, json, 0, MessageJson.MOST_MILLIS));
+        case "message" -> message = MessageJson.read(name, json);
+        default -> {
+          return false;
+        }
+      }
+      return true;
+    }
+  }
+}
