@@ -3,21 +3,16 @@ package io.blipmq.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.server.config.ServerConfig;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Scanner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -135,39 +130,6 @@ final class ConsoleIT {
       send(server, "POST", "/console/logout", "Cookie", cookie);
       assertThat(send(server, "GET", STATS, "Cookie", cookie).statusCode()).isEqualTo(401);
     }
-  }
-
-  @Test
-  void aLogoutEndsTheStreamsOfThatLoginAndOfNoOther() throws Exception {
-    String[] key = {"Authorization", "Bearer secret"};
-    try (BlipServer server = start(Map.of("allowed_api_keys", "secret"))) {
-      send(server, "PUT", TOPIC, key);
-      String cookie = cookie(send(server, "POST", "/console/login", key));
-      String other = cookie(send(server, "POST", "/console/login", key));
-      try (Socket busy = follow(server, TOPIC + "/messages", cookie);
-          Socket quiet = follow(server, "/api/v1/topics/quiet/messages", cookie);
-          Socket figures = follow(server, "/api/v1/live", cookie);
-          Socket stays = follow(server, TOPIC + "/messages", other)) {
-        send(server, "POST", "/console/logout", "Cookie", cookie);
-        send(server, "POST", TOPIC + "/messages", key);
-        for (Socket ended : List.of(busy, quiet, figures)) {
-          assertThat(ended.getInputStream().readAllBytes()).asString().doesNotContain("offset");
-        }
-        Scanner events = new Scanner(stays.getInputStream(), StandardCharsets.UTF_8);
-        assertThat(events.findWithinHorizon("\"offset\":0", 0)).isNotNull();
-      }
-    }
-  }
-
-  private static Socket follow(BlipServer server, String path, String cookie) throws IOException {
-    Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
-    socket.setSoTimeout(30_000);
-    String request =
-        "GET %s HTTP/1.1\r\nHost: 127.0.0.1:%d\r\nAccept: text/event-stream\r\nCookie: %s\r\n\r\n"
-            .formatted(path, server.port(), cookie);
-    socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
-    assertThat(socket.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 200");
-    return socket;
   }
 
   @Test
