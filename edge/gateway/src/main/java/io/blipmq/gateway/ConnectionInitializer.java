@@ -3,6 +3,7 @@ package io.blipmq.gateway;
 import io.blipmq.gateway.connection.Connections;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.HandshakeTimeout;
+import io.blipmq.gateway.connection.PendingInput;
 import io.blipmq.gateway.connection.Protocol;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
@@ -63,6 +64,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             ChannelOption.RECVBUF_ALLOCATOR,
             new AdaptiveRecvByteBufAllocator(SMALLEST_READ, FIRST_READ, LARGEST_READ)
                 .maxMessagesPerRead(MOST_READS));
+    PendingInput.install(channel);
     ChannelPipeline pipeline = channel.pipeline();
     pipeline.addLast(new HandshakeTimeout(helloDeadline, services.stats()));
     if (tls != null && encryption == Listener.Encryption.TLS) {

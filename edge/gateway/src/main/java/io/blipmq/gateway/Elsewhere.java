@@ -1,5 +1,7 @@
 package io.blipmq.gateway;
 
+import io.blipmq.gateway.connection.Cause;
+import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.LingeringClose;
 import io.blipmq.gateway.connection.Protocol;
@@ -65,6 +67,10 @@ record Elsewhere(Protocol protocol, Supplier<Optional<String>> leader) implement
       ByteBuf out = Unpooled.buffer();
       if (protocol.redirect(first, leader.get(), out) || !first.isWritable()) {
         answered = true;
+        ClientConnection.of(ctx.channel())
+            .closing(
+                Cause.NOT_LEADER,
+                leader.get().map(at -> "the leader is " + at).orElse("nobody leads"));
         var ignored = ctx.writeAndFlush(out);
         LingeringClose.begin(ctx);
       }

@@ -10,6 +10,7 @@ import io.blipmq.gateway.connection.Connections;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.connection.HttpConfig;
+import io.blipmq.gateway.connection.IncidentCheck;
 import io.blipmq.gateway.connection.LoginCheck;
 import io.blipmq.gateway.connection.MqttConfig;
 import io.blipmq.gateway.connection.Principal;
@@ -145,7 +146,8 @@ public final class Gateway implements AutoCloseable {
     List<Check> checks =
         List.of(
             new ConnectionCheck(services.buffers(), READING_PATIENCE),
-            new LoginCheck(services.stats()));
+            new LoginCheck(services.stats()),
+            new IncidentCheck(services.stats()));
     checks.forEach(explainer::add);
     atEnd = () -> checks.forEach(explainer::remove);
     return this;
@@ -270,7 +272,7 @@ public final class Gateway implements AutoCloseable {
     return new ConnectionInitializer(
         connections,
         config.helloDeadline(),
-        listener.anonymous() ? services.anonymous() : services,
+        services.on(listener.anonymous(), listener.ignoresUnknownLogins()),
         protocols.of(listener),
         listener.encryption(),
         tls);

@@ -12,9 +12,14 @@ import java.util.Optional;
  * @param encryption whether TLS is spoken
  * @param anonymous whether everybody may come in here without an API key, even where others need
  *     one
+ * @param ignoresUnknownLogins whether an MQTT login that is neither a key nor a user counts as none
  */
 public record Listener(
-    InetSocketAddress bind, Optional<String> protocol, Encryption encryption, boolean anonymous) {
+    InetSocketAddress bind,
+    Optional<String> protocol,
+    Encryption encryption,
+    boolean anonymous,
+    boolean ignoresUnknownLogins) {
 
   /** Whether a connection is encrypted. */
   public enum Encryption {
@@ -28,19 +33,23 @@ public record Listener(
 
   /** Every protocol, with TLS or without. */
   public static Listener auto(InetSocketAddress bind) {
-    return new Listener(bind, Optional.empty(), Encryption.TOLD, false);
+    return new Listener(bind, Optional.empty(), Encryption.TOLD, false, false);
   }
 
   /** One protocol, without TLS. */
   public static Listener fixed(InetSocketAddress bind, String protocol) {
-    return new Listener(bind, Optional.of(protocol), Encryption.NONE, false);
+    return new Listener(bind, Optional.of(protocol), Encryption.NONE, false, false);
   }
 
   public Listener withEncryption(Encryption changed) {
-    return new Listener(bind, protocol, changed, anonymous);
+    return new Listener(bind, protocol, changed, anonymous, ignoresUnknownLogins);
   }
 
   public Listener withAnonymous(boolean changed) {
-    return new Listener(bind, protocol, encryption, changed);
+    return new Listener(bind, protocol, encryption, changed, ignoresUnknownLogins);
+  }
+
+  public Listener withIgnoresUnknownLogins(boolean changed) {
+    return new Listener(bind, protocol, encryption, anonymous, changed);
   }
 }

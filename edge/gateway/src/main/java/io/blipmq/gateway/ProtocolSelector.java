@@ -1,6 +1,7 @@
 package io.blipmq.gateway;
 
-import io.blipmq.api.spi.Logger;
+import io.blipmq.gateway.connection.Cause;
+import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Protocol;
 import io.netty.buffer.ByteBuf;
@@ -19,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  * the deadline for introducing oneself. On the connection's event loop.
  */
 final class ProtocolSelector extends ChannelInboundHandlerAdapter {
-  private static final Logger LOG = Logger.of(ProtocolSelector.class);
-
   /** The type of TLS's first record. */
   private static final int TLS_HANDSHAKE = 0x16;
 
@@ -70,7 +69,7 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
       }
     }
     bytes.release();
-    close(ctx, "none of the protocols begins so");
+    close(ctx, Cause.PROTOCOL_ERROR, "the first bytes belong to no protocol of this listener");
   }
 
   private ByteBuf gather(ChannelHandlerContext ctx, ByteBuf read) {
@@ -102,7 +101,10 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
   private void handOver(ChannelHandlerContext ctx, Protocol protocol, ByteBuf bytes) {
     if (!services.admits(protocol)) {
       bytes.release();
-      close(ctx, protocol.name() + " has no way to show an API key, which is demanded here");
+      close(
+          ctx,
+          Cause.BAD_LOGIN,
+          protocol.name() + " has no way to show an API key, which is demanded here");
       return;
     }
     ctx.pipeline().replace(this, null, protocol.handler(services));
@@ -113,9 +115,9 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void close(ChannelHandlerContext ctx, String reason) {
+  private void close(ChannelHandlerContext ctx, Cause cause, String reason) {
     services.stats().countProtocolError();
-    LOG.debug("event=protocol_error peer={} reason=\"{}\"", ctx.channel(), reason);
+    ClientConnection.of(ctx.channel()).closing(cause, reason);
     var ignored = ctx.close();
   }
 
@@ -129,6 +131,7 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+    ClientConnection.of(ctx.channel()).failing(cause);
     var ignored = ctx.close();
   }
 }

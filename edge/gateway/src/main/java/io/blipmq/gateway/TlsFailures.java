@@ -1,10 +1,13 @@
 package io.blipmq.gateway;
 
-import io.blipmq.api.spi.Logger;
+import io.blipmq.gateway.connection.Cause;
+import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import javax.net.ssl.SSLException;
 
 /**
@@ -12,8 +15,6 @@ import javax.net.ssl.SSLException;
  * without a stack trace in the log. On the connection's event loop.
  */
 final class TlsFailures extends ChannelInboundHandlerAdapter {
-  private static final Logger LOG = Logger.of(TlsFailures.class);
-
   private final GatewayStats stats;
 
   TlsFailures(GatewayStats stats) {
@@ -25,10 +26,28 @@ final class TlsFailures extends ChannelInboundHandlerAdapter {
     Throwable reason = cause instanceof DecoderException ? cause.getCause() : cause;
     if (reason instanceof SSLException) {
       stats.countProtocolError();
-      LOG.debug("event=tls_failed peer={} reason=\"{}\"", ctx.channel(), reason.toString());
+      failed(ctx, reason);
       var ignored = ctx.close();
     } else {
       ctx.fireExceptionCaught(cause);
     }
+  }
+
+  /** The handler closes the connection itself after a failed handshake, before any exception. */
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (event instanceof SslHandshakeCompletionEvent done && done.cause() instanceof SSLException) {
+      failed(ctx, done.cause());
+    }
+    ctx.fireUserEventTriggered(event);
+  }
+
+  private static void failed(ChannelHandlerContext ctx, Throwable reason) {
+    // That exception quotes the client's bytes, which may hold a key.
+    String detail =
+        reason instanceof NotSslRecordException
+            ? "the client does not speak TLS"
+            : String.valueOf(reason.getMessage());
+    ClientConnection.of(ctx.channel()).closing(Cause.TLS_FAILED, detail);
   }
 }

@@ -61,9 +61,9 @@ final class KeysIT {
       assertThat(root.get("keys").toString())
           .isEqualTo(
               "{\"keys\":[{\"name\":\"key-1\",\"publish\":[\"#\"],"
-                  + "\"subscribe\":[\"#\",\"$SYS/#\",\"$dlq/#\"],\"manage\":true,"
+                  + "\"subscribe\":[\"#\",\"$SYS/#\",\"$dlq/#\"],\"manage\":true,\"watch\":true,"
                   + "\"configured\":true},{\"name\":\"sensor-7\",\"publish\":[\"sensors/7/#\"],"
-                  + "\"subscribe\":[\"commands/7/#\"],\"manage\":false,\"configured\":false}]}");
+                  + "\"subscribe\":[\"commands/7/#\"],\"manage\":false,\"watch\":false,\"configured\":false}]}");
       assertThat(root.get("keys/sensor-7/check?action=publish&topic=sensors%2F7").toString())
           .isEqualTo("{\"allowed\":true,\"because\":\"sensor-7 may publish to sensors/7/#\"}");
       assertThat(root.get("keys/sensor-7/check?action=subscribe&topic=%23").get("allowed"))

@@ -2,7 +2,7 @@ package io.blipmq.gateway.connection;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
-import io.blipmq.api.spi.Logger;
+import java.util.Map;
 
 /**
  * What one connection or request may do: refuses what it may not, and counts that. Any thread.
@@ -10,8 +10,6 @@ import io.blipmq.api.spi.Logger;
  * @param principal who it acts for
  */
 public record Access(Principal principal, GatewayStats stats) {
-  private static final Logger LOG = Logger.of(Access.class);
-
   /**
    * Refuses a publish to a topic.
    *
@@ -56,8 +54,35 @@ public record Access(Principal principal, GatewayStats stats) {
    */
   public void manage() {
     if (!principal.permissions().mayManage()) {
-      throw refused("manage topics and subscriptions, or see statistics");
+      throw refused("manage topics and subscriptions");
     }
+  }
+
+  /**
+   * Refuses to show figures.
+   *
+   * @throws BlipException.NotPermitted if it may neither watch nor manage
+   */
+  public void watch() {
+    if (!principal.permissions().mayWatch()) {
+      throw refused("see statistics without the permission to watch or to manage");
+    }
+  }
+
+  /**
+   * Refuses a subscription whose messages will each be checked by {@link #takes}.
+   *
+   * @throws BlipException.NotPermitted if it is not permitted
+   */
+  public void subscribeFiltered(String pattern) {
+    if (!subscribesFiltered(pattern)) {
+      subscribe(pattern);
+    }
+  }
+
+  /** Whether {@link #subscribeFiltered} permits it. */
+  public boolean subscribesFiltered(String pattern) {
+    return principal.permissions().maySubscribeFiltered(pattern);
   }
 
   /**
@@ -88,7 +113,17 @@ public record Access(Principal principal, GatewayStats stats) {
   public boolean takes(String topic) {
     boolean takes = reads(topic);
     if (!takes) {
-      stats.countDeliveryNotPermitted();
+      // An access control list filters by design; that is nothing to report.
+      if (!subscribesFiltered(topic)) {
+        stats.countDeliveryNotPermitted();
+        stats
+            .incidents()
+            .report(
+                Incidents.Action.DROPPED,
+                Cause.NOT_PERMITTED,
+                () -> Map.of("principal", principal.name()),
+                "it may not read " + shown(topic));
+      }
     }
     return takes;
   }
@@ -102,7 +137,6 @@ public record Access(Principal principal, GatewayStats stats) {
 
   private BlipException refused(String what) {
     stats.countNotPermitted();
-    LOG.debug("event=not_permitted principal={} what=\"{}\"", principal.name(), what);
     return new BlipException.NotPermitted(
         principal.name() + " may not " + what + "; use an API key that may");
   }

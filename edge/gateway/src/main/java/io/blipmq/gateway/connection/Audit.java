@@ -35,7 +35,8 @@ public record Audit(Supplier<Broker> broker) {
   }
 
   /**
-   * A change has been made.
+   * A change has taken effect. Call it once the journal has the change, and not for a request that
+   * changed nothing.
    *
    * @param by whose request it was
    * @param action what was done to what, such as {@code topic.deleted}
@@ -43,6 +44,26 @@ public record Audit(Supplier<Broker> broker) {
    * @param detail numbers, truths and texts; never a key or a payload
    */
   public void changed(ClientConnection by, String action, String target, Map<String, ?> detail) {
+    note(by, action, target, detail, Map.of("outcome", "done"));
+  }
+
+  /** The journal has refused a change: it may be in effect now, but does not survive a restart. */
+  public void failed(
+      ClientConnection by, String action, String target, Map<String, ?> detail, BlipException why) {
+    note(
+        by,
+        action,
+        target,
+        detail,
+        new TreeMap<>(Map.of("outcome", "failed", "reason", String.valueOf(why.getMessage()))));
+  }
+
+  private void note(
+      ClientConnection by,
+      String action,
+      String target,
+      Map<String, ?> detail,
+      Map<String, String> outcome) {
     Map<String, Object> sorted = new TreeMap<>(detail);
     Map<String, Object> pairs = new LinkedHashMap<>();
     pairs.put("principal", by.principal().name());
@@ -50,13 +71,16 @@ public record Audit(Supplier<Broker> broker) {
     pairs.put("action", action);
     pairs.put("target", target);
     pairs.putAll(sorted);
+    pairs.putAll(outcome);
     LOG.infoPairs("event=audit", pairs);
     JsonWriter json = new JsonWriter().beginObject();
     json.name("at").value(Instant.now().truncatedTo(ChronoUnit.MILLIS).toString());
     json.name("principal").value(by.principal().name()).name("peer").value(by.address());
     json.name("action").value(action).name("target").value(target).name("detail").beginObject();
     sorted.forEach((name, value) -> write(json.name(name), value));
-    publish(Message.of(json.endObject().endObject().toString()));
+    json.endObject();
+    outcome.forEach((name, value) -> json.name(name).value(value));
+    publish(Message.of(json.endObject().toString()));
   }
 
   private static void write(JsonWriter json, Object value) {

@@ -39,34 +39,33 @@ public interface Authenticator {
     return Optional.of(anonymous()).filter(one -> one.name().equals(name));
   }
 
+  /** The same for a client with that ID, on which the permissions of a user may depend. */
+  default Optional<Principal> named(String name, String clientId) {
+    return users().named(name, clientId).or(() -> named(name));
+  }
+
+  /** Who may log in with a password. */
+  default Users users() {
+    return Users.NONE;
+  }
+
+  /** Whether a login that is neither a key nor a user counts as none. */
+  default boolean ignoresUnknownLogins() {
+    return false;
+  }
+
+  /** The same keys, and these users. */
+  default Authenticator withUsers(Users users) {
+    return new DerivedAuthenticator(this, Optional.empty(), users, ignoresUnknownLogins());
+  }
+
+  /** The same, but it {@linkplain #ignoresUnknownLogins ignores unknown logins}. */
+  default Authenticator ignoringUnknownLogins() {
+    return new DerivedAuthenticator(this, Optional.empty(), users(), true);
+  }
+
   /** The same keys, but who comes without one is that; a wrong one is refused all the same. */
   default Authenticator withoutKey(Principal one) {
-    Authenticator keys = this;
-    return new Authenticator() {
-      @Override
-      public boolean required() {
-        return false;
-      }
-
-      @Override
-      public Optional<Principal> authenticate(String apiKey) {
-        return keys.authenticate(apiKey);
-      }
-
-      @Override
-      public Optional<Principal> loggedIn(String cookie) {
-        return keys.loggedIn(cookie);
-      }
-
-      @Override
-      public Principal anonymous() {
-        return one;
-      }
-
-      @Override
-      public Optional<Principal> named(String name) {
-        return keys.named(name);
-      }
-    };
+    return new DerivedAuthenticator(this, Optional.of(one), users(), ignoresUnknownLogins());
   }
 }

@@ -1,6 +1,5 @@
 package io.blipmq.gateway.connection;
 
-import io.blipmq.api.spi.Logger;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -11,7 +10,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * connections.
  */
 public final class BufferMemory {
-  private static final Logger LOG = Logger.of(BufferMemory.class);
   private static final long UNCOUNTED_BYTES = 1_024;
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -39,6 +39,9 @@ public final class BufferMemory {
 
   /** Those that count, the one without progress for the longest time first. Guarded by this. */
   private final Set<Buffer> held = new LinkedHashSet<>();
+
+  /** Those that are to be closed, but whose event loop has not done so yet. */
+  private final Queue<Buffer> victims = new ConcurrentLinkedQueue<>();
 
   /** Written under the lock. */
   private volatile long used;
@@ -112,10 +115,25 @@ public final class BufferMemory {
       held.remove(longest);
       total -= longest.counted;
       longest.counted = 0;
-      ChannelExecutor.of(longest.channel).execute(longest::closeUnlessProgress);
+      victims.add(longest);
+      ChannelExecutor.of(longest.channel).execute(longest::evict);
       longest = longest(total);
     }
     used = total;
+  }
+
+  /**
+   * Closes the victims of the caller's event loop now. Their own tasks may wait behind hundreds of
+   * others, each of which writes a large message to another reader that has stopped.
+   */
+  private void evictOnThisLoop(Channel caller) {
+    for (Buffer victim : victims) {
+      if (!victim.channel.equals(caller)
+          && victim.channel.isRegistered()
+          && victim.channel.eventLoop().inEventLoop()) {
+        victim.evict();
+      }
+    }
   }
 
   /** The buffer that has to go first, if one has to. */
@@ -169,6 +187,12 @@ public final class BufferMemory {
       BufferMemory.this.count(this, now, progress);
     }
 
+    private void evict() {
+      if (victims.remove(this)) {
+        closeUnlessProgress();
+      }
+    }
+
     /** As far as was known, it was the longest without progress; the peer may have read since. */
     private void closeUnlessProgress() {
       long now = now();
@@ -176,13 +200,11 @@ public final class BufferMemory {
         count(now, true);
         return;
       }
-      LOG.warn(
-          "event=connection_evicted peer={} held_bytes={} limit_bytes={} reason=\"it stopped"
-              + " reading, or in the middle of a request, while the buffers of all connections were"
-              + " full; a larger heap has room for more\"",
-          channel.remoteAddress(),
-          now,
-          limit);
+      ClientConnection.of(channel)
+          .closing(
+              Cause.NOT_READING,
+              "it held %d bytes without progress while all connections together were over their limit of %d"
+                  .formatted(now, limit));
       stats.countEvicted();
       // From the head: a handler behind it may want to say goodbye, and wait for an answer.
       var ignored = head().close();
@@ -215,6 +237,9 @@ public final class BufferMemory {
       long now = now();
       if (now != super.last) {
         count(now, true);
+        if (!victims.isEmpty()) {
+          evictOnThisLoop(channel);
+        }
       }
       if (now > 0 && isShort() && !paused) {
         pause();

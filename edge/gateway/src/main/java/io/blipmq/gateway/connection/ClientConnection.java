@@ -1,12 +1,21 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.api.spi.Logger;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.util.AttributeKey;
+import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +27,10 @@ public final class ClientConnection {
   private static final AttributeKey<ClientConnection> KEY =
       AttributeKey.valueOf(ClientConnection.class, "");
 
+  private static final Logger LOG = Logger.of(ClientConnection.class);
+  private static final Set<Cause> QUIET_ENDS =
+      Set.of(Cause.CLOSED, Cause.CONNECTION_LOST, Cause.IDLE, Cause.SHUTDOWN);
+
   private final Channel channel;
   private final Instant since = Instant.now();
   private final AtomicLong receivedBytes = new AtomicLong();
@@ -26,6 +39,11 @@ public final class ClientConnection {
   private volatile IntSupplier subscriptions = () -> 0;
   private volatile @Nullable ReadGate gate;
   private volatile long id;
+  private volatile @Nullable Incidents incidents;
+  private volatile boolean announced;
+  private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
+
+  private record Ending(Cause cause, String detail) {}
 
   /**
    * Who is at the other end.
@@ -51,6 +69,83 @@ public final class ClientConnection {
   }
 
   // ---- said by its event loop
+
+  /** Reports its refusals and drops there from now on, and its end. */
+  void reportTo(Incidents target) {
+    incidents = target;
+    // A closed socket no longer knows its peer, unless the channel has asked before.
+    var ignored = channel.remoteAddress();
+    channel.closeFuture().addListener(closed -> ended());
+  }
+
+  /** The log has its connect, so it gets its disconnect too. */
+  void announced() {
+    announced = true;
+  }
+
+  /** Notes why the connection is about to be closed. The first reason counts. Any thread. */
+  public void closing(Cause cause, String detail) {
+    ending.compareAndSet(null, new Ending(cause, detail));
+  }
+
+  /** Notes that an exception is about to close the connection, and logs it if it is a bug. */
+  public void failing(Throwable failure) {
+    if (failure instanceof IOException) {
+      closing(Cause.CONNECTION_LOST, String.valueOf(failure.getMessage()));
+    } else {
+      LOG.warn("event=connection_failed peer={}", address(), failure);
+      closing(Cause.INTERNAL_ERROR, failure.toString());
+    }
+  }
+
+  /** Reports a request that is refused with an answer. Any thread. */
+  public void refused(Cause cause, String detail) {
+    report(Incidents.Action.REFUSED, cause, this::pairs, detail);
+  }
+
+  /** Reports a message that is lost without the client being told. Any thread. */
+  public void dropped(Cause cause, String detail) {
+    report(Incidents.Action.DROPPED, cause, this::pairs, detail);
+  }
+
+  /** Leaves out the ordinary end of a connection that was not logged: a probe, or HTTP. */
+  private void ended() {
+    Ending why = Objects.requireNonNullElse(ending.get(), new Ending(Cause.CLOSED, ""));
+    if (announced || !QUIET_ENDS.contains(why.cause())) {
+      report(
+          Incidents.Action.DISCONNECTED,
+          why.cause(),
+          () -> {
+            Map<String, Object> pairs = pairs();
+            pairs.put("seconds", Duration.between(since, Instant.now()).toSeconds());
+            return pairs;
+          },
+          why.detail());
+    }
+  }
+
+  private void report(
+      Incidents.Action action, Cause cause, Supplier<Map<String, ?>> who, String detail) {
+    Incidents target = incidents;
+    if (target != null) {
+      target.report(action, cause, who, detail);
+    }
+  }
+
+  /** What is known of the peer, for a line of the log. */
+  Map<String, Object> pairs() {
+    Peer known = peer;
+    Map<String, Object> pairs = new LinkedHashMap<>();
+    pairs.put("peer", address());
+    if (!known.protocol().isEmpty()) {
+      pairs.put("protocol", known.protocol());
+      pairs.put("principal", known.principal().name());
+    }
+    if (!known.client().isEmpty()) {
+      pairs.put("client", known.client());
+    }
+    return pairs;
+  }
 
   /** It has been let in, as the connection of that number. */
   void admitted(long number) {
@@ -142,8 +237,14 @@ public final class ClientConnection {
     return reads == null ? Optional.empty() : reads.why().map(ReadGate.Reason::text);
   }
 
-  /** Closes it, through its protocol. */
+  /** Closes it on behalf of an operator. */
   public void close() {
+    close(Cause.ADMINISTRATOR, "");
+  }
+
+  /** Closes it, through its protocol. */
+  public void close(Cause cause, String detail) {
+    closing(cause, detail);
     var ignored = channel.close();
   }
 }

@@ -26,7 +26,10 @@ public final class Connections {
 
   /** Whether there is room for one more; it is counted until it is closed. */
   public boolean admit(Channel channel) {
+    ClientConnection connection = ClientConnection.of(channel);
+    connection.reportTo(stats.incidents());
     if (!add(channel)) {
+      connection.closing(Cause.TOO_MANY_CONNECTIONS, "the limit is " + most);
       stats.countRefused();
       return false;
     }
@@ -47,7 +50,7 @@ public final class Connections {
       }
       Channel oldest = open.iterator().next();
       open.remove(oldest);
-      var ignored = oldest.close();
+      ClientConnection.of(oldest).close(Cause.TOO_MANY_CONNECTIONS, "the limit is " + most);
     }
     ClientConnection.of(channel).admitted(++last);
     return open.add(channel);
@@ -80,8 +83,9 @@ public final class Connections {
     for (Channel channel : channels()) {
       ChannelExecutor.of(channel)
           .execute(() -> {
-            if (ClientConnection.of(channel).principal().name().equals(principal.name())) {
-              var ignored = channel.close();
+            ClientConnection connection = ClientConnection.of(channel);
+            if (connection.principal().name().equals(principal.name())) {
+              connection.close(Cause.KEY_REVOKED, "");
             }
           });
     }
@@ -103,6 +107,7 @@ public final class Connections {
   private ChannelGroup group() {
     ChannelGroup all = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     all.addAll(channels());
+    all.forEach(channel -> ClientConnection.of(channel).closing(Cause.SHUTDOWN, ""));
     return all;
   }
 }

@@ -3,7 +3,9 @@ package io.blipmq.gateway.connection;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.Broker;
 import io.netty.channel.ChannelHandlerContext;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
@@ -71,7 +73,7 @@ public record GatewayServices(
       ChannelHandlerContext ctx, String protocol, Principal principal, String client) {
     ClientConnection.of(ctx.channel()).introduced(protocol, principal, client);
     if (HandshakeTimeout.met(ctx)) {
-      stats.log().connected(ctx.channel(), protocol, principal, client);
+      stats.log().connected(ClientConnection.of(ctx.channel()));
     }
   }
 
@@ -89,6 +91,44 @@ public record GatewayServices(
     return principal;
   }
 
+  /**
+   * Who logs in: the owner of an API key, a user, or an anonymous client. Empty if the login is
+   * refused. The result is complete at once, unless {@link Users#check} has to hash a password.
+   */
+  public CompletableFuture<Optional<Principal>> login(Login login) {
+    String key = login.key();
+    Optional<Principal> found = key == null ? Optional.empty() : authenticator.authenticate(key);
+    String user = login.userName();
+    if (found.isEmpty() && user != null && authenticator.users().has(user)) {
+      String password = Objects.requireNonNullElse(login.password(), "");
+      var checked = authenticator.users().check(user, password, login.clientId());
+      var ignored =
+          checked.thenAccept(principal -> {
+            if (principal.isEmpty()) {
+              stats.countAuthenticationFailure();
+            }
+          });
+      return checked;
+    }
+    if (found.isEmpty()
+        && !authenticator.required()
+        && (key == null || authenticator.ignoresUnknownLogins())) {
+      found = Optional.of(authenticator.anonymous());
+    } else if (found.isEmpty() && key != null) {
+      stats.countAuthenticationFailure();
+    }
+    return CompletableFuture.completedFuture(found.map(one -> forClient(one, login.clientId())));
+  }
+
+  /** An access control list may give anonymous clients permissions by their ID. */
+  private Principal forClient(Principal one, String clientId) {
+    return authenticator
+        .users()
+        .named(one.name(), clientId)
+        .map(own -> new Principal(one.name(), own.permissions(), one.changes(), one.payloads()))
+        .orElse(one);
+  }
+
   /** What somebody may do. */
   public Access access(Principal principal) {
     return new Access(principal, stats);
@@ -99,21 +139,20 @@ public record GatewayServices(
     return access(authenticator.required() ? Principal.NOBODY : authenticator.anonymous());
   }
 
-  /** The same, where everybody may come in without an API key. */
-  public GatewayServices anonymous() {
-    return withoutKey(authenticator.anonymous());
+  /** The same, with the settings of a listener. */
+  public GatewayServices on(boolean anonymous, boolean ignoresUnknownLogins) {
+    Authenticator own =
+        anonymous ? authenticator.withoutKey(authenticator.anonymous()) : authenticator;
+    return with(ignoresUnknownLogins ? own.ignoringUnknownLogins() : own);
   }
 
   /** The same, where who comes without an API key is somebody who is known. */
   public GatewayServices withoutKey(Principal principal) {
+    return with(authenticator.withoutKey(principal));
+  }
+
+  private GatewayServices with(Authenticator other) {
     return new GatewayServices(
-        startedBroker,
-        authenticator.withoutKey(principal),
-        limits,
-        stats,
-        buffers,
-        connections,
-        serverName,
-        goingDown);
+        startedBroker, other, limits, stats, buffers, connections, serverName, goingDown);
   }
 }

@@ -22,6 +22,12 @@ public final class GatewayStats {
 
   private final RecentCount wrongKeys = new RecentCount(System::nanoTime);
   private final ConnectionLog log = new ConnectionLog();
+  private final Incidents incidents = new Incidents(System::nanoTime);
+
+  /** Where disconnects, refusals and drops are reported. */
+  public Incidents incidents() {
+    return incidents;
+  }
 
   /** Where it is logged who connects. */
   ConnectionLog log() {

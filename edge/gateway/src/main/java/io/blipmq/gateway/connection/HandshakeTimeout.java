@@ -44,7 +44,8 @@ public final class HandshakeTimeout extends ChannelInboundHandlerAdapter {
     if (!ctx.isRemoved()) {
       stats.countProtocolError();
       // Through the whole pipeline, in which a WebSocket says goodbye.
-      var ignored = ctx.channel().close();
+      ClientConnection.of(ctx.channel())
+          .close(Cause.HELLO_TIMEOUT, "the limit is " + limit.toMillis() + " ms");
     }
   }
 }

@@ -16,6 +16,7 @@ public final class InboundBuffer {
   private final LongSupplier begun;
   private final BufferMemory.Buffer held;
   private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>(1);
+  private final PendingInput input;
   private boolean feeding;
   private boolean released;
 
@@ -41,6 +42,8 @@ public final class InboundBuffer {
     this.taker = taker;
     this.begun = begun;
     this.held = outbound.received(this::heldBytes);
+    this.input = outbound.input();
+    input.resumeWith(this::resume);
   }
 
   private long heldBytes() {
@@ -80,10 +83,18 @@ public final class InboundBuffer {
     }
     feeding = false;
     held.changed();
+    input.pending(!waiting.isEmpty());
     if (!waiting.isEmpty() || outbound.overfull()) {
       gate.close(ReadGate.Reason.UNREAD_ANSWERS);
     } else {
       gate.open(ReadGate.Reason.UNREAD_ANSWERS);
+    }
+  }
+
+  private void resume() {
+    if (!released) {
+      feed();
+      outbound.flush();
     }
   }
 
@@ -92,5 +103,6 @@ public final class InboundBuffer {
     released = true;
     waiting.forEach(ByteBuf::release);
     waiting.clear();
+    input.pending(false);
   }
 }

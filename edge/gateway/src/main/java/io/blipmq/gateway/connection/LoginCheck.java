@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 /** Whether somebody keeps coming with a wrong API key. */
 public record LoginCheck(GatewayStats stats) implements Check {
   /** Anybody may mistype one. */
-  private static final int MANY = 5;
+  static final int MANY = 5;
 
   @Override
   public String name() {

@@ -40,7 +40,12 @@ public final class OutboundBuffer {
     return ConnectionLog.text(channel.remoteAddress());
   }
 
-  ClientConnection connection() {
+  PendingInput input() {
+    return PendingInput.of(channel);
+  }
+
+  /** The connection that it writes to. */
+  public ClientConnection connection() {
     return connection;
   }
 
@@ -82,7 +87,9 @@ public final class OutboundBuffer {
     if (gatheredBytes() >= LARGEST) {
       flush();
     }
-    return channel.bytesBeforeWritable() > OVERFULL;
+    // Once the output is closed, answers go nowhere, and requests need not wait for them.
+    long waiting = channel.bytesBeforeWritable();
+    return waiting > OVERFULL && waiting != Long.MAX_VALUE;
   }
 
   /** Whether the socket takes more; if not, a change of writability says when it does. */

@@ -18,11 +18,27 @@ public final class Permissions {
   private final List<String> publish;
   private final List<String> subscribe;
   private final boolean manage;
+  private final boolean watch;
+  private final List<String> denied;
+  private final boolean filtered;
 
   private Permissions(List<String> publish, List<String> subscribe, boolean manage) {
+    this(publish, subscribe, manage, false, List.of(), false);
+  }
+
+  private Permissions(
+      List<String> publish,
+      List<String> subscribe,
+      boolean manage,
+      boolean watch,
+      List<String> denied,
+      boolean filtered) {
     this.publish = List.copyOf(publish);
     this.subscribe = List.copyOf(subscribe);
     this.manage = manage;
+    this.watch = watch;
+    this.denied = List.copyOf(denied);
+    this.filtered = filtered;
   }
 
   /**
@@ -40,19 +56,68 @@ public final class Permissions {
     return new Permissions(publish, subscribe, manage);
   }
 
+  /** The same, with or without the permission to see all figures. */
+  public Permissions withWatch(boolean permitted) {
+    return new Permissions(publish, subscribe, manage, permitted, denied, filtered);
+  }
+
+  /**
+   * The same as the rules of an access control list: topics that a denied pattern matches are
+   * neither read nor written, and {@link #maySubscribeFiltered} accepts every pattern.
+   */
+  public Permissions asAccessList(List<String> deniedPatterns) {
+    deniedPatterns.forEach(TopicName::checkPattern);
+    return new Permissions(publish, subscribe, manage, watch, deniedPatterns, true);
+  }
+
   /** Whether messages may be published to a topic. */
   public boolean mayPublish(String topic) {
-    return this == ALL || matches(publish, topic);
+    return this == ALL || (matches(publish, topic) && !matches(denied, topic));
   }
 
   /** Whether messages of a topic may be read. */
   public boolean mayRead(String topic) {
-    return this == ALL || matches(subscribe, topic);
+    return this == ALL || (matches(subscribe, topic) && !matches(denied, topic));
   }
 
   /** Whether every topic that a valid pattern can match may be read, because of one permission. */
   public boolean maySubscribe(String pattern) {
-    return this == ALL || covers(subscribe, pattern);
+    return this == ALL || (covers(subscribe, pattern) && !touchesDenied(pattern));
+  }
+
+  /** The same for a subscription whose messages are each checked by {@link #mayRead}. */
+  public boolean maySubscribeFiltered(String pattern) {
+    return filtered || maySubscribe(pattern);
+  }
+
+  /** Whether all figures may be seen. That includes no payload and no change. */
+  public boolean mayWatch() {
+    return watch || manage;
+  }
+
+  private boolean touchesDenied(String pattern) {
+    return denied.stream().anyMatch(each -> overlap(each, pattern));
+  }
+
+  /** Whether some name matches both patterns. */
+  static boolean overlap(String one, String other) {
+    if (one.startsWith("$") != other.startsWith("$")) {
+      return false;
+    }
+    String[] a = one.split("/", -1);
+    String[] b = other.split("/", -1);
+    for (int i = 0; i < Math.max(a.length, b.length); i++) {
+      if ((i < a.length && a[i].equals("#")) || (i < b.length && b[i].equals("#"))) {
+        return true;
+      }
+      if (i == a.length || i == b.length) {
+        return false;
+      }
+      if (!a[i].equals("+") && !b[i].equals("+") && !a[i].equals(b[i])) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**
@@ -60,7 +125,7 @@ public final class Permissions {
    * every topic that the pattern can match.
    */
   public boolean mayHoldPublishersBack(String pattern) {
-    return manage || covers(publish, pattern);
+    return manage || (covers(publish, pattern) && !touchesDenied(pattern));
   }
 
   /**
@@ -70,7 +135,9 @@ public final class Permissions {
     return this == ALL
         || (other.publish.stream().allMatch(each -> covers(publish, each))
             && other.subscribe.stream().allMatch(each -> covers(subscribe, each))
-            && (manage || !other.manage));
+            && (manage || !other.manage)
+            && (mayWatch() || !other.watch)
+            && denied.isEmpty());
   }
 
   /** The patterns of what may be published to. */
@@ -136,6 +203,13 @@ public final class Permissions {
   public String toString() {
     return this == ALL
         ? "everything"
-        : "publish " + publish + ", subscribe " + subscribe + ", manage " + manage;
+        : "publish "
+            + publish
+            + ", subscribe "
+            + subscribe
+            + ", manage "
+            + manage
+            + (watch ? ", watch" : "")
+            + (denied.isEmpty() ? "" : ", deny " + denied);
   }
 }

@@ -70,6 +70,11 @@ public final class PublishAnswers {
     /** Writes it; on the event loop. */
     protected abstract void write();
 
+    /** Whether the client learns of a refusal. If not, the log calls the message dropped. */
+    protected boolean tellsClient() {
+      return true;
+    }
+
     /** Why the publish was refused; null if it was not. */
     protected final @Nullable ErrorCode refusal() {
       return refusal;
@@ -175,6 +180,12 @@ public final class PublishAnswers {
 
   private void write(Answer answer) {
     bytes -= answer.bytes;
+    ErrorCode refusal = answer.refusal;
+    if (refusal != null && answer.tellsClient()) {
+      gate.connection().refused(Cause.of(refusal), answer.text);
+    } else if (refusal != null) {
+      gate.connection().dropped(Cause.of(refusal), answer.text);
+    }
     answer.write();
   }
 

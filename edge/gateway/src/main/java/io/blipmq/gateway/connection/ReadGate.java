@@ -17,6 +17,10 @@ public final class ReadGate {
     ClientConnection.of(channel).gate(this);
   }
 
+  ClientConnection connection() {
+    return ClientConnection.of(channel);
+  }
+
   /** Why a connection is not read from. */
   public enum Reason {
     /** Its publishes are not confirmed yet. */

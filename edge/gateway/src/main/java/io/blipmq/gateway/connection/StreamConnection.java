@@ -1,9 +1,9 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
-import io.blipmq.api.spi.Logger;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
@@ -12,7 +12,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -29,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  * leaves its answers unread.
  */
 public abstract class StreamConnection extends ChannelInboundHandlerAdapter {
-  private static final Logger LOG = Logger.of(StreamConnection.class);
-
   private final GatewayServices services;
   private final Access access;
 
@@ -73,6 +70,22 @@ public abstract class StreamConnection extends ChannelInboundHandlerAdapter {
 
   /** The connection is gone: lets go of all that it holds. */
   protected abstract void closed();
+
+  /** Whether the protocol can tell a client that its publish was refused. */
+  protected abstract boolean answersPublishes();
+
+  /** Reports a command that failed: as refused, or as dropped if the client cannot be told. */
+  protected final void reportRefusal(Cause cause, String detail) {
+    if (answersPublishes()) {
+      connection().refused(cause, detail);
+    } else {
+      connection().dropped(cause, detail);
+    }
+  }
+
+  private ClientConnection connection() {
+    return state().outbound().connection();
+  }
 
   protected final GatewayServices services() {
     return services;
@@ -130,6 +143,10 @@ public abstract class StreamConnection extends ChannelInboundHandlerAdapter {
   protected final void publish(
       BrokerTopic topic, Message message, Consumer<Optional<ErrorCode>> refused) {
     if (message.size() > services.limits().maxMessageBytes()) {
+      reportRefusal(
+          Cause.TOO_LARGE,
+          "a message of %d bytes for %s; the limit is %d"
+              .formatted(message.size(), topic.name(), services.limits().maxMessageBytes()));
       refused.accept(Optional.of(ErrorCode.TOO_LARGE));
       return;
     }
@@ -143,7 +160,7 @@ public abstract class StreamConnection extends ChannelInboundHandlerAdapter {
   }
 
   /** Tells the protocol what became of a message that was not accepted at once. */
-  private static final class Answer extends PublishAnswers.Answer {
+  private final class Answer extends PublishAnswers.Answer {
     private final Consumer<Optional<ErrorCode>> refused;
 
     Answer(PublishAnswers answers, Consumer<Optional<ErrorCode>> refused) {
@@ -152,9 +169,20 @@ public abstract class StreamConnection extends ChannelInboundHandlerAdapter {
     }
 
     @Override
+    protected boolean tellsClient() {
+      return answersPublishes();
+    }
+
+    @Override
     protected void write() {
       refused.accept(Optional.ofNullable(refusal()));
     }
+  }
+
+  /** Closes the connection because one of its subscriptions has ended, and it cannot be told. */
+  protected final void subscriptionEnded(BlipException reason) {
+    connection().closing(Cause.of(reason.code()), String.valueOf(reason.getMessage()));
+    closeWhenWritten();
   }
 
   /** Closes the connection once all that has been answered is written. */
@@ -247,10 +275,7 @@ public abstract class StreamConnection extends ChannelInboundHandlerAdapter {
 
   private void violated(State current, ProtocolViolation violation) {
     services.stats().countProtocolError();
-    LOG.debug(
-        "event=protocol_error peer={} reason=\"{}\"",
-        current.ctx().channel().remoteAddress(),
-        violation.getMessage());
+    connection().closing(violation.reason(), String.valueOf(violation.getMessage()));
     current.outbound().flush();
     closing = true;
     var ignored = current.ctx().close();
@@ -279,9 +304,7 @@ public abstract class StreamConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public final void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    if (!(cause instanceof IOException)) {
-      LOG.warn("event=connection_failed peer={}", ctx.channel(), cause);
-    }
+    ClientConnection.of(ctx.channel()).failing(cause);
     var ignored = ctx.close();
   }
 

@@ -13,6 +13,7 @@ final class BufferSplitter {
   private static final int GROWTH = 4_096;
 
   private final int most;
+  private boolean tooLarge;
   private int lengthBytes;
   private long length;
   private byte[] begun = NOTHING;
@@ -42,6 +43,7 @@ final class BufferSplitter {
       length = (length << Byte.SIZE) | in.readUnsignedByte();
       lengthBytes++;
       if (lengthBytes == Integer.BYTES && (length == 0 || length > most)) {
+        tooLarge = length > most;
         throw new MalformedBufferException("length " + length + "; use 1 to " + most);
       }
     }
@@ -64,5 +66,10 @@ final class BufferSplitter {
     length = 0;
     lengthBytes = 0;
     return whole;
+  }
+
+  /** Whether it has refused a buffer for its size. */
+  boolean wasTooLarge() {
+    return tooLarge;
   }
 }

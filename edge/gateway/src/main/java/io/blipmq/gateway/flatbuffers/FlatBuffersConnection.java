@@ -4,8 +4,8 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.spi.Logger;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.ProtocolViolation;
 import io.blipmq.gateway.connection.StreamConnection;
@@ -17,7 +17,6 @@ import java.util.Optional;
 
 /** A connection that speaks FlatBuffers. On its event loop. */
 final class FlatBuffersConnection extends StreamConnection {
-  private static final Logger LOG = Logger.of(FlatBuffersConnection.class);
   private static final byte[] SUBSCRIBED = "subscribed".getBytes(StandardCharsets.US_ASCII);
 
   /** Slow readers lose what is oldest, whatever the broker's default. */
@@ -46,10 +45,12 @@ final class FlatBuffersConnection extends StreamConnection {
         handle(ClientCommand.read(buffer));
       }
     } catch (MalformedBufferException e) {
-      throw new ProtocolViolation(String.valueOf(e.getMessage()));
+      throw new ProtocolViolation(
+          buffers.wasTooLarge() ? Cause.TOO_LARGE : Cause.PROTOCOL_ERROR,
+          String.valueOf(e.getMessage()));
     } catch (BlipException e) {
       // The protocol has no way to say so, and a client that waits for messages must not in vain.
-      throw new ProtocolViolation(e.code().text() + ": " + e.getMessage());
+      throw new ProtocolViolation(Cause.of(e.code()), String.valueOf(e.getMessage()));
     }
   }
 
@@ -71,23 +72,22 @@ final class FlatBuffersConnection extends StreamConnection {
     try {
       topic = published(command.topic());
     } catch (BlipException.NotPermitted | BlipException.ShuttingDown e) {
-      // Nobody to be told.
+      reportRefusal(Cause.of(e.code()), String.valueOf(e.getMessage()));
       return;
     }
-    publish(
-        topic, command.message(), refused -> refused.ifPresent(code -> lost(topic, code.text())));
+    publish(topic, command.message(), refused -> {});
   }
 
-  /** QoS 0, and nobody to be told. */
-  private static void lost(BrokerTopic topic, String why) {
-    LOG.debug("event=message_refused topic={} reason=\"{}\"", topic.name(), why);
+  @Override
+  protected boolean answersPublishes() {
+    return false;
   }
 
   private void subscribe(String text) {
     if (!feeds.containsKey(text)) {
       services().refuseIfFull(feeds.size());
       BrokerTopic topic = subscribed(text);
-      MessageFeed feed = new MessageFeed(scheduler(), topic.id(), this::closeWhenWritten);
+      MessageFeed feed = new MessageFeed(scheduler(), topic.id(), this::subscriptionEnded);
       feed.start(services().broker().subscribe(topic.name(), OPTIONS, feed::ready));
       feeds.put(text, feed);
     }

@@ -7,6 +7,7 @@ import io.blipmq.core.subscription.Cursor;
 import io.blipmq.gateway.connection.Feed;
 import io.blipmq.gateway.connection.FeedScheduler;
 import io.netty.buffer.ByteBuf;
+import java.util.function.Consumer;
 
 /** A subscription to one topic, which writes its messages as buffers. On the connection's loop. */
 final class MessageFeed extends Feed {
@@ -16,9 +17,9 @@ final class MessageFeed extends Feed {
   private static final long PLACE_MASK = (1L << PLACE_BITS) - 1;
 
   private final long topicBits;
-  private final Runnable whenEnded;
+  private final Consumer<BlipException> whenEnded;
 
-  MessageFeed(FeedScheduler scheduler, int topicId, Runnable whenEnded) {
+  MessageFeed(FeedScheduler scheduler, int topicId, Consumer<BlipException> whenEnded) {
     super(scheduler);
     this.topicBits = (long) topicId << PLACE_BITS;
     this.whenEnded = whenEnded;
@@ -35,6 +36,6 @@ final class MessageFeed extends Feed {
 
   @Override
   protected void ended(BlipException reason) {
-    whenEnded.run();
+    whenEnded.accept(reason);
   }
 }

@@ -8,6 +8,7 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.Topics;
 import io.blipmq.core.Broker;
+import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Audit;
@@ -52,29 +53,32 @@ final class AdminRequests {
 
   void handle(long correlationId, ClientFrame.SubscriptionDelete frame) {
     broker.admin().deleteGroup(frame.pattern(), frame.group());
-    audit.changed(connection, "group.deleted", frame.pattern(), Map.of("group", frame.group()));
-    broker.afterRecorded(frame.pattern(), frame.group(), ok(correlationId));
+    Audited answer =
+        new Audited(
+            correlationId, "group.deleted", frame.pattern(), Map.of("group", frame.group()));
+    broker.afterRecorded(frame.pattern(), frame.group(), answer);
   }
 
   void handle(long correlationId, ClientFrame.TopicCreate frame) {
     boolean there = broker.hasTopic(frame.topic());
     broker.admin().create(frame.topic(), frame.options());
-    if (!there) {
-      audit.changed(connection, "topic.created", frame.topic());
-    }
-    broker.afterRecorded(frame.topic(), ok(correlationId));
+    broker.afterRecorded(
+        frame.topic(),
+        there
+            ? ok(correlationId)
+            : new Audited(correlationId, "topic.created", frame.topic(), Map.of()));
   }
 
   void handle(long correlationId, ClientFrame.TopicAlter frame) {
     broker.admin().alter(frame.topic(), frame.options());
-    audit.changed(connection, "topic.altered", frame.topic());
-    broker.afterRecorded(frame.topic(), ok(correlationId));
+    broker.afterRecorded(
+        frame.topic(), new Audited(correlationId, "topic.altered", frame.topic(), Map.of()));
   }
 
   void handle(long correlationId, ClientFrame.TopicDelete frame) {
     broker.admin().delete(frame.topic());
-    audit.changed(connection, "topic.deleted", frame.topic());
-    broker.afterRecorded(frame.topic(), ok(correlationId));
+    broker.afterRecorded(
+        frame.topic(), new Audited(correlationId, "topic.deleted", frame.topic(), Map.of()));
   }
 
   void handle(long correlationId, ClientFrame.Stats frame) {
@@ -95,11 +99,13 @@ final class AdminRequests {
             correlationId,
             topics -> {
               long resent = topics.resendDeadLetters(frame.topic(), frame.group());
-              audit.changed(
-                  connection,
-                  "dead_letters.resent",
-                  frame.topic(),
-                  Map.of("group", frame.group(), "count", resent));
+              if (resent > 0) {
+                audit.changed(
+                    connection,
+                    "dead_letters.resent",
+                    frame.topic(),
+                    Map.of("group", frame.group(), "count", resent));
+              }
               return List.of(new ServerFrame.Ok(resent));
             }));
   }
@@ -110,8 +116,13 @@ final class AdminRequests {
             correlationId,
             topics -> {
               long cancelled = topics.cancelDelayed(frame.topic(), frame.key());
-              audit.changed(
-                  connection, "delayed.cancelled", frame.topic(), Map.of("count", cancelled));
+              if (cancelled > 0) {
+                audit.changed(
+                    connection,
+                    "delayed.cancelled",
+                    frame.topic(),
+                    Map.of("key", frame.key(), "count", cancelled));
+              }
               return List.of(new ServerFrame.Ok(cancelled));
             }));
   }
@@ -122,13 +133,47 @@ final class AdminRequests {
   }
 
   /** A consumer has moved its subscription, which others may share if it has a name. */
-  void moved(Subscription subscription, StartPosition to) {
+  void moved(ConsumerState consumer, StartPosition to) {
+    Subscription subscription = consumer.subscription();
     if (subscription.named()) {
-      audit.changed(
-          connection,
-          "group.moved",
-          subscription.pattern(),
-          Map.of("group", subscription.name(), "from", to.text()));
+      Map<String, ?> detail = Map.of("group", subscription.name(), "from", to.text());
+      consumer.afterRecorded(
+          new Audited(0, "group.moved", subscription.pattern(), detail) {
+            // The seek has an answer of its own.
+            @Override
+            protected void read() {
+              note();
+            }
+          });
+    }
+  }
+
+  /** Audits a change with its outcome, and then answers it. */
+  private class Audited extends RecordedAnswer {
+    private final String action;
+    private final String target;
+    private final Map<String, ?> detail;
+
+    Audited(long correlationId, String action, String target, Map<String, ?> detail) {
+      super(mailbox, outbound, correlationId, new ServerFrame.Ok(0));
+      this.action = action;
+      this.target = target;
+      this.detail = detail;
+    }
+
+    final void note() {
+      BlipException failure = failure();
+      if (failure == null) {
+        audit.changed(connection, action, target, detail);
+      } else {
+        audit.failed(connection, action, target, detail, failure);
+      }
+    }
+
+    @Override
+    protected void read() {
+      note();
+      super.read();
     }
   }
 
@@ -216,7 +261,9 @@ final class AdminRequests {
         Thread.startVirtualThread(waiting.getFirst());
       }
       for (ServerFrame answer : answers) {
-        if (correlationId != 0 || !(answer instanceof ServerFrame.Ok)) {
+        if (answer instanceof ServerFrame.Nack(int code, String text)) {
+          Nacks.write(outbound, correlationId, code, text);
+        } else if (correlationId != 0 || !(answer instanceof ServerFrame.Ok)) {
           ServerFrameEncoder.encode(outbound.buffer(), correlationId, answer);
         }
       }

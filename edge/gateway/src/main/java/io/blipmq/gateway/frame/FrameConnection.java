@@ -1,8 +1,9 @@
 package io.blipmq.gateway.frame;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.spi.Logger;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ChannelExecutor;
+import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.InboundBuffer;
 import io.blipmq.gateway.connection.OutboundBuffer;
@@ -14,7 +15,6 @@ import io.blipmq.wire.MalformedFrameException;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * closes this connection and no other.
  */
 final class FrameConnection extends ChannelInboundHandlerAdapter {
-  private static final Logger LOG = Logger.of(FrameConnection.class);
 
   private final GatewayServices services;
 
@@ -88,7 +87,7 @@ final class FrameConnection extends ChannelInboundHandlerAdapter {
     } catch (MalformedFrameException e) {
       ChannelHandlerContext ctx = current.wiring().ctx();
       services.stats().countProtocolError();
-      LOG.debug("event=protocol_error peer={} reason=\"{}\"", ctx.channel(), e.text());
+      current.outbound().connection().closing(Cause.PROTOCOL_ERROR, e.text());
       close(ctx);
     }
     return !bytes.isReadable();
@@ -162,9 +161,7 @@ final class FrameConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    if (!(cause instanceof IOException)) {
-      LOG.warn("event=connection_failed peer={}", ctx.channel(), cause);
-    }
+    ClientConnection.of(ctx.channel()).failing(cause);
     close(ctx);
   }
 

@@ -1,6 +1,8 @@
 package io.blipmq.gateway.frame;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.ErrorCode;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
@@ -17,6 +19,12 @@ final class Nacks {
   private Nacks() {}
 
   static void write(OutboundBuffer outbound, long correlationId, int code, String text) {
+    outbound.connection().refused(Cause.of(ErrorCode.of(code)), text);
+    encode(outbound, correlationId, code, text);
+  }
+
+  /** Writes a refusal that has been reported already. */
+  static void encode(OutboundBuffer outbound, long correlationId, int code, String text) {
     ServerFrameEncoder.encode(outbound.buffer(), correlationId, new ServerFrame.Nack(code, text));
   }
 

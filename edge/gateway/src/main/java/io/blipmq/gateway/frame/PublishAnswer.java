@@ -3,6 +3,7 @@ package io.blipmq.gateway.frame;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.core.topic.BatchListener;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.gateway.connection.PublishAnswers;
 import io.blipmq.wire.ServerFrame;
@@ -49,7 +50,7 @@ final class PublishAnswer extends PublishAnswers.Answer implements BatchListener
   protected void write() {
     ErrorCode refusal = refusal();
     if (refusal != null) {
-      Nacks.write(outbound, correlationId, refusal.number(), text());
+      Nacks.encode(outbound, correlationId, refusal.number(), text());
     } else if (!runs.isEmpty()) {
       writeRuns();
     } else if (correlationId != 0) {
@@ -59,6 +60,14 @@ final class PublishAnswer extends PublishAnswers.Answer implements BatchListener
   }
 
   private void writeRuns() {
+    for (Run run : runs) {
+      ErrorCode refusal = run.refusal();
+      if (refusal != null) {
+        outbound
+            .connection()
+            .refused(Cause.of(refusal), run.count() + " of a batch: " + refusal.text());
+      }
+    }
     if (correlationId != 0 || runs.stream().anyMatch(run -> run.refusal() != null)) {
       var confirm = new ServerFrame.Confirm(runs.stream().map(PublishAnswer::run).toList());
       ServerFrameEncoder.encode(outbound.buffer(), correlationId, confirm);

@@ -91,7 +91,7 @@ final class PushSession implements FrameSession {
       case ClientFrame.Seek f -> {
         PushSubscription subscription = require(f.subscription());
         subscription.consumer().seek(f.position());
-        admin.moved(subscription.consumer().subscription(), f.position());
+        admin.moved(subscription.consumer(), f.position());
         ServerFrameEncoder.encode(outbound.buffer(), 0, ServerFrame.Cursor.moved(f.subscription()));
         recorded(correlationId, subscription, 0);
       }
@@ -112,7 +112,10 @@ final class PushSession implements FrameSession {
       case ClientFrame.TopicCreate f -> admin().handle(correlationId, f);
       case ClientFrame.TopicAlter f -> admin().handle(correlationId, f);
       case ClientFrame.TopicDelete f -> admin().handle(correlationId, f);
-      case ClientFrame.Stats f -> admin().handle(correlationId, f);
+      case ClientFrame.Stats f -> {
+        access.watch();
+        admin.handle(correlationId, f);
+      }
       case ClientFrame.Resend f -> admin().handle(correlationId, f);
       case ClientFrame.DelayedCancel f -> admin().handle(correlationId, f);
       case ClientFrame.Call f -> admin.call(correlationId, access, f);

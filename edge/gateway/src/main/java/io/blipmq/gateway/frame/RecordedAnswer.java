@@ -34,6 +34,11 @@ class RecordedAnswer extends Mailbox.Letter implements ConsumerState.RecordedLis
     mailbox.post(this);
   }
 
+  /** Why the journal refused the change; null if it did not. */
+  final @Nullable BlipException failure() {
+    return reason;
+  }
+
   final boolean hasFailed() {
     return reason != null;
   }

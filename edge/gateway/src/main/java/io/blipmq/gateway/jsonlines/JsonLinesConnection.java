@@ -8,6 +8,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.ProtocolViolation;
 import io.blipmq.gateway.connection.StreamConnection;
@@ -66,8 +67,11 @@ final class JsonLinesConnection extends StreamConnection {
     }
     switch (found) {
       case NOTHING -> {}
-      case NOT_UTF8 -> fail(BadLineException.Reason.NOT_UTF8.text());
-      case TOO_LONG -> fail(BadLineException.Reason.NOT_JSON.text());
+      case NOT_UTF8 -> refuse(BadLineException.Reason.NOT_UTF8);
+      case TOO_LONG -> {
+        reportRefusal(Cause.TOO_LARGE, "a line too long for server.max_message_size_bytes");
+        fail(BadLineException.Reason.NOT_JSON.text());
+      }
       case LINE -> line(lines.line());
     }
   }
@@ -101,10 +105,21 @@ final class JsonLinesConnection extends StreamConnection {
         case Command.Unsubscribe unsubscribe -> unsubscribe(unsubscribe.topic());
       }
     } catch (BadLineException e) {
-      fail(e.reason().text());
+      refuse(e.reason());
     } catch (BlipException e) {
+      reportRefusal(Cause.of(e.code()), String.valueOf(e.getMessage()));
       fail(e.code().text());
     }
+  }
+
+  @Override
+  protected boolean answersPublishes() {
+    return true;
+  }
+
+  private void refuse(BadLineException.Reason reason) {
+    reportRefusal(Cause.INVALID_REQUEST, reason.text());
+    fail(reason.text());
   }
 
   private void succeed() {
@@ -183,7 +198,7 @@ final class JsonLinesConnection extends StreamConnection {
   private void feed(String text, BrokerTopic topic, long start, long end) {
     long number = singles.join(topic.name());
     try {
-      var wiring = new TopicFeed.Wiring(scheduler(), singles, failure -> closeWhenWritten());
+      var wiring = new TopicFeed.Wiring(scheduler(), singles, this::subscriptionEnded);
       TopicFeed feed = new TopicFeed(wiring, text, topic.name(), number, end);
       StartPosition from =
           topic.partitions().size() > 1

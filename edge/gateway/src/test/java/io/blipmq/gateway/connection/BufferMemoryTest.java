@@ -2,8 +2,12 @@ package io.blipmq.gateway.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class BufferMemoryTest {
@@ -69,5 +73,22 @@ final class BufferMemoryTest {
       assertThat(new Peer().holds(1_000).isOpen()).isTrue();
     }
     assertThat(memory.isShort()).isFalse();
+  }
+
+  @Test
+  void aWriteClosesStalledReadersWithoutWaitingForTheirTasks() {
+    List<EmbeddedChannel> readers = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      // What is never flushed waits, as if the peer's socket were full.
+      EmbeddedChannel reader =
+          new EmbeddedChannel(new ChannelInboundHandlerAdapter()) {
+            @Override
+            protected void doWrite(ChannelOutboundBuffer in) {}
+          };
+      readers.add(reader);
+      var _ = reader.write(Unpooled.wrappedBuffer(new byte[7_000]));
+      memory.written(reader).changed();
+    }
+    assertThat(readers.stream().filter(EmbeddedChannel::isOpen)).hasSize(2);
   }
 }

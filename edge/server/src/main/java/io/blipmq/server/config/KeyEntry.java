@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 record KeyEntry(String key, Principal principal) {
   static final String EXPECTED =
       "[[auth.key]] tables with name, key, publish and subscribe (lists of patterns as"
-          + " \"sensors/7/#\"), manage and anonymous (true or false), or a list of texts as"
+          + " \"sensors/7/#\"), watch, manage and anonymous (true or false), or a list of texts as"
           + " \"name=sensor-7;key=KEY;publish=sensors/7/#;subscribe=commands/7/#\" (in the"
           + " environment, separated by commas)";
 
@@ -34,7 +34,8 @@ record KeyEntry(String key, Principal principal) {
     String key = anonymous ? noKey(fields) : key(fields);
     Permissions permissions =
         Permissions.of(
-            fields.patterns("publish"), fields.patterns("subscribe"), fields.truth("manage"));
+                fields.patterns("publish"), fields.patterns("subscribe"), fields.truth("manage"))
+            .withWatch(fields.truth("watch"));
     return new KeyEntry(key, new Principal(name, permissions));
   }
 

@@ -6,6 +6,7 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.gateway.connection.GatewayStats;
+import io.blipmq.gateway.connection.Incidents;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +36,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     broker(out, figures.broker(), topics.stream().mapToLong(TopicStats::delayed).sum());
     deduplication(out, figures.broker().dedup());
     connections(out, figures.connections());
+    incidents(out, figures.connections());
     journal(out, figures.journal());
     TopicMetrics.write(out, topics, maxTopics);
     subscriptions(out, topics);
@@ -175,6 +177,23 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
             "Messages on their way to a session whose client came back with a key that does not"
                 + " permit them.",
             stats.deliveriesNotPermitted());
+  }
+
+  private static void incidents(Exposition out, GatewayStats stats) {
+    String incidents = "blipmq_client_incidents_total";
+    out.family(
+        incidents,
+        Exposition.Type.COUNTER,
+        "Disconnects, refused requests and dropped messages, by reason.");
+    for (Incidents.Count count : stats.incidents().counts()) {
+      out.sample(
+          incidents,
+          count.total(),
+          "action",
+          count.action().code(),
+          "reason",
+          count.cause().code());
+    }
   }
 
   private static void journal(Exposition out, JournalFigures journal) {

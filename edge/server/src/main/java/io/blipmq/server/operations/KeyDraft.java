@@ -22,6 +22,7 @@ final class KeyDraft {
   private List<String> publish = List.of();
   private List<String> subscribe = List.of();
   private boolean manage;
+  private boolean watch;
 
   private KeyDraft() {}
 
@@ -52,7 +53,7 @@ final class KeyDraft {
   }
 
   Permissions permissions() {
-    return Permissions.of(publish, subscribe, manage);
+    return Permissions.of(publish, subscribe, manage).withWatch(watch);
   }
 
   private boolean member(String member, JsonParser json) {
@@ -61,6 +62,7 @@ final class KeyDraft {
       case "publish" -> publish = patterns(member, json);
       case "subscribe" -> subscribe = patterns(member, json);
       case "manage" -> manage = truth(member, json);
+      case "watch" -> watch = truth(member, json);
       default -> {
         return false;
       }
@@ -93,6 +95,11 @@ final class KeyDraft {
 
   /** What a key permits, as members of an object. */
   static JsonWriter write(JsonWriter json, Permissions permissions) {
+    return writeStored(json, permissions).name("watch").value(permissions.mayWatch());
+  }
+
+  /** The members that every release reads. */
+  static JsonWriter writeStored(JsonWriter json, Permissions permissions) {
     json.name("publish").beginArray();
     permissions.publish().forEach(json::value);
     json.endArray().name("subscribe").beginArray();

@@ -165,9 +165,13 @@ record KeyRequests(Keys keys) {
       }
       case "manage" ->
           new Verdict(permissions.mayManage(), permissions.mayManage() ? "manage" : "not manage");
+      case "watch" ->
+          new Verdict(permissions.mayWatch(), permissions.mayWatch() ? "watch" : "not watch");
       default ->
           throw new BlipException.InvalidRequest(
-              "action is \"" + action + "\"; use publish or subscribe, with a topic, or manage");
+              "action is \""
+                  + action
+                  + "\"; use publish or subscribe, with a topic, or watch or manage");
     };
   }
 

@@ -148,7 +148,11 @@ public final class Keys implements Authenticator {
     String key = PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     ApiKeys.Digest digest = ApiKeys.Digest.of(key);
     JsonWriter value = new JsonWriter().beginObject().name("digest").value(digest.toString());
-    Message entry = Message.of(KeyDraft.write(value, permissions).endObject().toString());
+    KeyDraft.writeStored(value, permissions);
+    if (permissions.mayWatch() && !permissions.mayManage()) {
+      value.name("watch").value(true);
+    }
+    Message entry = Message.of(value.endObject().toString());
     Principal principal = new Principal(name, permissions);
     Runnable undo =
         () -> {

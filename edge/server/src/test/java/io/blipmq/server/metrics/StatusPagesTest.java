@@ -129,7 +129,10 @@ final class StatusPagesTest {
 
   @Test
   void isDescribedInTheDocsFamilyByFamily() throws Exception {
-    String table = Files.readString(Path.of("../../docs/monitoring.md")).split("## /metrics", 2)[1];
+    String table =
+        Files.readString(Path.of("../../docs/monitoring.md"))
+            .split("## /metrics", 2)[1]
+            .split("\n## ", 2)[0];
     List<String> described =
         Pattern.compile("`([a-z_]+)`")
             .matcher(

@@ -1,0 +1,52 @@
+package io.blipmq.gateway.connection;
+
+import io.blipmq.core.explain.Amounts;
+import io.blipmq.core.explain.Check;
+import io.blipmq.core.explain.Finding;
+import io.blipmq.core.explain.Severity;
+import java.util.function.Consumer;
+
+/** Reports disconnects, refusals and drops that keep happening for the same cause. */
+public record IncidentCheck(GatewayStats stats) implements Check {
+  /** In ten minutes, for a warning. */
+  private static final int FEW = 5;
+
+  /** In ten minutes, for a cause that healthy installations see now and then. */
+  private static final int MANY = 20;
+
+  @Override
+  public String name() {
+    return "clients";
+  }
+
+  @Override
+  public void run(Consumer<Finding> found) {
+    for (Incidents.Count count : stats.incidents().counts()) {
+      Cause cause = count.cause();
+      boolean serious =
+          cause.concern() == Cause.Concern.HIGH || count.action() == Incidents.Action.DROPPED;
+      boolean reportedAsWrongKeys =
+          cause == Cause.BAD_LOGIN && stats.wrongKeysLately() >= LoginCheck.MANY;
+      if (cause.concern() != Cause.Concern.NONE
+          && count.recent() >= (serious ? FEW : MANY)
+          && !reportedAsWrongKeys) {
+        found.accept(
+            new Finding(
+                count.action().code() + "-" + cause.code(),
+                serious ? Severity.WARNING : Severity.INFO,
+                subject(count.action()) + " because " + cause.because(),
+                "It happened %s in the last ten minutes. For example, %s"
+                    .formatted(Amounts.count(count.recent(), "time"), count.example()),
+                cause.remedy()));
+      }
+    }
+  }
+
+  private static String subject(Incidents.Action action) {
+    return switch (action) {
+      case DISCONNECTED -> "Connections are closed";
+      case REFUSED -> "Requests are refused";
+      case DROPPED -> "Messages are dropped";
+    };
+  }
+}

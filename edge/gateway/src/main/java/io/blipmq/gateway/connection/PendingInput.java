@@ -1,0 +1,161 @@
+package io.blipmq.gateway.connection;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.ChannelOutputShutdownEvent;
+import io.netty.util.AttributeKey;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a connection open until everything that its peer has sent is handled. A client may send
+ * many requests and close at once, while the protocol still waits for a session or a publish.
+ *
+ * <p>This handler is the first of the pipeline. Neither the end of the input nor a failed write
+ * closes the channel: reading goes on to the end of the input, and the channel is closed when the
+ * protocol has nothing {@linkplain #pending pending}. Until then the connection and its buffers are
+ * counted like any other. On the connection's event loop.
+ */
+public final class PendingInput extends ChannelInboundHandlerAdapter {
+  private static final AttributeKey<PendingInput> KEY =
+      AttributeKey.valueOf(PendingInput.class, "");
+
+  /** The longest wait for a protocol that cannot go on, such as behind a full topic. */
+  private static final long PATIENCE_SECONDS = 30;
+
+  private final Channel channel;
+  private boolean pending;
+  private Runnable resume = () -> {};
+  private List<Runnable> waiting = List.of();
+  private @Nullable Future<?> deadline;
+
+  /** Why reading or writing failed; null if neither has. */
+  private @Nullable IOException failure;
+
+  private PendingInput(Channel channel) {
+    this.channel = channel;
+  }
+
+  /** The one of that channel. */
+  public static PendingInput of(Channel channel) {
+    PendingInput known = channel.attr(KEY).get();
+    if (known == null) {
+      known = new PendingInput(channel);
+      channel.attr(KEY).set(known);
+    }
+    return known;
+  }
+
+  /** Takes over the closing of a new connection whose peer has gone. */
+  public static void install(Channel channel) {
+    channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+    channel.config().setOption(ChannelOption.AUTO_CLOSE, false);
+    channel.pipeline().addFirst(of(channel));
+  }
+
+  /** Says whether bytes have been received that the protocol has yet to look at. */
+  public void pending(boolean now) {
+    pending = now;
+    if (!now && !waiting.isEmpty()) {
+      // In a later task, so that the protocol first writes its answers.
+      ChannelExecutor.of(channel).execute(this::runIfHandled);
+    }
+  }
+
+  /** Sets what makes the protocol go on if it waits for the peer to read, and the peer is gone. */
+  void resumeWith(Runnable action) {
+    resume = action;
+  }
+
+  /** Runs an action when nothing is pending: at once if possible, at the latest in 30 seconds. */
+  public void whenHandled(Runnable action) {
+    if (!pending || !channel.isOpen()) {
+      action.run();
+      return;
+    }
+    if (waiting.isEmpty()) {
+      waiting = new ArrayList<>(1);
+      deadline =
+          ChannelExecutor.of(channel).schedule(this::giveUp, PATIENCE_SECONDS, TimeUnit.SECONDS);
+    }
+    waiting.add(action);
+  }
+
+  private void runIfHandled() {
+    if (!pending) {
+      runWaiting();
+    }
+  }
+
+  private void giveUp() {
+    if (!waiting.isEmpty()) {
+      ClientConnection.of(channel)
+          .dropped(
+              Cause.TIMEOUT,
+              "the client has left, and its last requests could not be handled within "
+                  + PATIENCE_SECONDS
+                  + " seconds");
+      runWaiting();
+    }
+  }
+
+  private void runWaiting() {
+    if (deadline != null) {
+      deadline.cancel(false);
+      deadline = null;
+    }
+    List<Runnable> due = waiting;
+    waiting = List.of();
+    due.forEach(Runnable::run);
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    ctx.fireUserEventTriggered(event);
+    if (event instanceof ChannelInputShutdownEvent) {
+      whenHandled(() -> close(ctx));
+    } else if (event instanceof ChannelOutputShutdownEvent) {
+      ChannelExecutor.of(channel).execute(resume);
+    }
+  }
+
+  /**
+   * A failed read is followed by the end of the input. After a failed write, the socket still has
+   * what the peer sent before it left, and then ends too; a timer covers the other cases.
+   */
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+    if (!(cause instanceof IOException failed)) {
+      ctx.fireExceptionCaught(cause);
+    } else if (failure == null && channel.isOpen()) {
+      failure = failed;
+      Future<?> timer =
+          ChannelExecutor.of(channel)
+              .schedule(() -> whenHandled(() -> close(ctx)), PATIENCE_SECONDS, TimeUnit.SECONDS);
+      channel.closeFuture().addListener(closed -> timer.cancel(false));
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext ctx) {
+    ctx.fireChannelInactive();
+    runWaiting();
+  }
+
+  /** Closes from here: nobody is left to read the farewell of TLS or a WebSocket. */
+  private void close(ChannelHandlerContext ctx) {
+    if (failure == null) {
+      ClientConnection.of(channel).closing(Cause.CLOSED, "");
+    } else {
+      ClientConnection.of(channel).failing(failure);
+    }
+    var ignored = ctx.close();
+  }
+}
