@@ -48,11 +48,6 @@ final class AckBatcher {
     }
   }
 
-  /** How many deliveries were added since the last {@link #send()}. */
-  int waiting() {
-    return waiting.size();
-  }
-
   /** How many more deliveries fit into the window. */
   int room() {
     return window - underWayCount - waiting.size();

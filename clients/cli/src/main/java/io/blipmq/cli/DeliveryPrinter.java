@@ -28,13 +28,19 @@ final class DeliveryPrinter {
 
   private final Consumer consumer;
   private final AckBatcher acks;
+  private final ReaderPace pace;
   private final DeliveryFormat format;
   private final OutputStream out;
   private final Interruption interruption;
   private final JsonWriter line = new JsonWriter();
-  private boolean printing;
 
-  DeliveryPrinter(Consumer consumer, AckBatcher acks, DeliveryFormat format, Shell shell) {
+  /** How many messages the current batch has, and when its first one came. */
+  private int batched;
+
+  private long beganNanos;
+
+  DeliveryPrinter(Consumer consumer, AckBatcher acks, ReaderPace pace, DeliveryFormat format, Shell shell) {
+    this.pace = pace;
     this.consumer = consumer;
     this.acks = acks;
     this.format = format;
@@ -56,19 +62,24 @@ final class DeliveryPrinter {
     long printed = 0;
     try {
       while (printed < count && !interruption.requested()) {
-        int most = (int) Math.min(Math.min(BATCH, acks.awaitRoom()), count - printed);
+        boolean printing = batched > 0;
+        int room = Math.min(pace.batch() - batched, acks.awaitRoom());
+        int most = (int) Math.min(room, count - printed);
         List<Delivery> batch = consumer.receiveBatch(most, printing ? Duration.ZERO : patience);
         if (batch.isEmpty() && !printing) {
           break;
         }
+        beganNanos = printing ? beganNanos : pace.now();
         for (Delivery delivery : batch) {
           format.write(delivery, line, out);
           acks.add(delivery);
         }
         printed += batch.size();
-        printing = true;
-        if (batch.isEmpty() || acks.waiting() >= BATCH || acks.room() == 0) {
+        batched += batch.size();
+        if (batch.isEmpty() || batched >= pace.batch() || acks.room() == 0) {
           finishBatch();
+          pace.await(batched, beganNanos);
+          batched = 0;
         }
       }
     } catch (InterruptedException e) {
@@ -82,7 +93,6 @@ final class DeliveryPrinter {
 
   private void finishBatch() throws IOException, InterruptedException {
     out.flush();
-    printing = false;
     acks.send();
   }
 

@@ -44,7 +44,7 @@ final class ReaderWatch {
 
   /** Raises SIGPIPE there once the reader of standard output is gone; only if that is a pipe. */
   static void start(Interruption interruption) {
-    if (isPipe()) {
+    if (Pipe.isStandardOutput()) {
       Thread.ofPlatform()
           .daemon()
           .name("blipmq-reader-watch")
@@ -54,16 +54,6 @@ final class ReaderWatch {
               interruption.raise(Interruption.SIGPIPE);
             }
           });
-    }
-  }
-
-  private static boolean isPipe() {
-    try {
-      return Files.readSymbolicLink(Path.of("/proc/self/fd/" + STDOUT))
-          .toString()
-          .startsWith("pipe:");
-    } catch (IOException | UnsupportedOperationException e) {
-      return false;
     }
   }
 

@@ -144,7 +144,7 @@ final class SubCommand implements Callable<Integer> {
     try (BlipMQ broker = blipmq.connect(RECONNECT_LIMIT);
         Consumer consumer = subscribe(broker, options)) {
       var acks = new AckBatcher(consumer, options.qos(), options.prefetch());
-      printed = new DeliveryPrinter(consumer, acks, outputFormat(), shell).receive(count, patience);
+      printed = new DeliveryPrinter(consumer, acks, pace(), outputFormat(), shell).receive(count, patience);
     } catch (BlipException e) {
       if (shell.interruption().requested()) {
         return end(0); // while it was connecting
@@ -167,6 +167,13 @@ final class SubCommand implements Callable<Integer> {
     Consumer consumer = broker.subscribe(pattern, options);
     blipmq.tell("connected to " + blipmq.connectedTo() + ": " + notice);
     return consumer;
+  }
+
+  /** Only a group has other consumers, and a count already limits what this one takes. */
+  private ReaderPace pace() {
+    boolean shares = group != null && count == Long.MAX_VALUE;
+    Pipe pipe = shares && blipmq.shell().rawOut() instanceof Pipe out ? out : null;
+    return new ReaderPace(pipe, DeliveryPrinter.BATCH, System::nanoTime);
   }
 
   private int end(long printed) {
