@@ -39,6 +39,8 @@ final class CommandLines {
         .addSubcommand(listing(new GroupsCommand(blipmq)))
         .addSubcommand(listing(new DeadLettersCommand(blipmq)))
         .addSubcommand(listing(new DelayedCommand(blipmq)))
+        .addSubcommand(
+            listing(new SchedulesCommand(blipmq)).addSubcommand(new ScheduleDeclareCommand(blipmq)))
         .addSubcommand(topics(blipmq))
         .addSubcommand(new StatsCommand(blipmq))
         .addSubcommand(new TopCommand(blipmq))

@@ -39,7 +39,8 @@ final class DeliveryPrinter {
 
   private long beganNanos;
 
-  DeliveryPrinter(Consumer consumer, AckBatcher acks, ReaderPace pace, DeliveryFormat format, Shell shell) {
+  DeliveryPrinter(
+      Consumer consumer, AckBatcher acks, ReaderPace pace, DeliveryFormat format, Shell shell) {
     this.pace = pace;
     this.consumer = consumer;
     this.acks = acks;

@@ -42,8 +42,9 @@ final class FindingsText {
         text.append('\n');
       }
     }
-    if (report.has("more")) {
-      text.append("\nand ").append(report.path("more").asInt()).append(" more\n");
+    int more = report.path("more").asInt(0) + report.path("more_findings").asInt(0);
+    if (more > 0) {
+      text.append("\nand ").append(more).append(" more\n");
     }
     if (text.isEmpty() && whole) {
       List<String> checked = new ArrayList<>();

@@ -86,6 +86,10 @@ final class HttpApi {
     return send("POST", path, Optional.of(JSON.writeValueAsBytes(body)));
   }
 
+  JsonNode put(String path, JsonNode body) throws IOException {
+    return send("PUT", path, Optional.of(JSON.writeValueAsBytes(body)));
+  }
+
   /** Sends a request without a body. */
   JsonNode send(String method, String path) throws IOException {
     return send(method, path, Optional.empty());

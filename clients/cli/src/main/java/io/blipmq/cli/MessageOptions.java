@@ -6,23 +6,13 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Routing;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of what is published, the same for {@code pub} and {@code pubfile}. */
 final class MessageOptions {
-  @Option(
-      names = "--ttl",
-      paramLabel = "DURATION",
-      converter = Converters.Millis.class,
-      description =
-          "Time to live: milliseconds, or 30s, 5m, 12h, 7d. After that, nobody gets the "
-              + "message.")
-  private Duration ttl = Duration.ZERO;
+  @Mixin private MessageFields fields = new MessageFields();
 
   @Option(
       names = "--qos",
@@ -34,26 +24,12 @@ final class MessageOptions {
   private int qos;
 
   @Option(
-      names = {"-k", "--key"},
-      paramLabel = "KEY",
-      preprocessor = Converters.Literal.class,
-      description = "Messages with the same key go to the same partition, in order.")
-  private @Nullable String key;
-
-  @Option(
       names = "--partition",
       paramLabel = "WHICH",
       converter = RoutingConverter.class,
       completionCandidates = RoutingConverter.Words.class,
       description = "A partition's number, round-robin, random or by-key (default).")
   private Routing routing = Routing.byKey();
-
-  @Option(
-      names = {"-H", "--header"},
-      paramLabel = "NAME=VALUE",
-      preprocessor = Converters.Literal.class,
-      description = "A header; repeat the option for several.")
-  private List<String> headers = new ArrayList<>();
 
   @Option(
       names = "--delay",
@@ -84,17 +60,10 @@ final class MessageOptions {
       description = "How long to wait for the confirmation. Default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ZERO;
 
-  private @Nullable Map<String, String> parsedHeaders;
-
   /** A message with these options and a part of an array, which is not copied. */
   Message message(byte[] array, int start, int length) {
     Message.Builder builder =
-        Message.builder(array, start, length)
-            .qos(QoS.of(qos))
-            .ttlMillis(ttl.toMillis())
-            .delayMillis(delay.toMillis())
-            .key(key);
-    headers().forEach(builder::header);
+        fields.builder(array, start, length).qos(QoS.of(qos)).delayMillis(delay.toMillis());
     if (at != null) {
       if (!delay.isZero()) {
         throw new CommandException(ExitCode.USAGE, "use --at or --delay, not both");
@@ -108,22 +77,6 @@ final class MessageOptions {
       builder.dedupId(dedupId);
     }
     return builder.build();
-  }
-
-  /** The headers by name; of two with one name, the later one counts. */
-  private Map<String, String> headers() {
-    if (parsedHeaders == null) {
-      parsedHeaders = new LinkedHashMap<>();
-      for (String header : headers) {
-        String[] parts = header.split("=", 2);
-        if (parts.length < 2) {
-          throw new CommandException(
-              ExitCode.USAGE, "--header should be in KEY=VALUE format but was " + header);
-        }
-        parsedHeaders.put(parts[0], parts[1]);
-      }
-    }
-    return parsedHeaders;
   }
 
   Duration timeout() {

@@ -32,7 +32,7 @@ final class SessionsCommand implements Callable<Integer> {
           each,
           each.path("client").asString(),
           "%,d".formatted(each.path("queued").asLong()),
-          each.path("subscriptions").size(),
+          each.path("subscriptions").size() + each.path("more_subscriptions").asInt(0),
           each.path("since").asString("connected"),
           each.path("expires").asString("-"));
     }

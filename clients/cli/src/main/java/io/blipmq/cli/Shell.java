@@ -42,7 +42,9 @@ record Shell(
     return new Shell(
         // A channel, because a read through it ends when its thread is interrupted.
         Channels.newInputStream(new FileInputStream(FileDescriptor.in).getChannel()),
-        Pipe.isStandardOutput() ? new Pipe.StandardOutput() : new FileOutputStream(FileDescriptor.out),
+        Pipe.isStandardOutput()
+            ? new Pipe.StandardOutput()
+            : new FileOutputStream(FileDescriptor.out),
         isTerminal(1),
         err,
         interactive,

@@ -144,7 +144,9 @@ final class SubCommand implements Callable<Integer> {
     try (BlipMQ broker = blipmq.connect(RECONNECT_LIMIT);
         Consumer consumer = subscribe(broker, options)) {
       var acks = new AckBatcher(consumer, options.qos(), options.prefetch());
-      printed = new DeliveryPrinter(consumer, acks, pace(), outputFormat(), shell).receive(count, patience);
+      printed =
+          new DeliveryPrinter(consumer, acks, pace(), outputFormat(), shell)
+              .receive(count, patience);
     } catch (BlipException e) {
       if (shell.interruption().requested()) {
         return end(0); // while it was connecting
