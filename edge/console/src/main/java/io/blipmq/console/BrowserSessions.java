@@ -156,6 +156,7 @@ final class BrowserSessions implements Authenticator {
           json.beginObject().name("key_required").value(keys.required());
           json.name("name").value(principal.name());
           json.name("manage").value(principal.permissions().mayManage());
+          json.name("watch").value(principal.permissions().mayWatch());
           json.name("changes").value(principal.changes());
           json.name("token").value(LoginCookie.token(cookie)).endObject();
         }));

@@ -2,6 +2,14 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.gateway.connection.HttpConfig;
+import io.blipmq.gateway.connection.MqttAdministration;
+import io.blipmq.gateway.connection.MqttConfig;
+import io.blipmq.gateway.connection.Permissions;
+import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.http.Routes;
+import io.blipmq.gateway.http.api.Api;
+import io.blipmq.gateway.mqtt.MqttProtocol;
 import java.net.http.HttpResponse;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -135,6 +143,45 @@ final class HttpPermissionsIT {
     refused("GET", "/api/v1/live", "", SOME);
     refused("DELETE", T + "out%2Fa/groups/g", "", SOME);
     refused("PUT", T + "in%2Fa/groups/g", "", BOSS);
+  }
+
+  @Test
+  void whoWatchesSeesEveryFigureButNoMessageAndChangesNothing() {
+    Principal watcher =
+        new Principal("watcher", Permissions.of(List.of(), List.of(), false).withWatch(true));
+    try (RunningGateway watched = RunningGateway.with(keys.withoutKey(watcher), config -> config);
+        HttpPeer peer = new HttpPeer(watched.port());
+        MqttPeer device = MqttPeer.keyed(watched.port(), 4, "all", "device", true)) {
+      device.publish(3, "t", 77, "", "secret").next();
+      String[] later = {
+        "Authorization",
+        "Bearer all",
+        "Blipmq-Delay-Ms",
+        "1h",
+        "Blipmq-Key",
+        "secret",
+        "Blipmq-Header-H",
+        "secret"
+      };
+      peer.post(T + "t/messages", "secret", later).expect(200);
+      peer.send("PUT", T + "t/groups/t", "", ALL).expect(204);
+      String schedule =
+          "{\"cron\":\"@daily\",\"topic\":\"t\",\"message\":{\"payload\":\"secret\"}}";
+      peer.send("PUT", "/api/v1/schedules/t", schedule, ALL).expect(200);
+
+      MqttAdministration mqtt = new MqttProtocol(MqttConfig.defaults()).administration();
+      for (Routes.Route route : Api.routes(HttpConfig.defaults(), mqtt, List.of()).all()) {
+        String path = route.template().replaceAll("\\{\\w+}", "t");
+        String method = route.method().name();
+        if (!method.equals("GET") || path.endsWith("/messages") || path.contains("/backups")) {
+          assertThat(peer.send(method, path, "").status()).as(method + path).isEqualTo(403);
+        } else {
+          HttpPeer.Answer figures = path.endsWith("/live") ? peer.event(path) : peer.get(path);
+          assertThat(figures.expect(200).body()).as(path).doesNotContain("\"secret\"");
+        }
+      }
+      peer.get("/api/v1/delayed?key=secret").problem(403, 403);
+    }
   }
 
   @Test

@@ -27,6 +27,11 @@ final class ConsoleKeysSystemTest {
       name = "reader"
       key = "s3cret-reader"
       subscribe = ["orders"]
+
+      [[auth.key]]
+      name = "watcher"
+      key = "s3cret-watcher"
+      watch = true
       """;
 
   @TempDir private static Path folder;
@@ -90,6 +95,14 @@ final class ConsoleKeysSystemTest {
           .press("Show its messages")
           .see("two hats");
       assertThat(window.shows("Purge")).isFalse();
+
+      window
+          .go("topics/orders")
+          .press("Log out")
+          .fill("API key", "s3cret-watcher")
+          .press("Log in")
+          .see("Longest backlog");
+      assertThat(window.shows("Purge") || window.shows("Keys")).isFalse();
     }
   }
 

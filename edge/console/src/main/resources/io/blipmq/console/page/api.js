@@ -8,9 +8,9 @@ let token = '';
 
 /**
  * Who has logged in, and what they may do.
- * @type {{ name?: string, manage: boolean, changes: boolean, token?: string, key_required?: boolean }}
+ * @type {{ name?: string, manage: boolean, watch: boolean, changes: boolean, token?: string, key_required?: boolean }}
  */
-export let me = { manage: false, changes: false };
+export let me = { manage: false, watch: false, changes: false };
 
 /** Called when the login is over. */
 let loggedOut = () => {};

@@ -1,7 +1,7 @@
 // The program: which screen there is, when it is drawn, and what all screens can ask for.
 import { html, render } from './lit-html.js';
 import * as api from './api.js';
-import { frame } from './frame.js';
+import { frame, mayOpen } from './frame.js';
 import { shortcut } from './jump.js';
 import { Live } from './live.js';
 import { login } from './login.js';
@@ -60,7 +60,7 @@ export const app = {
   /** The nodes, if there are several. @type {any} */
   cluster: undefined,
   /** What can be done here; the server refuses the rest, whatever the page shows. */
-  may: { manage: true, change: true },
+  may: { watch: true, manage: true, change: true, publish: true },
   /** @type {{ text: string, error: boolean }[]} */
   notes: [],
   menu: false,
@@ -164,7 +164,7 @@ async function navigate() {
   }
   const [name, ...names] = path.split('/').map(decodeURIComponent);
   const wanted = screens[/** @type {keyof typeof screens} */ (names.length > 0 ? `${name}/one` : name)] ?? 'missing';
-  const file = app.may.manage || wanted === 'topic' || wanted === 'publish' ? wanted : 'limited';
+  const file = mayOpen(app, wanted) ? wanted : 'limited';
   const turn = ++opening;
   let module;
   try {
@@ -182,7 +182,7 @@ async function navigate() {
   place = here;
   screen = /** @type {Screen} */ (module.default(app, ...names));
   document.title = `${screen.title} – BlipMQ`;
-  if (app.may.manage) {
+  if (app.may.watch) {
     app.live.watch(screen.watch?.() ?? { limit: 1 });
   }
   show();
@@ -192,8 +192,8 @@ async function navigate() {
 async function entered() {
   loggedIn = true;
   place = '';
-  app.may = { manage: api.me.manage, change: api.me.changes };
-  [app.about, app.cluster] = app.may.manage
+  app.may = { watch: api.me.watch, manage: api.me.manage, change: api.me.manage && api.me.changes, publish: api.me.changes };
+  [app.about, app.cluster] = app.may.watch
     ? await Promise.all([app.attempt(api.get('/broker')), api.get('/cluster').catch(() => undefined)]) : [];
   await navigate();
 }

@@ -32,10 +32,14 @@ export const menu = [
   ]],
 ];
 
-/** Whether somebody can go there: a single node has no cluster. @param {App} app @param {string} path */
-export const isThere = (app, path) => path !== 'cluster' || app.cluster?.node !== undefined;
+/** Whether the key has the permission that a screen needs. @param {App} app @param {string} screen */
+export const mayOpen = (app, screen) =>
+  ['keys', 'settings', 'audit'].includes(screen) ? app.may.manage : app.may.watch || ['topic', 'publish'].includes(screen);
 
-/** For keys that may not manage the broker. @type {typeof menu} */
+/** Whether the menu leads there: a single node has no cluster. @param {App} app @param {string} path */
+export const isThere = (app, path) => (path === '' || mayOpen(app, path)) && (path !== 'cluster' || app.cluster?.node !== undefined);
+
+/** For keys that may not see the figures. @type {typeof menu} */
 const few = [['', [['', 'Overview', 'overview'], ['publish', 'Publish', 'publish']]]];
 
 /**
@@ -51,13 +55,13 @@ export function frame(app, place, screen) {
       <a class="brand" href="#/">${logo}<span>BlipMQ <small>${location.host}</small></span></a>
       <nav aria-label="Screens">
         <button class="jump" @click=${() => jump(app)}>${icon('search')} Go to … <kbd>/</kbd></button>
-        ${(app.may.manage ? menu : few).map(([title, items]) => html`
+        ${(app.may.watch ? menu : few).map(([title, items]) => html`
           ${title ? html`<h2>${title}</h2>` : ''}
           ${items.filter(([path]) => isThere(app, path)).map(([path, name, picture]) => html`
             <a href=${`#/${path}`} aria-current=${here === path ? 'page' : 'false'}>${icon(picture)}${name}${badge(app, path)}</a>`)}`)}
       </nav>
       <footer>
-        ${app.may.change ? '' : html`<p><span class="tag warning">read only</span></p>`}
+        ${app.may.publish ? '' : html`<p><span class="tag warning">read only</span></p>`}
         ${app.about ? html`<p>BlipMQ ${app.about.version}</p>` : ''}
         <p>${me.name} ${me.key_required ? html`· <button class="link" @click=${app.logout}>Log out</button>` : ''}</p>
       </footer>
@@ -101,7 +105,7 @@ export function head(app, title, { crumb, actions } = {}) {
     <h1>${title}</h1>
     <span class="space"></span>
     ${actions ?? ''}
-    ${app.may.manage ? pace(app) : ''}
+    ${app.may.watch ? pace(app) : ''}
   </header>`;
 }
 

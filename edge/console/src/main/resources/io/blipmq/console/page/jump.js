@@ -11,7 +11,7 @@ export function shortcut(app, event) {
   const typing = target.matches('input, textarea, select') || document.querySelector('dialog[open]');
   if ((event.key === 'k' && (event.ctrlKey || event.metaKey)) || (event.key === '/' && !typing)) {
     event.preventDefault();
-    if (app.may.manage && !document.querySelector('dialog[open]')) {
+    if (app.may.watch && !document.querySelector('dialog[open]')) {
       jump(app);
     }
   }

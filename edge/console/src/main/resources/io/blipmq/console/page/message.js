@@ -25,8 +25,8 @@ export function messageView(app, message, actions) {
         <button type="button" aria-pressed=${value === as} @click=${() => app.set({ as: value })}>${name}</button>`)}</span>`}
       ${payload(message, as)}
       <div class="filters">
-        ${actions?.(message) ?? (app.may.change ? html`<button class="small" @click=${() => again(app, message)}>Publish again</button>` : '')}
-        ${app.may.manage && !message.topic.startsWith('$') ? html`<button class="small" @click=${() => explain(app, `Offset ${message.offset} of ${message.topic}`,
+        ${actions?.(message) ?? (app.may.publish ? html`<button class="small" @click=${() => again(app, message)}>Publish again</button>` : '')}
+        ${app.may.watch && !message.topic.startsWith('$') ? html`<button class="small" @click=${() => explain(app, `Offset ${message.offset} of ${message.topic}`,
           { topic: message.topic, partition: message.partition, offset: message.offset })}>Who got it?</button>` : ''}
         ${commands(app, message)}
       </div>

@@ -10,6 +10,14 @@ public interface Endpoint {
    */
   void handle(Exchange exchange);
 
+  /** The same for those alone who may see the broker's figures. */
+  static Endpoint watching(Endpoint endpoint) {
+    return exchange -> {
+      exchange.access().watch();
+      endpoint.handle(exchange);
+    };
+  }
+
   /** The same for those alone who may manage topics and subscriptions. */
   static Endpoint managing(Endpoint endpoint) {
     return exchange -> {

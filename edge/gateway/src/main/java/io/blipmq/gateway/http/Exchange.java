@@ -6,6 +6,7 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Audit;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Mailbox;
@@ -80,15 +81,16 @@ public final class Exchange {
 
   /**
    * Notes that the request has changed something; see {@link Audit#changed}. If the request is
-   * waiting for the journal, the event is written only when the journal has the change. So call
+   * waiting for the journal, the event is written with the journal's answer as its outcome. So call
    * {@link #whenRecorded} or {@link #whenStored} first.
    */
   public void changed(String action, String target, Map<String, ?> detail) {
-    Runnable audit = () -> services().audit().changed(connection(), action, target, detail);
+    Audit audit = services().audit();
     if (recording == null) {
-      audit.run();
+      audit.changed(connection(), action, target, detail);
     } else {
-      recording.audit = audit;
+      recording.stored = () -> audit.changed(connection(), action, target, detail);
+      recording.notStored = why -> audit.failed(connection(), action, target, detail, why);
     }
   }
 
@@ -134,7 +136,7 @@ public final class Exchange {
     if (!over
         && loginCheck != null
         && login.flatMap(services().authenticator()::loggedIn).isEmpty()) {
-      connection.breakOff();
+      connection().close(Cause.KEY_REVOKED, "its console login has ended");
       return false;
     }
     return !over;
@@ -207,11 +209,12 @@ public final class Exchange {
     Thread.startVirtualThread(new Slow<>(work, next));
   }
 
-  private void fail(Response response) {
+  private void fail(Problem problem) {
     if (streaming) {
-      connection.breakOff();
+      // Ending the connection tells the peer that the response is not whole.
+      connection().close(problem.cause(), problem.detail());
     } else {
-      answer(response);
+      answer(problem.response());
     }
   }
 
@@ -268,7 +271,8 @@ public final class Exchange {
       implements ConsumerState.RecordedListener, MessageLog.AppendListener {
     private final Runnable next;
     private @Nullable BlipException reason;
-    private Runnable audit = () -> {};
+    private Runnable stored = () -> {};
+    private Consumer<BlipException> notStored = why -> {};
 
     Recorded(Runnable next) {
       this.next = next;
@@ -294,10 +298,11 @@ public final class Exchange {
     protected void read() {
       recording = null;
       if (reason != null) {
+        notStored.accept(reason);
         refuse(reason);
         return;
       }
-      audit.run();
+      stored.run();
       if (!over) {
         next.run();
       }
@@ -321,7 +326,7 @@ public final class Exchange {
         T result = work.get();
         outcome = () -> next.accept(result);
       } catch (BlipException e) {
-        outcome = () -> fail(Problem.of(e).response());
+        outcome = () -> fail(Problem.of(e));
       } catch (RuntimeException e) {
         outcome = () -> fail(HttpConnection.failure(e));
       }

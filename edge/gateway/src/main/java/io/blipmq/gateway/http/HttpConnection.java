@@ -3,6 +3,7 @@ package io.blipmq.gateway.http;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ChannelExecutor;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
@@ -20,7 +21,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
-import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Objects;
@@ -293,17 +293,16 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     } catch (BlipException e) {
       exchange.refuse(e);
     } catch (RuntimeException e) {
-      exchange.answer(failure(e));
+      exchange.answer(failure(e).response());
     }
   }
 
-  static Response failure(RuntimeException reason) {
+  static Problem failure(RuntimeException reason) {
     LOG.error("event=http_request_failed", reason);
     return new Problem(
-            HttpResponseStatus.INTERNAL_SERVER_ERROR,
-            ErrorCode.STORAGE_FAILED,
-            "the request failed; see the server's log")
-        .response();
+        HttpResponseStatus.INTERNAL_SERVER_ERROR,
+        ErrorCode.STORAGE_FAILED,
+        "the request failed; see the server's log");
   }
 
   private void upgrade(HttpRequest request, RequestTarget requestTarget) {
@@ -328,6 +327,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   // ---- answering
 
   void answer(Exchange answered, Response response) {
+    response
+        .problem()
+        .ifPresent(problem -> connection().refused(problem.cause(), problem.detail()));
     transmission().answer(response).addListener(written -> sent(answered, written.isSuccess()));
   }
 
@@ -337,11 +339,6 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   void stream(Response head, long bytes) {
     transmission().stream(head, bytes);
-  }
-
-  /** Ends the connection in the middle of an answer, which tells the peer that it is not whole. */
-  void breakOff() {
-    var ignored = context().close();
   }
 
   void send(ByteBuf part) {
@@ -362,7 +359,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
     watch().off();
     endExchange(success);
-    if (!success) {
+    // After a failed write, requests that were sent ahead are still handled; PendingInput closes.
+    if (!success && (transmission().isLast() || !context().channel().isActive())) {
       var ignored = context().close();
     } else if (transmission().isLast()) {
       state = State.CLOSING;
@@ -382,9 +380,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     switch (state) {
       case RECEIVING, REFUSING ->
           refuse(Problem.of(ErrorCode.TIMEOUT, "the request did not arrive in time").response());
-      case IDLE, ANSWERING, CLOSING -> {
-        var ignored = context().close();
-      }
+      case IDLE, CLOSING -> connection().close(Cause.IDLE, "");
+      case ANSWERING ->
+          connection()
+              .close(
+                  Cause.NOT_READING, "it read nothing of its response for http.request_timeout_ms");
     }
   }
 
@@ -415,9 +415,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext failed, Throwable cause) {
-    if (!(cause instanceof IOException)) {
-      LOG.warn("event=connection_failed peer={}", failed.channel(), cause);
-    }
+    connection().failing(cause);
     var ignored = failed.close();
   }
 }

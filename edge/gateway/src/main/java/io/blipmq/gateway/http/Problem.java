@@ -2,9 +2,12 @@ package io.blipmq.gateway.http;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.wire.JsonWriter;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.Optional;
 
 /**
  * Why a request was not done, as RFC 9457 writes it: the catalogue's stable number is {@code code},
@@ -51,9 +54,16 @@ public record Problem(HttpResponseStatus status, ErrorCode code, String detail) 
     };
   }
 
+  /** What the operator is told. */
+  public Cause cause() {
+    return status.equals(HttpResponseStatus.NOT_FOUND) ? Cause.NOT_FOUND : Cause.of(code);
+  }
+
   /** The answer that says so. */
   public Response response() {
-    Response response = Response.of(status, TYPE, Json.bytes(this::write));
+    Response response =
+        new Response(status, new DefaultHttpHeaders(), Json.bytes(this::write), Optional.of(this))
+            .with(HttpHeaderNames.CONTENT_TYPE, TYPE);
     if (status.equals(HttpResponseStatus.UNAUTHORIZED)) {
       response.with(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer realm=\"blipmq\"");
     }

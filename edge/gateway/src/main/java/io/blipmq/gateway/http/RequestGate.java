@@ -3,6 +3,7 @@ package io.blipmq.gateway.http;
 import io.blipmq.gateway.connection.BufferMemory;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.PendingInput;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -70,6 +71,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
   public void handlerRemoved(ChannelHandlerContext removed) {
     ctx = null;
     countHeld();
+    PendingInput.of(removed.channel()).pending(false);
     removed.channel().config().setAutoRead(true);
     while (!waiting.isEmpty()) {
       removed.fireChannelRead(waiting.removeFirst());
@@ -116,6 +118,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
     forget();
     if (ctx != null) {
       ctx.channel().config().setAutoRead(true);
+      PendingInput.of(ctx.channel()).pending(false);
     }
   }
 
@@ -143,6 +146,8 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
     countHeld();
     if (ctx != null) {
       ctx.channel().config().setAutoRead(waitingBytes <= MOST_WAITING_BYTES);
+      boolean sentAhead = !waiting.isEmpty() || (!wanted && decoder.unreadBytes() > 0);
+      PendingInput.of(ctx.channel()).pending(sentAhead && !discarding);
     }
   }
 

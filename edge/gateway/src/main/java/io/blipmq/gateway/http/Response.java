@@ -8,15 +8,22 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
  * A whole answer.
  *
  * @param content not pooled: an answer that nobody gets any more is simply forgotten
+ * @param problem why the request is refused, for the operator; empty if it is not
  */
-public record Response(HttpResponseStatus status, HttpHeaders headers, ByteBuf content) {
+public record Response(
+    HttpResponseStatus status, HttpHeaders headers, ByteBuf content, Optional<Problem> problem) {
   public static final String JSON = "application/json";
+
+  public Response(HttpResponseStatus status, HttpHeaders headers, ByteBuf content) {
+    this(status, headers, content, Optional.empty());
+  }
 
   /** An answer without a body. */
   public static Response empty(HttpResponseStatus status) {

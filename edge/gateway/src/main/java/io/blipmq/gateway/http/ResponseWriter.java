@@ -79,7 +79,7 @@ final class ResponseWriter {
         new DefaultFullHttpResponse(
             HttpVersion.HTTP_1_1,
             response.status(),
-            head ? Unpooled.EMPTY_BUFFER : response.content());
+            head ? Unpooled.EMPTY_BUFFER : exact(response.content()));
     full.headers().set(response.headers());
     if (response.status().code() != HttpResponseStatus.NO_CONTENT.code()) {
       full.headers().set(HttpHeaderNames.CONTENT_LENGTH, length);
@@ -87,6 +87,16 @@ final class ResponseWriter {
     finish(full);
     countSent(length);
     return writeLast(full);
+  }
+
+  /**
+   * Copies content out of an array that may be twice as large, so that it takes what is counted.
+   */
+  private ByteBuf exact(ByteBuf content) {
+    int bytes = content.readableBytes();
+    return bytes == 0
+        ? content
+        : ctx.alloc().ioBuffer(bytes).writeBytes(content, content.readerIndex(), bytes);
   }
 
   private void countSent(int bytes) {
@@ -139,7 +149,7 @@ final class ResponseWriter {
   /** Writes a part of it. */
   void send(ByteBuf part) {
     countSent(part.readableBytes());
-    var ignored = write(new DefaultHttpContent(part));
+    var ignored = write(new DefaultHttpContent(exact(part)));
     if (!ctx.channel().isWritable()) {
       timer.sending(httpContext.config().requestTimeout().toMillis());
     }

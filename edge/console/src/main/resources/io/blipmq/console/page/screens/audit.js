@@ -66,9 +66,10 @@ export default function audit(app) {
         columns: [
           { title: 'When', cell: event => time(event.at) },
           { title: 'Who', cell: event => html`<b>${event.principal}</b> <span class="muted">${event.peer}</span>` },
-          { title: 'What', cell: event => html`<span class="tag">${event.action}</span>` },
+          { title: 'What', cell: event => html`<span class="tag">${event.action}</span>
+            ${event.outcome === 'failed' ? html`<span class="tag error">failed</span>` : ''}` },
           { title: 'Name', cell: event => event.target },
-          { title: 'Details', minor: true, wide: true, cell: event => html`<span class="mono muted">${Object.entries(event.detail ?? {}).map(([name, value]) => `${name}: ${JSON.stringify(value)}`).join(', ')}</span>` },
+          { title: 'Details', minor: true, wide: true, cell: event => html`<span class="mono muted">${Object.entries({ ...(event.reason ? { reason: event.reason } : {}), ...event.detail }).map(([name, value]) => `${name}: ${JSON.stringify(value)}`).join(', ')}</span>` },
         ],
       })}`,
   };

@@ -17,7 +17,7 @@ export default function keys(app) {
       { title: 'Name', cell: row => html`<b>${row.name}</b> ${row.configured ? html`<span class="tag" title="Change it in the configuration">configured</span>` : ''}` },
       { title: 'Publishes to', cell: row => (tags(row.publish)) },
       { title: 'Reads', cell: row => (tags(row.subscribe)) },
-      { title: 'Manages', cell: row => (row.manage ? 'yes' : 'no') },
+      { title: 'Broker', cell: row => (row.manage ? 'manages' : row.watch ? 'watches' : '–') },
       { title: '', right: true, cell: row => html`<button class="small" @click=${() => check(row)}>May it …?</button>
         ${row.configured || !app.may.change ? '' : html`<button class="small danger" @click=${() => revoke(row)}>Revoke</button>`}` },
     ],
@@ -33,12 +33,14 @@ export default function keys(app) {
       <label>Name <small>shows up in logs</small><input name="name" required autofocus autocomplete="off" spellcheck="false"></label>
       <label>May publish to <small>topics or patterns, with spaces between</small><input name="publish" placeholder="orders/#" autocomplete="off"></label>
       <label>May read <small>topics or patterns</small><input name="subscribe" placeholder="orders/#" autocomplete="off"></label>
+      <label class="check"><input type="checkbox" name="watch"> May watch: all figures, no payloads, no changes</label>
       <label class="check"><input type="checkbox" name="manage"> May manage the broker</label>`,
     submit: async data => {
       const made = await api.change('POST', '/keys', {
         name: data.get('name'),
         publish: patterns(data.get('publish')),
         subscribe: patterns(data.get('subscribe')),
+        watch: data.get('watch') !== null,
         manage: data.get('manage') !== null,
       });
       list.reload();

@@ -8,7 +8,7 @@ export default app => ({
   title: 'Overview',
   view: () => html`
     ${head(app, 'Overview')}
-    <p class="notice"><span><b>${api.me.name}</b> may not manage the broker, so there are no figures and no lists here.
+    <p class="notice"><span><b>${api.me.name}</b> may not manage the broker, so ${app.may.watch ? 'this screen is not available' : 'there are no figures and no lists here'}.
       You can look at the messages of topics that this key may read.</span></p>
     <form class="filters" @submit=${(/** @type {SubmitEvent} */ event) => {
       event.preventDefault();

@@ -40,6 +40,9 @@ export default function publish(app) {
 
   /** @param {string} prefix */
   async function suggest(prefix) {
+    if (!app.may.watch) {
+      return;
+    }
     topics = ((await api.get('/topics', { prefix, limit: 20 })).topics ?? []).map((/** @type {any} */ each) => each.topic);
     app.draw();
   }

@@ -36,7 +36,7 @@ export default function topic(app, name) {
   }
 
   function choose() {
-    const wanted = app.query.get('tab') ?? (app.may.manage ? '' : 'messages');
+    const wanted = app.query.get('tab') ?? (app.may.watch ? '' : 'messages');
     if (wanted !== tab) {
       tab = wanted;
       part = tab === 'messages' ? messageBrowser(app, name) : tab === 'live' ? tail(app, name) : undefined;
@@ -45,7 +45,7 @@ export default function topic(app, name) {
     }
   }
 
-  if (app.may.manage) {
+  if (app.may.watch) {
     load();
   }
   choose();
@@ -110,12 +110,12 @@ export default function topic(app, name) {
       ${head(app, name, {
         crumb: html`<a href="#/topics">Topics</a>`,
         actions: html`
-          ${app.may.change ? html`<a class="button" href=${`#/publish?topic=${encodeURIComponent(name)}`}>Publish</a>` : ''}
-          ${app.may.change && app.may.manage && !name.startsWith('$') ? html`
+          ${app.may.publish ? html`<a class="button" href=${`#/publish?topic=${encodeURIComponent(name)}`}>Publish</a>` : ''}
+          ${app.may.change && !name.startsWith('$') ? html`
             <button @click=${() => purgeTopic(app, name)}>Purge</button>
             <button class="danger" @click=${() => deleteTopic(app, name)}>Delete</button>` : ''}`,
       })}
-      <nav class="choice" aria-label="Parts">${Object.entries(tabs).filter(([value]) => value === 'messages' || app.may.manage).map(([value, title]) => html`
+      <nav class="choice" aria-label="Parts">${Object.entries(tabs).filter(([value]) => value === 'messages' || app.may.watch).map(([value, title]) => html`
         <a href=${`#${api.path('topics', name)}${value ? `?tab=${value}` : ''}`} aria-current=${value === tab ? 'page' : 'false'}>${title}</a>`)}</nav>
       ${missing ? html`<p class="notice error">${missing}</p>` : part ? part.view() : now ? figures() : ''}`,
   };

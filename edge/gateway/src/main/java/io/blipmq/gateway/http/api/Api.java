@@ -1,6 +1,7 @@
 package io.blipmq.gateway.http.api;
 
 import static io.blipmq.gateway.http.Endpoint.managing;
+import static io.blipmq.gateway.http.Endpoint.watching;
 import static io.blipmq.gateway.http.Routes.Route.get;
 import static io.blipmq.gateway.http.Routes.Route.with;
 import static io.blipmq.gateway.http.Routes.Route.without;
@@ -53,22 +54,22 @@ public final class Api {
             Route.page(
                 ROOT + "/openapi.json",
                 () -> Response.json(HttpResponseStatus.OK, Unpooled.wrappedBuffer(description))),
-            get(ROOT + "/stats", managing(Api::stats)),
-            get(ROOT + "/explain", managing(ExplainEndpoint::handle)),
-            get(ROOT + "/live", managing(live::follow)),
-            get(ROOT + "/history", managing(HistoryRequests::show)),
-            get(ROOT + "/connections", managing(ConnectionRequests::list)),
+            get(ROOT + "/stats", watching(Api::stats)),
+            get(ROOT + "/explain", watching(ExplainEndpoint::handle)),
+            get(ROOT + "/live", watching(live::follow)),
+            get(ROOT + "/history", watching(HistoryRequests::show)),
+            get(ROOT + "/connections", watching(ConnectionRequests::list)),
             without(
                 HttpMethod.DELETE,
                 ROOT + "/connections/{connection}",
                 managing(ConnectionRequests::close)),
-            get(ROOT + "/sessions", managing(sessions::list)),
+            get(ROOT + "/sessions", watching(sessions::list)),
             without(HttpMethod.DELETE, ROOT + "/sessions/{client}", managing(sessions::end)),
-            get(ROOT + "/retained", managing(retained::list)),
+            get(ROOT + "/retained", watching(retained::list)),
             without(HttpMethod.DELETE, ROOT + "/retained", managing(retained::clear)),
             without(HttpMethod.DELETE, ROOT + "/retained/{topic}", managing(retained::forget)),
-            get(ROOT + "/topics", managing(TopicRequests::list)),
-            get(TOPIC, managing(TopicRequests::describe)),
+            get(ROOT + "/topics", watching(TopicRequests::list)),
+            get(TOPIC, watching(TopicRequests::describe)),
             with(HttpMethod.PUT, TOPIC, managing(TopicRequests::create)),
             with(HttpMethod.PATCH, TOPIC, managing(TopicRequests::alter)),
             without(HttpMethod.DELETE, TOPIC, managing(TopicRequests::delete)),
@@ -77,7 +78,7 @@ public final class Api {
             without(HttpMethod.POST, TOPIC + "/receive", reading(messages::receive)),
             with(HttpMethod.POST, TOPIC + "/ack", reading(new SettleEndpoint(leased, true))),
             with(HttpMethod.POST, TOPIC + "/nack", reading(new SettleEndpoint(leased, false))),
-            get(TOPIC + "/subscriptions", managing(SubscriptionRequests::list)));
+            get(TOPIC + "/subscriptions", watching(SubscriptionRequests::list)));
     return new Routes(
         Stream.of(
                 own,
@@ -104,22 +105,22 @@ public final class Api {
   private static List<Route> operations() {
     return List.of(
         with(HttpMethod.POST, TOPIC + "/purge", managing(TopicRequests::purge)),
-        get(ROOT + "/groups", managing(GroupList::answer)),
+        get(ROOT + "/groups", watching(GroupList::answer)),
         without(HttpMethod.POST, GROUP + "/pause", managing(SubscriptionRequests::pause)),
         without(HttpMethod.POST, GROUP + "/resume", managing(SubscriptionRequests::resume)),
-        get(ROOT + "/dead-letters", managing(DeadLetterRequests::list)),
+        get(ROOT + "/dead-letters", watching(DeadLetterRequests::list)),
         with(HttpMethod.POST, GROUP + "/dead-letters/resend", managing(DeadLetterRequests::resend)),
         with(
             HttpMethod.POST,
             GROUP + "/dead-letters/discard",
             managing(DeadLetterRequests::discard)),
-        get(ROOT + "/delayed", managing(DelayedRequests::all)),
-        get(TOPIC + "/delayed", managing(DelayedRequests::ofTopic)),
+        get(ROOT + "/delayed", watching(DelayedRequests::all)),
+        get(TOPIC + "/delayed", watching(DelayedRequests::ofTopic)),
         without(
             HttpMethod.POST, ROOT + "/delayed/{id}/deliver", managing(DelayedRequests::deliver)),
         without(HttpMethod.DELETE, ROOT + "/delayed/{id}", managing(DelayedRequests::cancel)),
-        get(ROOT + "/schedules", managing(ScheduleRequests::list)),
-        get(SCHEDULE, managing(ScheduleRequests::show)),
+        get(ROOT + "/schedules", watching(ScheduleRequests::list)),
+        get(SCHEDULE, watching(ScheduleRequests::show)),
         with(HttpMethod.PUT, SCHEDULE, managing(ScheduleRequests::declare)),
         without(HttpMethod.DELETE, SCHEDULE, managing(ScheduleRequests::delete)));
   }

@@ -39,6 +39,10 @@ final class DelayedRequests {
     query.allow(List.of("key", "after", "limit"));
     Page page = Page.of(query);
     String key = query.text("key").orElse(null);
+    if (key != null && !MessageJson.seesKeys(topic, exchange.access())) {
+      // Otherwise a search would reveal the keys that the list hides.
+      exchange.access().subscribe(topic.isEmpty() ? "#" : topic);
+    }
     String[] after = page.after().split("-", 2);
     long time = after[0].isEmpty() ? -1 : Values.number("after", after[0], 0, Long.MAX_VALUE >> 1);
     long id = after.length < 2 ? -1 : Values.number("after", after[1], 0, Long.MAX_VALUE >> 1);
@@ -61,10 +65,7 @@ final class DelayedRequests {
   private static void write(JsonWriter json, DelayedMessages.Waiting one, Access access) {
     json.beginObject().name("id").value(one.id()).name("topic").value(one.topic());
     json.name("due").value(Instant.ofEpochMilli(one.dueMillis()).toString());
-    json.message(one.message()).name("bytes").value(one.message().size());
-    if (access.reads(one.topic()) && access.principal().payloads()) {
-      one.message().readPayload(json::payload);
-    }
+    MessageJson.writeListed(json, one.topic(), one.message(), access);
     json.endObject();
   }
 

@@ -5,6 +5,7 @@ import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.subscription.Cursor;
+import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.wire.JsonWriter;
 import java.nio.charset.StandardCharsets;
@@ -55,6 +56,28 @@ final class MessageJson {
       message.readPayload(json::payload);
     }
     json.endObject();
+  }
+
+  /**
+   * Writes the members of a message that is listed with the figures, as far as the caller may see
+   * them. The payload needs the permission to read the topic; for the key and the headers, the
+   * permission to manage is enough.
+   */
+  static void writeListed(JsonWriter json, String topic, Message message, Access access) {
+    if (seesKeys(topic, access)) {
+      json.message(message);
+    } else {
+      json.name("created").value(message.created().toString());
+    }
+    json.name("bytes").value(message.size());
+    if (access.reads(topic) && access.principal().payloads()) {
+      message.readPayload(json::payload);
+    }
+  }
+
+  /** Whether the caller may see the keys and headers of a topic's messages. */
+  static boolean seesKeys(String topic, Access access) {
+    return access.reads(topic) || access.principal().permissions().mayManage();
   }
 
   /**

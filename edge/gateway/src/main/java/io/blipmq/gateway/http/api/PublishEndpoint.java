@@ -9,6 +9,7 @@ import io.blipmq.api.Routing;
 import io.blipmq.core.topic.BatchListener;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
@@ -119,6 +120,12 @@ final class PublishEndpoint implements Endpoint {
       if (refused == runs.size() && first != null) {
         exchange.answer(Problem.of(first, runs.getFirst().text()).response());
         return;
+      }
+      for (Run run : runs) {
+        ErrorCode refusal = run.refusal();
+        if (refusal != null) {
+          exchange.connection().refused(Cause.of(refusal), run.text());
+        }
       }
       HttpResponseStatus status =
           refused == 0 ? HttpResponseStatus.OK : HttpResponseStatus.MULTI_STATUS;

@@ -42,16 +42,11 @@ record RetainedRequests(MqttAdministration mqtt) {
         }));
   }
 
-  /** The payload is for those who may read the topic. */
   private static void write(JsonWriter json, String topic, Message message, Access access) {
-    json.beginObject().name("topic").value(topic).message(message);
+    json.beginObject().name("topic").value(topic);
+    MessageJson.writeListed(json, topic, message, access);
     if (message.ttlMillis() > 0) {
       json.name("expires").value(message.created().plusMillis(message.ttlMillis()).toString());
-    }
-    json.name("bytes").value(message.size());
-    if (access.reads(topic) && access.principal().payloads()) {
-      byte[] payload = message.payload();
-      json.payload(payload, 0, payload.length);
     }
     json.endObject();
   }

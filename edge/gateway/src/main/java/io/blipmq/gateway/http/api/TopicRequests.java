@@ -142,7 +142,9 @@ final class TopicRequests {
     }
     Operations.Purge purge = broker.operations().purge(name, upTo);
     broker.afterRecorded(name, exchange.whenRecorded(() -> exchange.answer(purged(purge))));
-    exchange.changed("topic.purged", name, Map.of("messages", purge.messages()));
+    if (purge.messages() > 0) {
+      exchange.changed("topic.purged", name, Map.of("messages", purge.messages()));
+    }
   }
 
   private static Response purged(Operations.Purge purge) {

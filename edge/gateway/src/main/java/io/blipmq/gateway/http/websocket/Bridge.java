@@ -1,6 +1,9 @@
 package io.blipmq.gateway.http.websocket;
 
+import io.blipmq.gateway.connection.Cause;
+import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayStats;
+import io.blipmq.gateway.connection.PendingInput;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -54,7 +57,11 @@ abstract class Bridge extends ChannelDuplexHandler {
         return;
       }
       switch (read) {
-        case CloseWebSocketFrame close -> answerClose(ctx, close);
+        case CloseWebSocketFrame close -> {
+          // The sub-protocol first handles everything that came before it.
+          byte[] content = ByteBufUtil.getBytes(close.content());
+          PendingInput.of(ctx.channel()).whenHandled(() -> answerClose(ctx, content));
+        }
         case PingWebSocketFrame ping -> pong(ctx, ByteBufUtil.getBytes(ping.content()));
         case PongWebSocketFrame pong -> {}
         case WebSocketFrame data -> data(ctx, data);
@@ -73,6 +80,8 @@ abstract class Bridge extends ChannelDuplexHandler {
     if (cause instanceof CorruptedWebSocketFrameException) {
       closing = true;
       stats.countProtocolError();
+      ClientConnection.of(ctx.channel())
+          .closing(Cause.PROTOCOL_ERROR, String.valueOf(cause.getMessage()));
     } else {
       ctx.fireExceptionCaught(cause);
     }
@@ -96,18 +105,21 @@ abstract class Bridge extends ChannelDuplexHandler {
         });
   }
 
-  private void answerClose(ChannelHandlerContext ctx, CloseWebSocketFrame close) {
+  private void answerClose(ChannelHandlerContext ctx, byte[] content) {
     if (closing) {
       var ignored = ctx.close();
       return;
     }
     closing = true;
     endSoon(ctx);
-    ctx.writeAndFlush(close.retain()).addListener(ChannelFutureListener.CLOSE);
+    ctx.writeAndFlush(new CloseWebSocketFrame(true, 0, Unpooled.wrappedBuffer(content)))
+        .addListener(ChannelFutureListener.CLOSE);
   }
 
   /** Ends the connection with a code that says why. */
   final void refuse(ChannelHandlerContext ctx, WebSocketCloseStatus status) {
+    ClientConnection.of(ctx.channel())
+        .closing(Cause.PROTOCOL_ERROR, "WebSocket: " + status.reasonText());
     sayGoodbye(ctx, status, ctx.newPromise());
   }
 
