@@ -44,6 +44,7 @@ final class RetryingLog extends Timeout implements MessageLog {
   private final MessageLog log;
   private final TimerWheel timers;
   private final LongSupplier nanos;
+  private final SharedReads sharedReads = new SharedReads();
 
   /** The last change of each topic and group, until the log has it. Guarded by this. */
   private final Map<Subject, Change> unrecorded = new HashMap<>();
@@ -282,7 +283,7 @@ final class RetryingLog extends Timeout implements MessageLog {
 
   @Override
   public void read(ReadRequest request, PageListener listener) {
-    log.read(request, listener);
+    log.read(request, sharedReads.around(request, listener));
   }
 
   @Override

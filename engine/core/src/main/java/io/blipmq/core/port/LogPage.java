@@ -49,6 +49,29 @@ public final class LogPage {
     this(offsets, messages, new long[0], size, nextOffset, place, lost);
   }
 
+  /** Chooses the instance that stands for a message. */
+  @FunctionalInterface
+  public interface Replacement {
+    /** Returns the message, or one with the same content. */
+    Message of(long offset, Message message);
+  }
+
+  /** Returns a page with the chosen instances; this page if they are all its own. */
+  @SuppressWarnings("ReferenceEquality") // the identity of the instances is the point
+  public LogPage replacing(Replacement replacement) {
+    Message[] chosen = messages;
+    for (int i = 0; i < size; i++) {
+      Message one = replacement.of(offsets[i], messages[i]);
+      if (one != messages[i]) {
+        chosen = chosen == messages ? messages.clone() : chosen;
+        chosen[i] = one;
+      }
+    }
+    return chosen == messages
+        ? this
+        : new LogPage(offsets, chosen, arrivals, size, nextOffset, place, lost);
+  }
+
   /** How many messages. */
   public int size() {
     return size;
