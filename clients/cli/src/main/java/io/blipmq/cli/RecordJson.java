@@ -82,6 +82,10 @@ final class RecordJson {
         topic(purged.topic(), names);
         numbers("before", purged.before());
       }
+      case LogRecord.SubscriptionAltered altered -> {
+        subscription(altered.subscription(), names);
+        line.name("settings").value(altered.settings().toString());
+      }
       case LogRecord.SubscriptionPaused paused -> {
         subscription(paused.subscription(), names);
         line.name("paused").value(paused.paused());

@@ -58,6 +58,7 @@ final class RecordPrinter {
           LogRecord.TopicDeleted _,
           LogRecord.TopicPurged _,
           LogRecord.SubscriptionPaused _,
+          LogRecord.SubscriptionAltered _,
           LogRecord.DelayCancelled _,
           LogRecord.SubscriptionOpened _,
           LogRecord.SubscriptionClosed _,

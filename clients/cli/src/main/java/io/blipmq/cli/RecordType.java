@@ -29,6 +29,7 @@ enum RecordType {
   DELAY_CANCELLED,
   APPLIED,
   DEDUP_IDS,
+  SUBSCRIPTION_ALTERED,
   /** Damage was here, and was set aside. */
   GAP,
   /** The log was synced. */
@@ -67,6 +68,7 @@ enum RecordType {
       case LogRecord.History _ -> HISTORY;
       case LogRecord.TopicPurged _ -> TOPIC_PURGED;
       case LogRecord.SubscriptionPaused _ -> SUBSCRIPTION_PAUSED;
+      case LogRecord.SubscriptionAltered _ -> SUBSCRIPTION_ALTERED;
       case LogRecord.DelayCancelled _ -> DELAY_CANCELLED;
       case LogRecord.Applied _ -> APPLIED;
       case LogRecord.DedupIds _ -> DEDUP_IDS;

@@ -104,6 +104,7 @@ final class WalDumpCommand implements Callable<Integer> {
           case LogRecord.History history -> OptionalInt.of(history.topic());
           case LogRecord.SubscriptionOpened _,
               LogRecord.SubscriptionPaused _,
+              LogRecord.SubscriptionAltered _,
               LogRecord.DelayCancelled _,
               LogRecord.SubscriptionClosed _,
               LogRecord.FilterAdded _,

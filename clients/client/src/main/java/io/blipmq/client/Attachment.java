@@ -5,8 +5,10 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,21 +24,42 @@ import org.jspecify.annotations.Nullable;
  * with its connection, so the next one starts where the application was: after the last delivery
  * that it took, if everything came from one partition, else at latest, in which case what was
  * published in between is missed. If nothing was ever delivered it starts as it did the first time.
+ *
+ * <p>While deliveries are unsettled, a timer tells the broker which ones the program has started
+ * on, so that time in the inbox does not count towards their deadline. A delivery that is settled
+ * before the timer fires costs no report.
  */
 final class Attachment {
   /** More can't have been in flight. */
   private static final long MOST_REVOKED = Integer.MAX_VALUE;
+
+  private static final Logger LOG = Logger.of(Attachment.class);
+  private static final long REPORT_NANOS = 10_000_000;
+  private static final long SIGN_OF_LIFE_NANOS = 1_000_000_000;
 
   private final String pattern;
   private final SubscribeOptions options;
   private final Inbox inbox;
   private final UnackedDeliveries unacked;
   private final ConsumerRegistry consumers;
+  private final ClientSession session;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private @Nullable StartPosition sought;
   private @Nullable Connection connection;
   private int number;
   private long creditLeft;
+
+  /** Credit that the options allow and that has not been granted. */
+  private long creditKept;
+
+  /** Null if the prefetch is fixed, or the broker cannot take deliveries back. */
+  private @Nullable Prefetch prefetch;
+
+  private Duration extendUpTo = Duration.ZERO;
+  private Runnable cancelTimer = () -> {};
+  private boolean reportDue;
+  private long reportedNanos;
+  private boolean releasing;
   private boolean attached;
   private boolean ended;
 
@@ -45,12 +68,13 @@ final class Attachment {
       SubscribeOptions options,
       Inbox inbox,
       UnackedDeliveries unacked,
-      ConsumerRegistry consumers) {
+      ClientSession session) {
     this.pattern = pattern;
     this.options = options;
     this.inbox = inbox;
     this.unacked = unacked;
-    this.consumers = consumers;
+    this.session = session;
+    this.consumers = session.subscriptions();
   }
 
   /** Completes when the broker has accepted the subscription for the first time, or fails. */
@@ -63,10 +87,15 @@ final class Attachment {
     connection = to;
     attached = false;
     creditLeft = 0;
-    int credit = withinLimit(options.prefetch());
-    creditLeft = credit;
+    creditKept = options.prefetch();
+    boolean adapts = to.isTagged() && options.group().isPresent() && !options.hasFixedPrefetch();
+    prefetch = adapts ? new Prefetch(options.prefetch()) : null;
+    inbox.onTheWay(Long.MAX_VALUE);
+    inbox.noteStarts(to.isTagged());
+    int credit = grant();
+    boolean resumes = to.isTagged() && options.group().isEmpty() && inbox.hasBegun();
     to.ask(
-        new ClientFrame.Subscribe(pattern, startingWhereItWas(), credit, 0),
+        new ClientFrame.Subscribe(pattern, startingWhereItWas(), credit, 0, to.isTagged(), resumes),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {
@@ -106,6 +135,9 @@ final class Attachment {
       return;
     }
     consumers.attached(number, this);
+    if (!extendUpTo.isZero()) {
+      extendUpTo(extendUpTo);
+    }
     ready.complete(null);
     flush();
   }
@@ -142,7 +174,102 @@ final class Attachment {
     }
     unacked.delivered(cursorState, deliveries);
     inbox.add(deliveries);
+    if (!reportDue && connection != null && connection.isTagged() && unacked.count() > 0) {
+      setTimer(REPORT_NANOS);
+    }
+    if (prefetch != null) {
+      prefetch.arrived(deliveries.size(), session.nanoTime());
+      inbox.onTheWay(creditLeft);
+      if (creditLeft == 0) {
+        flush();
+      }
+    }
     return true;
+  }
+
+  private void setTimer(long nanos) {
+    cancelTimer.run();
+    reportDue = nanos == REPORT_NANOS;
+    cancelTimer = session.after(nanos, this::report);
+  }
+
+  /** Tells the broker what the program has started on, and gives back what waits for too long. */
+  private void report() {
+    reportDue = false;
+    Connection to = connection;
+    if (to == null || !attached || ended) {
+      return;
+    }
+    long now = session.nanoTime();
+    int buffered = inbox.size();
+    boolean stale =
+        prefetch != null
+            && !releasing
+            && prefetch.isStale(buffered, inbox.style(), unacked.count() > buffered, now);
+    if (stale) {
+      releasing = true;
+      inbox.hold();
+    }
+    List<Ranges> started = unacked.inFlight(inbox.takeStarted());
+    // Acknowledgements first: a release must not take back a delivery that has been handled.
+    flush();
+    boolean silent = now - reportedNanos >= SIGN_OF_LIFE_NANOS && !extendUpTo.isZero();
+    for (Ranges some : started.isEmpty() && silent ? List.of(new Ranges()) : started) {
+      reportedNanos = now;
+      to.tell(progress(ClientFrame.Progress.Kind.STARTED, Duration.ZERO, some));
+    }
+    if (stale) {
+      release(to);
+    }
+    to.flush();
+    if (unacked.count() > 0 && (buffered > 0 || !extendUpTo.isZero())) {
+      setTimer(buffered > 0 ? REPORT_NANOS : SIGN_OF_LIFE_NANOS);
+    }
+  }
+
+  private void release(Connection to) {
+    var answer = new CompletableFuture<Void>();
+    to.ask(
+        progress(ClientFrame.Progress.Kind.RELEASE, Duration.ZERO, new Ranges()),
+        new PendingRequests.Reply(answer, 0));
+    var ignored =
+        answer.whenComplete((done, failure) -> {
+          releasing = false;
+          if (failure == null) {
+            creditKept += creditLeft;
+            creditLeft = 0;
+          }
+          inbox.resume();
+          if (failure == null) {
+            flush();
+          }
+        });
+  }
+
+  /** Has the broker keep what the program has started on from expiring, on every connection. */
+  void extendUpTo(Duration limit) {
+    extendUpTo = limit;
+    Connection to = connection;
+    if (to == null || !attached || ended) {
+      return;
+    }
+    if (to.isTagged()) {
+      flush();
+      to.tell(progress(ClientFrame.Progress.Kind.EXTEND_UP_TO, limit, new Ranges()));
+      to.flush();
+      if (unacked.count() > 0) {
+        setTimer(REPORT_NANOS);
+      }
+    } else if (!limit.isZero()) {
+      LOG.warn(
+          "event=older_broker topic={} the broker does not extend ack deadlines, so a listener has"
+              + " to finish within the deadline; upgrade the broker",
+          pattern);
+    }
+  }
+
+  private ClientFrame progress(ClientFrame.Progress.Kind kind, Duration time, Ranges ranges) {
+    return new ClientFrame.Progress(number, kind, time, ranges.toList());
   }
 
   /** REVOKED; false if it cannot be true. */
@@ -172,29 +299,43 @@ final class Attachment {
     for (PendingRequests what : batch.outgoing()) {
       say(to, what);
     }
-    int credit = withinLimit(batch.credit());
+    creditKept += batch.credit();
+    int credit = releasing ? 0 : grant();
     if (credit > 0) {
-      creditLeft += credit;
       to.tell(new ClientFrame.Credit(number, credit, 0));
     }
     to.flush();
   }
 
   /**
-   * What the limit leaves of a credit; what it takes is not missed later, see {@link Inbox#room}.
+   * Returns the credit to grant now, within the prefetch and the limit, and counts it as granted.
    */
-  private int withinLimit(int credit) {
-    return Math.clamp(inbox.room() - creditLeft, 0, credit);
+  private int grant() {
+    long wanted =
+        prefetch == null
+            ? creditKept
+            : prefetch.credit(inbox.demand(), creditLeft, session.nanoTime());
+    int credit = (int) Math.clamp(Math.min(wanted, inbox.room() - creditLeft), 0, creditKept);
+    creditKept -= credit;
+    creditLeft += credit;
+    if (prefetch != null) {
+      inbox.onTheWay(creditLeft);
+    }
+    return credit;
   }
 
   private void say(Connection to, PendingRequests what) {
     ClientFrame frame = what.frame(number);
+    if (!to.isTagged() && frame instanceof ClientFrame.Return back) {
+      // An older broker would refuse the reason, and the settlement with it.
+      frame = new ClientFrame.Return(number, back.action(), back.ranges());
+    }
     Optional<? extends ReplyHandler> reply = what.reply();
     if (what instanceof PendingRequests.Move move) {
       to.ask(frame, move.answer(() -> sought = move.position()));
     } else if (reply.isPresent()) {
       to.ask(frame, reply.get());
-    } else {
+    } else if (to.isTagged() || frame.needsTags().isEmpty()) {
       to.tell(frame);
     }
   }
@@ -203,6 +344,8 @@ final class Attachment {
   void lost(BlipException reason) {
     connection = null;
     attached = false;
+    cancelTimer.run();
+    reportDue = false;
     inbox.discard();
     unacked.reset(reason);
   }
@@ -210,6 +353,7 @@ final class Attachment {
   /** The broker ended the subscription, or nothing can bring it back. */
   void end(BlipException reason) {
     ended = true;
+    cancelTimer.run();
     consumers.removed(number, this);
     inbox.end(reason);
     unacked.end(reason);

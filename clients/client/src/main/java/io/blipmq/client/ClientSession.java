@@ -115,6 +115,15 @@ final class ClientSession implements ConnectionListener {
     }
   }
 
+  long nanoTime() {
+    return timing.nanoTime();
+  }
+
+  /** Runs a task after a delay; returns what cancels it. */
+  Runnable after(long delayNanos, Runnable task) {
+    return timing.after(loop, delayNanos, task);
+  }
+
   /** Refuses to let the event loop wait for itself. Any thread. */
   void checkMayWait() {
     if (loop.inEventLoop()) {

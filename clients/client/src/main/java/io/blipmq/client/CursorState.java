@@ -1,5 +1,9 @@
 package io.blipmq.client;
 
+import io.blipmq.api.Delivery;
+import java.util.HashMap;
+import java.util.Map;
+
 /** A cursor of this connection: where it is, and which of its deliveries are not settled. */
 final class CursorState {
   /** Of more than these the late acknowledgements are not worth remembering. */
@@ -14,6 +18,9 @@ final class CursorState {
 
   /** Those that the broker took back, and may still take an acknowledgement of; likewise. */
   private OffsetSet revoked = new OffsetSet();
+
+  /** The attempt of each unsettled delivery that is not a first one; likewise. */
+  private final Map<Long, Integer> attempts = new HashMap<>(0);
 
   CursorState(int cursor, String topic, int partition) {
     this.cursor = cursor;
@@ -42,9 +49,36 @@ final class CursorState {
     return offsets;
   }
 
+  /** A delivery is in flight; false if its offset already was. */
+  boolean add(Delivery delivery) {
+    if (delivery.attempt() > 1) {
+      attempts.put(delivery.offset(), delivery.attempt());
+    }
+    return offsets.add(delivery.offset());
+  }
+
+  /** Takes an offset out of what is in flight; false if it was not. */
+  boolean remove(long offset) {
+    if (!attempts.isEmpty()) {
+      attempts.remove(offset);
+    }
+    return offsets.remove(offset);
+  }
+
+  /** Takes the offsets up to this one out of what is in flight; returns how many there were. */
+  int removeThrough(long last) {
+    attempts.keySet().removeIf(offset -> offset <= last);
+    return offsets.removeThrough(last);
+  }
+
+  /** Returns the attempt of an offset that is in flight. */
+  int attempt(long offset) {
+    return attempts.isEmpty() ? 1 : attempts.getOrDefault(offset, 1);
+  }
+
   /** Takes a delivery out of what is in flight, without this side's doing; false if it was not. */
   boolean revoke(long offset) {
-    if (!offsets.remove(offset)) {
+    if (!remove(offset)) {
       return false;
     }
     if (revoked.size() == MOST_REVOKED) {

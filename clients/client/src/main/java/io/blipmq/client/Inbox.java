@@ -7,10 +7,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -18,6 +21,7 @@ import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
+// style: one lock over the buffer and its receivers
 /**
  * Deliveries that came and were not taken by the application yet; the credit bounds them. The event
  * loop puts, any thread takes; one lock, and no future is completed while it is held.
@@ -29,6 +33,22 @@ final class Inbox {
   private final Deque<CompletableFuture<Delivery>> waiters = new ArrayDeque<>();
   private final long limit;
   private final IntConsumer taken;
+  private final Runnable wantsMore;
+
+  /** The deliveries at QoS 1 that were taken since {@link #takeStarted}; null if nobody asks. */
+  private @Nullable List<Delivery> started;
+
+  /** How many reasons there are to hand nothing out for the moment. */
+  private int holds;
+
+  /** How many deliveries the threads that are waiting would take. */
+  private long demand;
+
+  private boolean ranDry;
+  private Style style = Style.UNKNOWN;
+
+  /** How many more deliveries the broker may send, as far as the event loop has said. */
+  private volatile long onTheWay = Long.MAX_VALUE;
 
   /** How many were taken out, and how many of them reached somebody; apart only for a moment. */
   private long takenOut;
@@ -43,10 +63,145 @@ final class Inbox {
    *
    * @param limit how many may be taken in all; after the last one it ends by itself
    * @param taken told how many deliveries at QoS 0, which nobody settles, were taken
+   * @param wantsMore called when receivers want more than is on the way; must not block
    */
-  Inbox(long limit, IntConsumer taken) {
+  Inbox(long limit, IntConsumer taken, Runnable wantsMore) {
+    this.wantsMore = wantsMore;
     this.limit = limit;
     this.taken = taken;
+  }
+
+  /** How the program receives. */
+  enum Style {
+    /** It has not tried yet. */
+    UNKNOWN,
+    /** It waits for messages, so they can be fetched when it asks. */
+    WAITS,
+    /** It does not wait, and finds only what was fetched before. */
+    POLLS,
+    /** It picks messages, and needs to see many. */
+    PICKS
+  }
+
+  /**
+   * What the receivers have and want.
+   *
+   * @param wanted how many deliveries those that wait would take
+   * @param ranDry whether one has found nothing since the last look
+   */
+  record Demand(int buffered, long wanted, boolean ranDry, Style style) {}
+
+  /** Looks at the receivers. Event loop. */
+  Demand demand() {
+    lock.lock();
+    try {
+      var now = new Demand(deliveries.size(), demand + waiters.size(), ranDry, style);
+      ranDry = false;
+      return now;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns how the program receives. */
+  Style style() {
+    lock.lock();
+    try {
+      return style;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Says how many deliveries the broker may still send. Event loop. */
+  void onTheWay(long count) {
+    onTheWay = count;
+  }
+
+  /** A receiver is about to wait, or to leave with nothing; the lock is held. */
+  private void receives(Style how) {
+    style = style == Style.PICKS ? style : how;
+    if (deliveries.isEmpty() || how == Style.PICKS) {
+      ranDry = true;
+      if (Math.max(1, demand + waiters.size()) > onTheWay
+          || (how == Style.PICKS && onTheWay < Long.MAX_VALUE)) {
+        wantsMore.run();
+      }
+    }
+  }
+
+  /** Begins or ends noting which deliveries are taken. Event loop. */
+  void noteStarts(boolean note) {
+    lock.lock();
+    try {
+      started = note ? new ArrayList<>() : null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns the deliveries at QoS 1 that were taken since the last call. Event loop. */
+  List<Delivery> takeStarted() {
+    lock.lock();
+    try {
+      List<Delivery> since = started;
+      if (since == null || since.isEmpty()) {
+        return List.of();
+      }
+      started = new ArrayList<>(since.size());
+      return since;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns how many deliveries wait to be taken. */
+  int size() {
+    lock.lock();
+    try {
+      return deliveries.size();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Hands nothing out until {@link #resume}: the broker is about to take something back. */
+  void hold() {
+    lock.lock();
+    try {
+      holds++;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Ends one {@link #hold}. */
+  void resume() {
+    lock.lock();
+    try {
+      holds--;
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+    serveWaiters();
+  }
+
+  private boolean hasNext() {
+    return holds == 0 && !deliveries.isEmpty();
+  }
+
+  /** Throws away a later attempt of a delivery, if it has not been taken. */
+  void removeRetryOf(Delivery settled) {
+    lock.lock();
+    try {
+      deliveries.removeIf(other ->
+          other.offset() == settled.offset()
+              && other.partition() == settled.partition()
+              && other.topic().equals(settled.topic()));
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Puts what one frame held. Event loop. */
@@ -71,7 +226,7 @@ final class Inbox {
       Delivery delivery;
       lock.lock();
       try {
-        if (waiters.isEmpty() || deliveries.isEmpty()) {
+        if (waiters.isEmpty() || !hasNext()) {
           return;
         }
         waiter = waiters.removeFirst();
@@ -97,6 +252,9 @@ final class Inbox {
       if (ended == null) {
         takenOut--;
         deliveries.addFirst(delivery);
+        if (started != null) {
+          started.remove(delivery);
+        }
         resumeAt = Math.min(resumeAt, delivery.offset());
         changed.signalAll();
       }
@@ -114,12 +272,9 @@ final class Inbox {
     List<Delivery> batch = new ArrayList<>(Math.min(max, 16));
     lock.lockInterruptibly();
     try {
-      long left = timeoutNanos;
-      while (deliveries.isEmpty() && ended == null && left > 0) {
-        left = changed.awaitNanos(left);
-      }
+      await(max, timeoutNanos);
       throwIfEnded();
-      while (batch.size() < max && !deliveries.isEmpty()) {
+      while (batch.size() < max && hasNext()) {
         batch.add(removeFirst());
       }
     } finally {
@@ -127,6 +282,19 @@ final class Inbox {
     }
     took(batch);
     return batch;
+  }
+
+  private void await(int max, long timeoutNanos) throws InterruptedException {
+    demand += max;
+    try {
+      receives(timeoutNanos > 0 ? Style.WAITS : Style.POLLS);
+      long left = timeoutNanos;
+      while (!hasNext() && ended == null && left > 0) {
+        left = changed.awaitNanos(left);
+      }
+    } finally {
+      demand -= max;
+    }
   }
 
   /** {@link #take} of one. */
@@ -144,6 +312,7 @@ final class Inbox {
     Delivery found;
     lock.lockInterruptibly();
     try {
+      receives(Style.PICKS);
       long left = timeoutNanos;
       found = removeFirst(wanted);
       while (found == null && ended == null && left > 0) {
@@ -163,7 +332,7 @@ final class Inbox {
 
   private @Nullable Delivery removeFirst(Predicate<? super Delivery> wanted) {
     Iterator<Delivery> each = deliveries.iterator();
-    while (each.hasNext()) {
+    while (holds == 0 && each.hasNext()) {
       Delivery delivery = each.next();
       if (wanted.test(delivery)) {
         each.remove();
@@ -189,6 +358,7 @@ final class Inbox {
       }
       waiters.removeIf(CompletableFuture::isDone);
       waiters.addLast(waiter);
+      receives(Style.WAITS);
     } finally {
       lock.unlock();
     }
@@ -202,6 +372,9 @@ final class Inbox {
 
   private Delivery takenOut(Delivery delivery) {
     takenOut++;
+    if (started != null && delivery.message().qos() == QoS.AT_LEAST_ONCE) {
+      started.add(delivery);
+    }
     resumeAt = Math.max(resumeAt, delivery.offset() + 1);
     return delivery;
   }
@@ -245,23 +418,31 @@ final class Inbox {
   }
 
   /** Offsets that the broker has taken back, both ends included. */
-  record RevokedRange(CursorState cursor, long from, long to) {
-    boolean covers(Delivery delivery) {
-      return delivery.offset() >= from
-          && delivery.offset() <= to
-          && delivery.message().qos() == QoS.AT_LEAST_ONCE
-          && cursor.holds(delivery.topic(), delivery.partition());
-    }
-  }
+  record RevokedRange(CursorState cursor, long from, long to) {}
+
+  private record Partition(String topic, int number) {}
 
   /**
    * Throws away what is in flight no more, and was not taken. All at once, or a receiver could take
    * a message whose predecessor of the same key is gone already.
    */
   void revoked(List<RevokedRange> ranges) {
+    Map<Partition, TreeMap<Long, Long>> ends = new HashMap<>();
+    for (RevokedRange range : ranges) {
+      ends.computeIfAbsent(
+              new Partition(range.cursor().topic(), range.cursor().partition()),
+              ignored -> new TreeMap<>())
+          .merge(range.from(), range.to(), Math::max);
+    }
     lock.lock();
     try {
-      ranges.forEach(range -> deliveries.removeIf(range::covers));
+      deliveries.removeIf(delivery -> {
+        TreeMap<Long, Long> some = ends.get(new Partition(delivery.topic(), delivery.partition()));
+        Map.Entry<Long, Long> range = some == null ? null : some.floorEntry(delivery.offset());
+        return range != null
+            && delivery.offset() <= range.getValue()
+            && delivery.message().qos() == QoS.AT_LEAST_ONCE;
+      });
     } finally {
       lock.unlock();
     }

@@ -7,6 +7,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -28,11 +29,20 @@ sealed interface PendingRequests {
   }
 
   /** Deliveries to be given back. */
-  record GiveBack(ClientFrame.Action action, Ranges ranges, Optional<Reply> reply)
+  record GiveBack(ClientFrame.Action action, Ranges ranges, String reason, Optional<Reply> reply)
       implements PendingRequests {
     @Override
     public ClientFrame frame(int subscription) {
-      return new ClientFrame.Return(subscription, action, ranges.toList());
+      return new ClientFrame.Return(subscription, action, ranges.toList(), reason);
+    }
+  }
+
+  /** A report on deliveries that the program is working on. */
+  record Report(ClientFrame.Progress.Kind kind, Duration time, Ranges ranges, Optional<Reply> reply)
+      implements PendingRequests {
+    @Override
+    public ClientFrame frame(int subscription) {
+      return new ClientFrame.Progress(subscription, kind, time, ranges.toList());
     }
   }
 

@@ -4,9 +4,12 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Position;
+import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.spi.WorkTracker;
+import io.blipmq.wire.ClientFrame;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,7 +22,7 @@ import java.util.function.Predicate;
  * A consumer as the application sees it. Any thread; the methods that wait must not be called by a
  * callback of one of this client's futures, because that runs on the event loop.
  */
-final class RemoteConsumer implements Consumer {
+final class RemoteConsumer implements Consumer, WorkTracker {
   private static final long LONGEST_NANOS = Long.MAX_VALUE / 2;
 
   private final String pattern;
@@ -33,9 +36,9 @@ final class RemoteConsumer implements Consumer {
     this.pattern = pattern;
     this.options = options;
     this.clientSession = clientSession;
-    unacked = new UnackedDeliveries(options.prefetch(), this::wake);
-    inbox = new Inbox(options.limit(), unacked::taken);
-    attachment = new Attachment(pattern, options, inbox, unacked, clientSession.subscriptions());
+    unacked = new UnackedDeliveries(options.prefetch(), this::wake, this::superseded);
+    inbox = new Inbox(options.limit(), unacked::taken, this::wake);
+    attachment = new Attachment(pattern, options, inbox, unacked, clientSession);
   }
 
   /** Subscribes, and waits for the broker's answer. */
@@ -54,6 +57,10 @@ final class RemoteConsumer implements Consumer {
   @Override
   public SubscribeOptions options() {
     return options;
+  }
+
+  private void superseded(Delivery settled) {
+    inbox.removeRetryOf(settled);
   }
 
   private void wake() {
@@ -94,7 +101,73 @@ final class RemoteConsumer implements Consumer {
 
   @Override
   public CompletableFuture<Void> settle(Settlement settlement) {
-    return unacked.settle(settlement);
+    return settle(settlement, "");
+  }
+
+  @Override
+  public CompletableFuture<Void> settle(Settlement settlement, String reason) {
+    String cut = reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH + 1));
+    if (!takesBackKey(settlement)) {
+      return unacked.settle(settlement, cut);
+    }
+    // The inbox may have later messages of the key, which the broker is about to take back.
+    inbox.hold();
+    var answer = new CompletableFuture<Void>();
+    var ignored =
+        unacked
+            .settle(settlement, cut)
+            .whenComplete((done, failure) -> {
+              inbox.resume();
+              if (failure == null) {
+                answer.complete(null);
+              } else {
+                answer.completeExceptionally(failure);
+              }
+            });
+    return answer;
+  }
+
+  private boolean takesBackKey(Settlement settlement) {
+    return settlement instanceof Settlement.Retry retry
+        && options.group().isPresent()
+        && retry.deliveries().stream().anyMatch(delivery -> delivery.message().keyOrNull() != null);
+  }
+
+  @Override
+  public CompletableFuture<Void> extend(Delivery delivery, Duration time) {
+    if (!time.isPositive()) {
+      return CompletableFuture.failedFuture(
+          new BlipException.InvalidRequest("an extension of " + time + "; use more than zero"));
+    }
+    var reply = new PendingRequests.Reply(new CompletableFuture<>(), 0);
+    List<Ranges> ranges = unacked.inFlight(List.of(delivery));
+    if (ranges.isEmpty()) {
+      reply.complete(delivery.message().qos() == QoS.AT_MOST_ONCE ? 0 : 1);
+    } else {
+      unacked.say(
+          new PendingRequests.Report(
+              ClientFrame.Progress.Kind.EXTEND, time, ranges.getFirst(), Optional.of(reply)));
+    }
+    return reply.future();
+  }
+
+  @Override
+  public void extendUpTo(Duration limit) {
+    clientSession.execute(() -> attachment.extendUpTo(limit));
+  }
+
+  @Override
+  public void restart(List<Delivery> deliveries) {
+    for (Ranges ranges : unacked.inFlight(deliveries)) {
+      unacked.say(
+          new PendingRequests.Report(
+              ClientFrame.Progress.Kind.STARTED, Duration.ZERO, ranges, Optional.empty()));
+    }
+  }
+
+  @Override
+  public boolean isInFlight(Delivery delivery) {
+    return delivery.message().qos() == QoS.AT_MOST_ONCE || unacked.isInFlight(delivery);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
@@ -8,6 +9,7 @@ import io.blipmq.api.Topics;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;
+import io.blipmq.wire.Tags;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -73,6 +75,19 @@ final class RemoteTopics implements Topics {
   @Override
   public long cancelDelayed(String topic, String key) {
     return count(new ClientFrame.DelayedCancel(topic, key));
+  }
+
+  @Override
+  public GroupSettings groupSettings(String topicOrPattern, String group) {
+    Tags which = Tags.NONE.with("pattern", topicOrPattern).with("group", group);
+    return GroupSettings.of(clientSession.call("group.settings", which).getFirst().texts());
+  }
+
+  @Override
+  public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
+    clientSession.call(
+        "group.alter",
+        Tags.of(changes.toMap()).with("pattern", topicOrPattern).with("group", group));
   }
 
   private long count(ClientFrame request) {

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,13 +34,19 @@ final class UnackedDeliveries {
   /** The most ranges that gather in one frame. */
   private static final int MAX_RANGES = 8_192;
 
+  private static final Logger LOG = Logger.of(UnackedDeliveries.class);
+  private static final long WARNING_INTERVAL_NANOS = 10_000_000_000L;
+
   private final int creditStep;
   private final Runnable wake;
+  private final java.util.function.Consumer<Delivery> superseded;
+  private @Nullable Long warnedNanos;
   private final Map<Integer, CursorState> byCursor = new HashMap<>();
   private final Map<Name, CursorState> byName = new HashMap<>();
   private @Nullable CursorState lastUsed;
   private List<PendingRequests> outgoing = new ArrayList<>();
   private int freed;
+  private int unsettled;
   private boolean awake;
 
   /** Whether credit is to go out at once: who waits for what was revoked may have none left. */
@@ -53,8 +60,10 @@ final class UnackedDeliveries {
    * Nothing unsettled yet.
    *
    * @param wake has the event loop call {@link #drain} soon; called without the lock
+   * @param superseded is told of a delivery that was settled although a later attempt has come
    */
-  UnackedDeliveries(int prefetch, Runnable wake) {
+  UnackedDeliveries(int prefetch, Runnable wake, java.util.function.Consumer<Delivery> superseded) {
+    this.superseded = superseded;
     creditStep = Math.max(1, prefetch / 2);
     this.wake = wake;
   }
@@ -64,7 +73,10 @@ final class UnackedDeliveries {
 
   /** A cursor of this connection. Event loop. */
   synchronized void cursor(CursorState cursor) {
-    byName.put(new Name(cursor.topic(), cursor.partition()), cursor);
+    CursorState replaced = byName.put(new Name(cursor.topic(), cursor.partition()), cursor);
+    if (replaced != null && replaced.offsets().size() == 0) {
+      byCursor.remove(replaced.cursor());
+    }
     byCursor.put(cursor.cursor(), cursor);
     lastUsed = cursor;
   }
@@ -77,9 +89,12 @@ final class UnackedDeliveries {
   /** Deliveries came. Event loop. */
   synchronized void delivered(CursorState cursor, List<Delivery> deliveries) {
     for (Delivery delivery : deliveries) {
-      if (delivery.message().qos() == QoS.AT_LEAST_ONCE
-          && !cursor.offsets().add(delivery.offset())) {
-        freed++;
+      if (delivery.message().qos() == QoS.AT_LEAST_ONCE) {
+        if (cursor.add(delivery)) {
+          unsettled++;
+        } else {
+          freed++;
+        }
       }
     }
   }
@@ -89,6 +104,7 @@ final class UnackedDeliveries {
     for (long offset = from; offset <= to && cursor.offsets().size() > 0; offset++) {
       if (cursor.revoke(offset)) {
         freed++;
+        unsettled--;
         urgent = true;
       }
     }
@@ -140,7 +156,7 @@ final class UnackedDeliveries {
   }
 
   /** {@link io.blipmq.api.Consumer#settle}. */
-  CompletableFuture<Void> settle(Settlement settlement) {
+  CompletableFuture<Void> settle(Settlement settlement, String reason) {
     var future = new CompletableFuture<Void>();
     PendingRequests.Reply atOnce = null;
     boolean first = false;
@@ -165,7 +181,7 @@ final class UnackedDeliveries {
       if (ranges.isEmpty()) {
         atOnce = reply;
       } else {
-        outgoing.add(outgoing(settlement, ranges, reply));
+        outgoing.add(outgoing(settlement, ranges, reason, reply));
         first = toSend();
       }
     }
@@ -178,17 +194,46 @@ final class UnackedDeliveries {
   }
 
   private static PendingRequests outgoing(
-      Settlement settlement, Ranges ranges, PendingRequests.Reply reply) {
+      Settlement settlement, Ranges ranges, String reason, PendingRequests.Reply reply) {
     Optional<PendingRequests.Reply> some = Optional.of(reply);
     return switch (settlement) {
       case Settlement.Accept accept -> new PendingRequests.Accept(false, ranges, some);
       case Settlement.AcceptThrough through -> new PendingRequests.Accept(true, ranges, some);
       case Settlement.Retry retry ->
-          new PendingRequests.GiveBack(new ClientFrame.Action.Retry(retry.delay()), ranges, some);
+          new PendingRequests.GiveBack(
+              new ClientFrame.Action.Retry(retry.delay()), ranges, reason, some);
       case Settlement.Reject reject ->
-          new PendingRequests.GiveBack(new ClientFrame.Action.GiveUp(), ranges, some);
+          new PendingRequests.GiveBack(new ClientFrame.Action.GiveUp(), ranges, reason, some);
       case Settlement.Commit commit -> new PendingRequests.Commit(commit, reply);
     };
+  }
+
+  /** Returns whether this attempt of a message is in flight. */
+  synchronized boolean isInFlight(Delivery delivery) {
+    CursorState cursor = placeOf(delivery);
+    return cursor != null
+        && cursor.offsets().contains(delivery.offset())
+        && cursor.attempt(delivery.offset()) == delivery.attempt();
+  }
+
+  /** Returns the offsets of those deliveries that are still in flight, a frame's worth each. */
+  synchronized List<Ranges> inFlight(List<Delivery> deliveries) {
+    List<Ranges> frames = new ArrayList<>(0);
+    for (Delivery delivery : deliveries) {
+      CursorState cursor = placeOf(delivery);
+      if (cursor != null && cursor.offsets().contains(delivery.offset())) {
+        if (frames.isEmpty() || frames.getLast().size() >= MAX_RANGES) {
+          frames.add(new Ranges());
+        }
+        frames.getLast().add(cursor.cursor(), delivery.offset());
+      }
+    }
+    return frames;
+  }
+
+  /** Returns how many deliveries are not settled. */
+  synchronized int count() {
+    return unsettled;
   }
 
   /** Anything else to be said in its turn, for example a seek. */
@@ -229,10 +274,15 @@ final class UnackedDeliveries {
         continue;
       }
       CursorState cursor = placeOf(delivery);
-      if (cursor != null && cursor.offsets().remove(delivery.offset())) {
+      if (cursor != null && cursor.attempt(delivery.offset()) > delivery.attempt()) {
+        superseded.accept(delivery);
+      }
+      if (cursor != null && cursor.remove(delivery.offset())) {
         ranges.add(cursor.cursor(), delivery.offset());
         freed++;
+        unsettled--;
       } else if (cursor != null && late && cursor.wasRevoked(delivery.offset())) {
+        warnOfLate(delivery);
         ranges.add(cursor.cursor(), delivery.offset());
       } else {
         missing++;
@@ -241,16 +291,29 @@ final class UnackedDeliveries {
     return missing;
   }
 
+  private void warnOfLate(Delivery delivery) {
+    long now = System.nanoTime();
+    if (warnedNanos == null || now - warnedNanos >= WARNING_INTERVAL_NANOS) {
+      warnedNanos = now;
+      LOG.warn(
+          "event=late_acknowledgement topic={} offset={} the broker had taken the message back, and"
+              + " another consumer may run it too; extend the ack deadline, or set a longer one",
+          delivery.topic(),
+          delivery.offset());
+    }
+  }
+
   private int removeThrough(Delivery last, Ranges ranges) {
     if (last.message().qos() == QoS.AT_MOST_ONCE) {
       return 0;
     }
     CursorState cursor = placeOf(last);
     boolean there = cursor != null && cursor.offsets().contains(last.offset());
-    int count = cursor == null ? 0 : cursor.offsets().removeThrough(last.offset());
+    int count = cursor == null ? 0 : cursor.removeThrough(last.offset());
     if (cursor != null && count > 0) {
       ranges.add(cursor.cursor(), last.offset());
       freed += count;
+      unsettled -= count;
     }
     return there ? 0 : 1;
   }
@@ -280,10 +343,13 @@ final class UnackedDeliveries {
   void forget(int atMostOnce) {
     synchronized (this) {
       for (CursorState cursor : byCursor.values()) {
-        freed += cursor.offsets().removeThrough(Long.MAX_VALUE);
+        freed += cursor.removeThrough(Long.MAX_VALUE);
       }
+      unsettled = 0;
+      freed += atMostOnce;
+      urgent = true;
     }
-    taken(atMostOnce);
+    wake.run();
   }
 
   /** The connection is lost: nothing is in flight, and what was not sent yet fails. Event loop. */
@@ -294,6 +360,7 @@ final class UnackedDeliveries {
       byName.clear();
       lastUsed = null;
       freed = 0;
+      unsettled = 0;
       awake = false;
       unsent = outgoing;
       outgoing = new ArrayList<>();

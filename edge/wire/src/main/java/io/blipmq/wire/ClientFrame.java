@@ -35,9 +35,29 @@ public sealed interface ClientFrame {
    * @param options all but the prefetch, which the credit takes the place of
    * @param creditMessages deliveries that may be sent at once, from 0
    * @param creditBytes payload bytes that may be sent at once, 0 for no limit by bytes
+   * @param reportsProgress whether the client says with PROGRESS when it starts on a delivery
+   * @param resumes whether the start position is meant for partition 0 only, and the other
+   *     partitions start at latest
    */
-  record Subscribe(String pattern, SubscribeOptions options, int creditMessages, int creditBytes)
-      implements ClientFrame {}
+  record Subscribe(
+      String pattern,
+      SubscribeOptions options,
+      int creditMessages,
+      int creditBytes,
+      boolean reportsProgress,
+      boolean resumes)
+      implements ClientFrame {
+    /** Creates one for a client that sends no PROGRESS. */
+    public Subscribe(
+        String pattern, SubscribeOptions options, int creditMessages, int creditBytes) {
+      this(pattern, options, creditMessages, creditBytes, false, false);
+    }
+
+    @Override
+    public Optional<String> needsTags() {
+      return options.priority().isEmpty() ? Optional.empty() : Optional.of("priorities");
+    }
+  }
 
   /** Lets the server send so many messages and bytes more. */
   record Credit(int subscription, int messages, int bytes) implements ClientFrame {}
@@ -53,10 +73,51 @@ public sealed interface ClientFrame {
     }
   }
 
-  /** Gives deliveries back. */
-  record Return(int subscription, Action action, List<Range> ranges) implements ClientFrame {
+  /** Gives deliveries back; the reason may be empty. */
+  record Return(int subscription, Action action, List<Range> ranges, String reason)
+      implements ClientFrame {
     public Return {
       ranges = List.copyOf(ranges);
+    }
+
+    /** Creates one without a reason. */
+    public Return(int subscription, Action action, List<Range> ranges) {
+      this(subscription, action, ranges, "");
+    }
+  }
+
+  /** Says what a consumer is doing with its deliveries. Each one is also a sign of life. */
+  record Progress(int subscription, Kind kind, Duration time, List<Range> ranges)
+      implements ClientFrame {
+    public Progress {
+      ranges = List.copyOf(ranges);
+    }
+
+    /** What it says. */
+    public enum Kind {
+      /** The program has started on the ranges. */
+      STARTED(0),
+      /** The ranges must not expire within the time. */
+      EXTEND(1),
+      /** No delivery that was started must expire within the time, while the client is alive. */
+      EXTEND_UP_TO(2),
+      /** The credit and the deliveries that were not started go back. */
+      RELEASE(3);
+
+      private final int code;
+
+      Kind(int code) {
+        this.code = code;
+      }
+
+      int code() {
+        return code;
+      }
+    }
+
+    @Override
+    public Optional<String> needsTags() {
+      return Optional.of("extending a deadline");
     }
   }
 

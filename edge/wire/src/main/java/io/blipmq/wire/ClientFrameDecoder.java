@@ -24,6 +24,9 @@ public final class ClientFrameDecoder {
   /** So that one frame does not keep a server's other connections waiting. */
   private static final int MOST_RANGES = 0xFFFF;
 
+  /** More than the options take, so that they refuse a longer list. */
+  private static final int MAX_PRIORITY_PARTS = 1_000;
+
   private ClientFrameDecoder() {}
 
   /**
@@ -51,6 +54,7 @@ public final class ClientFrameDecoder {
       case FrameDescriptor.CREDIT -> credit(in);
       case FrameDescriptor.ACK -> ack(in);
       case FrameDescriptor.RETURN -> giveBack(in);
+      case FrameDescriptor.PROGRESS -> progress(in);
       case FrameDescriptor.SEEK -> seek(in);
       case FrameDescriptor.COMMIT -> new ClientFrame.Commit(Fields.readInt(in), commit(in));
       case FrameDescriptor.POSITIONS -> new ClientFrame.Positions(Fields.readInt(in));
@@ -93,10 +97,21 @@ public final class ClientFrameDecoder {
     int creditMessages = Fields.readCount(in);
     int creditBytes = Fields.readCount(in);
     options = options.withFilter(Fields.readText(in)).withPartitions(partitions(in));
-    return new ClientFrame.Subscribe(pattern, options, creditMessages, creditBytes);
+    Tags tags = Tags.read(in).knowing(TagNames.PRIORITY);
+    Optional<String> priority = tags.text(TagNames.PRIORITY);
+    if (priority.isPresent()) {
+      options = options.withPriority(priority.get().split(TagNames.SEPARATOR, MAX_PRIORITY_PARTS));
+    }
+    return new ClientFrame.Subscribe(
+        pattern,
+        options,
+        creditMessages,
+        creditBytes,
+        tags.bytes(TagNames.PROGRESS).isPresent(),
+        tags.bytes(TagNames.RESUME).isPresent());
   }
 
-  /** The last field, which need not be there. */
+  /** Need not be there, unless tags follow. */
   private static int[] partitions(ByteBuf in) {
     int count = in.isReadable() ? Fields.readShort(in) : 0;
     Fields.need(in, 2L * count);
@@ -147,7 +162,19 @@ public final class ClientFrameDecoder {
           default ->
               throw MalformedFrameException.payload("RETURN action " + code + "; use 0 to 2");
         };
-    return new ClientFrame.Return(subscription, action, ranges(in));
+    return new ClientFrame.Return(
+        subscription, action, ranges(in), Tags.read(in).knowing().text(TagNames.REASON).orElse(""));
+  }
+
+  private static ClientFrame progress(ByteBuf in) {
+    int subscription = Fields.readInt(in);
+    int code = Fields.readByte(in);
+    for (ClientFrame.Progress.Kind kind : ClientFrame.Progress.Kind.values()) {
+      if (kind.code() == code) {
+        return new ClientFrame.Progress(subscription, kind, millis(in), ranges(in));
+      }
+    }
+    throw MalformedFrameException.payload("PROGRESS of kind " + code + "; use 0 to 3");
   }
 
   static List<ClientFrame.Range> ranges(ByteBuf in) {

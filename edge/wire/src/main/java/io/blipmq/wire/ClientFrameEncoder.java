@@ -57,6 +57,7 @@ public final class ClientFrameEncoder {
       case ClientFrame.Resend f -> FrameDescriptor.RESEND;
       case ClientFrame.DelayedCancel f -> FrameDescriptor.DELAYED_CANCEL;
       case ClientFrame.Call f -> FrameDescriptor.CALL;
+      case ClientFrame.Progress f -> FrameDescriptor.PROGRESS;
     };
   }
 
@@ -76,6 +77,15 @@ public final class ClientFrameEncoder {
       case ClientFrame.Return f -> {
         out.writeInt(f.subscription());
         action(out, f.action());
+        ranges(out, f.ranges());
+        if (!f.reason().isEmpty()) {
+          Tags.NONE.with(TagNames.REASON, f.reason()).write(out);
+        }
+      }
+      case ClientFrame.Progress f -> {
+        out.writeInt(f.subscription())
+            .writeByte(f.kind().code())
+            .writeInt(unsignedMillis(f.time()));
         ranges(out, f.ranges());
       }
       case ClientFrame.Seek f -> {
@@ -119,9 +129,15 @@ public final class ClientFrameEncoder {
         .writeInt(frame.creditMessages())
         .writeInt(frame.creditBytes());
     Fields.writeText(out, options.filter());
-    if (!options.partitions().isEmpty()) {
+    Tags tags = frame.reportsProgress() ? Tags.NONE.with(TagNames.PROGRESS, "") : Tags.NONE;
+    tags = frame.resumes() ? tags.with(TagNames.RESUME, "") : tags;
+    if (!options.priority().isEmpty()) {
+      tags = tags.with(TagNames.PRIORITY, String.join(TagNames.SEPARATOR, options.priority()));
+    }
+    if (!options.partitions().isEmpty() || !tags.equals(Tags.NONE)) {
       out.writeShort(options.partitions().size());
       options.partitions().forEach(out::writeShort);
+      tags.write(out);
     }
   }
 

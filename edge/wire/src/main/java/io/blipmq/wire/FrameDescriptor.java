@@ -81,6 +81,7 @@ public final class FrameDescriptor {
   public static final int DELAYED_CANCEL = 0x39;
   public static final int CALL = 0x3A;
   public static final int RESULT = 0x3B;
+  public static final int PROGRESS = 0x3C;
 
   private FrameDescriptor() {}
 }

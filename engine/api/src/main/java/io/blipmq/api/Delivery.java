@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param partition the partition, 0 for topics with one
  * @param offset the position in the partition, from 0
  * @param attempt 1 for the first delivery to this subscription, one more each time it is offered
- *     again; a restart of the broker starts again at 1
+ *     again; a restart of the broker keeps the count of a message that has failed
  * @param message what was published
  */
 public record Delivery(String topic, int partition, long offset, int attempt, Message message) {

@@ -18,9 +18,8 @@ public record ListenOptions(
     /** Nothing: deliveries are begun in order, and overtake one another. */
     NONE,
     /**
-     * What has the same key; and of what has none, nothing. If one fails, those of its key that
-     * were waiting behind it go back with it where the subscription is a group, and come in order;
-     * what was on its way here just then may be handled before.
+     * Deliveries with the same key. In a group, the order holds through failures: the messages
+     * behind a failed one wait until it has succeeded or become a dead letter.
      */
     KEY,
     /** What came from the same partition. What fails comes again behind its successors. */

@@ -1,5 +1,7 @@
 package io.blipmq.api;
 
+import io.blipmq.api.spi.WorkTracker;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,11 +27,19 @@ import org.jspecify.annotations.Nullable;
 public final class Listening implements AutoCloseable {
   private static final int MOST_WAITING = 64;
 
+  /** Deliveries that have waited this long behind another get their ack deadline anew. */
+  private static final long RESTART_NANOS = 10_000_000;
+
   private final Consumer consumer;
   private final Executor executor;
   private final ListenOptions options;
   private final DeliveryListener listener;
   private final Intake intake;
+  private final @Nullable WorkTracker tracker;
+
+  /** Whether the broker takes back the deliveries behind a failed one of the same key. */
+  private final boolean grouped;
+
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition quiet = lock.newCondition();
@@ -50,13 +60,22 @@ public final class Listening implements AutoCloseable {
     this.options = options;
     this.listener = listener;
     this.intake = new Intake();
+    this.tracker = consumer instanceof WorkTracker tracks ? tracks : null;
+    this.grouped = consumer.options().group().isPresent();
   }
 
   static Listening start(
       Consumer consumer, Executor executor, ListenOptions options, DeliveryListener listener) {
     Listening listening = new Listening(consumer, executor, options, listener);
+    listening.extendUpTo(consumer.options().maxProcessingTime());
     listening.intake.pull();
     return listening;
+  }
+
+  private void extendUpTo(Duration limit) {
+    if (tracker != null) {
+      tracker.extendUpTo(limit);
+    }
   }
 
   /**
@@ -146,6 +165,7 @@ public final class Listening implements AutoCloseable {
     } finally {
       lock.unlock();
     }
+    extendUpTo(Duration.ZERO);
     if (reason == null) {
       ended.complete(null);
     } else {
@@ -161,6 +181,14 @@ public final class Listening implements AutoCloseable {
       if (lane != null) {
         ArrayDeque<Delivery> behind = busy.get(lane);
         if (behind != null) {
+          // If they came again, their earlier attempts are void.
+          while (grouped
+              && !behind.isEmpty()
+              && behind.getLast().offset() >= delivery.offset()
+              && options.order() == ListenOptions.Order.KEY) {
+            behind.removeLast();
+            waiting--;
+          }
           behind.add(delivery);
           waiting++;
           return false;
@@ -213,13 +241,56 @@ public final class Listening implements AutoCloseable {
   private void handle(Delivery first) {
     enter(true);
     Delivery delivery = first;
+    long restartedNanos = tracker == null || options.concurrency() == 1 ? 0 : System.nanoTime();
     while (delivery != null) {
-      call(delivery);
+      CompletableFuture<Void> givenBack = isVoid(delivery) ? null : call(delivery);
+      if (givenBack != null && !givenBack.isDone()) {
+        // The key stays busy until the broker has taken back the deliveries behind this one.
+        Delivery failed = delivery;
+        enter(false);
+        var ignored = givenBack.whenComplete((done, failure) -> resume(failed));
+        return;
+      }
       delivery = successor(delivery);
+      if (delivery != null && System.nanoTime() - restartedNanos >= RESTART_NANOS) {
+        restartedNanos = System.nanoTime();
+        restart(delivery);
+      }
     }
     enter(false);
     tellIfQuiet();
     intake.pull();
+  }
+
+  private void resume(Delivery failed) {
+    Delivery next = successor(failed);
+    if (next != null) {
+      restart(next);
+      start(next);
+    } else {
+      tellIfQuiet();
+      intake.pull();
+    }
+  }
+
+  /** Returns whether the broker took a delivery back while it waited for its key or partition. */
+  private boolean isVoid(Delivery delivery) {
+    return tracker != null && grouped && lane(delivery) != null && !tracker.isInFlight(delivery);
+  }
+
+  /** Starts the ack deadline again for a delivery and those behind it, which have only waited. */
+  private void restart(Delivery next) {
+    if (tracker == null) {
+      return;
+    }
+    List<Delivery> waited = new ArrayList<>(List.of(next));
+    lock.lock();
+    try {
+      waited.addAll(Objects.requireNonNull(busy.get(lane(next))));
+    } finally {
+      lock.unlock();
+    }
+    tracker.restart(waited);
   }
 
   private void enter(boolean in) {
@@ -235,23 +306,33 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  private void call(Delivery delivery) {
+  /**
+   * Calls the listener; returns the broker's answer to a failure, if the key has to wait for it.
+   */
+  private @Nullable CompletableFuture<Void> call(Delivery delivery) {
     try {
       listener.handle(delivery);
       consumer.ack(delivery);
+      return null;
     } catch (Throwable e) {
       if (e instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
-      // Taken out before the broker knows: what comes once it does is in order again.
-      List<Delivery> behind = goesBackWhole() ? forgetThoseBehind(delivery) : List.of();
-      consumer.nack(delivery);
-      if (!behind.isEmpty()) {
-        // The broker has them back already, but for what came again in this very moment.
-        var ignored = consumer.settle(Settlement.Retry.now(behind));
+      boolean takesBackKey =
+          grouped && delivery.message().keyOrNull() != null && lane(delivery) != null;
+      if (takesBackKey && tracker == null && options.order() == ListenOptions.Order.KEY) {
+        forgetThoseBehind(delivery);
       }
+      var answer = consumer.settle(Settlement.Retry.withBackoff(List.of(delivery)), reason(e));
       tell(delivery, e);
+      return takesBackKey ? answer : null;
     }
+  }
+
+  private static String reason(Throwable thrown) {
+    Throwable cause = thrown.getCause();
+    String text = thrown.toString();
+    return cause == null || text.contains(cause.toString()) ? text : text + ", caused by " + cause;
   }
 
   private void tell(Delivery delivery, Throwable thrown) {
@@ -260,11 +341,6 @@ public final class Listening implements AutoCloseable {
     } catch (RuntimeException | Error e) {
       UncaughtExceptions.report(e);
     }
-  }
-
-  /** Whether the broker takes back what is behind a failed delivery of the same key. */
-  private boolean goesBackWhole() {
-    return options.order() == ListenOptions.Order.KEY && consumer.options().group().isPresent();
   }
 
   /** The next one of the same key or partition; null if there is none, and then it is free. */

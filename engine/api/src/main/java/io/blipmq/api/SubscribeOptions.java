@@ -1,6 +1,7 @@
 package io.blipmq.api;
 
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -8,13 +9,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * How a consumer subscribes. Immutable; the {@code with…} methods give changed copies. What is left
- * out takes the broker's configured default. For a named subscription that exists already, what
- * belongs to the subscription (start, capacity, overflow, deadlines, filter) stays as its first
- * consumer set it, until the last consumer has left and one with other settings comes.
+ * out takes the broker's configured default. A group's start, capacity, overflow policy and filter
+ * stay as its first consumer set them, until the last consumer has left. An ack deadline, retries
+ * or backoff set here are stored with the group and apply to all its consumers at once.
  */
 public final class SubscribeOptions {
   /** Credit unless set: messages on the way to a consumer and not yet settled. */
   public static final int DEFAULT_PREFETCH = 1_024;
+
+  /** How long {@link Consumer#listen} extends the ack deadline of a delivery, unless set. */
+  public static final Duration DEFAULT_MAX_PROCESSING_TIME = Duration.ofHours(1);
+
+  private static final int MAX_PRIORITIES = 64;
 
   /** The longest filter, in characters. */
   public static final int MAX_FILTER_LENGTH = 4_096;
@@ -32,6 +38,9 @@ public final class SubscribeOptions {
   private int maxRetries = -1;
   private Duration retryBackoff = Duration.ZERO;
   private int prefetch = DEFAULT_PREFETCH;
+  private boolean fixedPrefetch;
+  private Duration maxProcessingTime = Duration.ZERO;
+  private List<String> priority = List.of();
   private String filter = "";
   private long limit = NO_LIMIT;
   private List<Integer> partitions = List.of();
@@ -92,10 +101,40 @@ public final class SubscribeOptions {
     return copy;
   }
 
-  /** How long a consumer may take to settle a delivery before it is offered again. */
+  /**
+   * Sets how long a consumer may work on a delivery before it is offered again. {@link
+   * Consumer#listen} does not extend a deadline set here, unless {@link #withMaxProcessingTime}
+   * says so.
+   */
   public SubscribeOptions withAckDeadline(Duration deadline) {
     SubscribeOptions copy = copy();
     copy.ackDeadline = positive("ack deadline", deadline);
+    return copy;
+  }
+
+  /**
+   * Sets how long {@link Consumer#listen} keeps extending the ack deadline while the listener runs.
+   * It does not shorten the deadline.
+   */
+  public SubscribeOptions withMaxProcessingTime(Duration limit) {
+    SubscribeOptions copy = copy();
+    copy.maxProcessingTime = positive("processing time", limit);
+    return copy;
+  }
+
+  /**
+   * Makes a consumer of a pattern take from these topics in this order: it gets a message of a
+   * later topic only when the earlier ones have none ready. Topics that are not named come last.
+   *
+   * @throws BlipException.InvalidRequest if one is no topic name, or there are more than 64
+   */
+  public SubscribeOptions withPriority(String... topics) {
+    if (topics.length > MAX_PRIORITIES) {
+      throw new BlipException.InvalidRequest(
+          topics.length + " topics in the priority; use at most " + MAX_PRIORITIES);
+    }
+    SubscribeOptions copy = copy();
+    copy.priority = Arrays.stream(topics).map(TopicName::check).distinct().toList();
     return copy;
   }
 
@@ -115,11 +154,14 @@ public final class SubscribeOptions {
 
   /**
    * Credit: the most messages on the way to this consumer and not yet settled. With 0 it gets none,
-   * and only moves its group, commits, and sees where it stands.
+   * and only moves its group, commits, and sees where it stands. Unless it is set, a remote
+   * consumer of a group fetches ahead only what it handles in a moment, up to {@value
+   * #DEFAULT_PREFETCH}.
    */
   public SubscribeOptions withPrefetch(int messages) {
     SubscribeOptions copy = copy();
     copy.prefetch = atLeast("prefetch", messages, 0);
+    copy.fixedPrefetch = true;
     return copy;
   }
 
@@ -219,6 +261,23 @@ public final class SubscribeOptions {
     return prefetch;
   }
 
+  /** Returns whether {@link #withPrefetch} was called. */
+  public boolean hasFixedPrefetch() {
+    return fixedPrefetch;
+  }
+
+  /** Returns how long {@link Consumer#listen} extends the ack deadline; zero if it does not. */
+  public Duration maxProcessingTime() {
+    return maxProcessingTime.isZero() && ackDeadline.isZero()
+        ? DEFAULT_MAX_PROCESSING_TIME
+        : maxProcessingTime;
+  }
+
+  /** Returns the topics of {@link #withPriority}, the most urgent first. */
+  public List<String> priority() {
+    return priority;
+  }
+
   /** Empty: every message. */
   public String filter() {
     return filter;
@@ -245,6 +304,9 @@ public final class SubscribeOptions {
     copy.maxRetries = maxRetries;
     copy.retryBackoff = retryBackoff;
     copy.prefetch = prefetch;
+    copy.fixedPrefetch = fixedPrefetch;
+    copy.maxProcessingTime = maxProcessingTime;
+    copy.priority = priority;
     copy.filter = filter;
     copy.limit = limit;
     copy.partitions = partitions;

@@ -1,6 +1,7 @@
 package io.blipmq.core;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
@@ -112,13 +113,33 @@ record Administration(Broker broker) implements Topics {
   @Override
   public void deleteGroup(String topicOrPattern, String group) {
     if (!broker.deleteGroup(topicOrPattern, group)) {
-      throw new BlipException.SubscriptionNotFound(
-          "there is no subscription "
-              + group
-              + " of "
-              + topicOrPattern
-              + "; see the list of topics");
+      throw noGroup(topicOrPattern, group);
     }
+  }
+
+  @Override
+  public GroupSettings groupSettings(String topicOrPattern, String group) {
+    return require(topicOrPattern, group).settingsInForce();
+  }
+
+  @Override
+  public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
+    broker.locked(() -> {
+      broker.subscriptions().alter(require(topicOrPattern, group), changes);
+      return changes;
+    });
+  }
+
+  private Subscription require(String topicOrPattern, String group) {
+    return broker
+        .subscriptions()
+        .named(topicOrPattern, group)
+        .orElseThrow(() -> noGroup(topicOrPattern, group));
+  }
+
+  private static BlipException noGroup(String topicOrPattern, String group) {
+    return new BlipException.SubscriptionNotFound(
+        "there is no subscription " + group + " of " + topicOrPattern + "; see the list of topics");
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.blipmq.core;
 
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.Topics;
@@ -39,6 +40,22 @@ record BlockingAdministration(Broker broker) implements Topics {
   public void deleteGroup(String topicOrPattern, String group) {
     LogThread.checkMayWait();
     broker.admin().deleteGroup(topicOrPattern, group);
+    awaitRecorded(topicOrPattern, group);
+  }
+
+  @Override
+  public GroupSettings groupSettings(String topicOrPattern, String group) {
+    return broker.admin().groupSettings(topicOrPattern, group);
+  }
+
+  @Override
+  public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
+    LogThread.checkMayWait();
+    broker.admin().alterGroup(topicOrPattern, group, changes);
+    awaitRecorded(topicOrPattern, group);
+  }
+
+  private void awaitRecorded(String topicOrPattern, String group) {
     RecordedFuture done = new RecordedFuture();
     broker.afterRecorded(topicOrPattern, group, done);
     done.await();

@@ -3,6 +3,7 @@ package io.blipmq.core;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.Durability;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.Schedules;
@@ -19,6 +20,7 @@ import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.schedule.Scheduler;
+import io.blipmq.core.subscription.AttemptStore;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Subscription;
@@ -126,7 +128,10 @@ public final class Broker implements AutoCloseable {
                 config.defaultTtl().toMillis(),
                 sizeLimit(),
                 () -> shuttingDown));
-    this.subscriptions = new SubscriptionRegistry(topics, services, state, this::sendDeadLetter);
+    this.tables = new Tables(services);
+    this.subscriptions =
+        new SubscriptionRegistry(
+            topics, services, state, this::sendDeadLetter, tables.table(AttemptStore.TABLE));
     this.needs = new EngineNeeds(topics, subscriptions, services.pins());
     this.explainer =
         new Explainer(
@@ -137,7 +142,7 @@ public final class Broker implements AutoCloseable {
                 subscriptions::reading,
                 services,
                 needs));
-    this.tables = new Tables(services);
+
     this.scheduler = new Scheduler(services, tables, this::topic);
     var kept = new Recovery.KeptState(producers, dedup, tables, scheduler);
     this.checkpoint = new Checkpoint(this, kept);
@@ -268,13 +273,16 @@ public final class Broker implements AutoCloseable {
       refuseNewConsumer(existing);
       SubscriptionSettings settings =
           topics.settings(pattern, config.subscriptions()).with(options);
+      refuseWrongPriority(pattern, options);
       refuseWrongPartitions(pattern, options);
       Subscription subscription =
           existing.orElseGet(() -> {
             makeTopic(pattern, group.isPresent(), options);
             return subscriptions.create(pattern, group, options, settings);
           });
-      return subscription.attach(options, settings, ready);
+      ConsumerState consumer = subscription.attach(options, settings, ready);
+      subscriptions.alter(subscription, GroupSettings.of(options));
+      return consumer;
     });
   }
 
@@ -291,6 +299,19 @@ public final class Broker implements AutoCloseable {
     if (named && (group || !mayCreate)) {
       firstUse(pattern, mayCreate);
       refuseWrongPartitions(pattern, options);
+    }
+  }
+
+  private static void refuseWrongPriority(String pattern, SubscribeOptions options) {
+    for (String topic : options.priority()) {
+      if (!TopicName.matches(pattern, topic)) {
+        throw new BlipException.InvalidRequest(
+            "the priority names the topic "
+                + topic
+                + ", which "
+                + pattern
+                + " does not match; subscribe to a pattern that matches all of them");
+      }
     }
   }
 

@@ -9,24 +9,33 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Topics;
+import io.blipmq.core.subscription.Worker;
+import org.jspecify.annotations.Nullable;
 
 /** A {@link BlipMQ} that is a broker in this process. */
 public final class EmbeddedBroker implements BlipMQ {
   private final Broker broker;
+  private final @Nullable Worker worker;
 
   /** Takes over the broker, and closes it with itself. */
   public EmbeddedBroker(Broker broker) {
+    this(broker, null);
+  }
+
+  /** For a program whose unclean ends count against the messages that it was running. */
+  EmbeddedBroker(Broker broker, @Nullable Worker worker) {
     this.broker = broker;
+    this.worker = worker;
   }
 
   @Override
   public Topic topic(String name, PublishOptions options) {
-    return new EmbeddedTopic(broker, TopicName.check(name), options);
+    return new EmbeddedTopic(broker, TopicName.check(name), options, worker);
   }
 
   @Override
   public Consumer subscribe(String topicOrPattern, SubscribeOptions options) {
-    return EmbeddedConsumer.attach(broker, topicOrPattern, options);
+    return EmbeddedConsumer.attach(broker, topicOrPattern, options, worker);
   }
 
   @Override

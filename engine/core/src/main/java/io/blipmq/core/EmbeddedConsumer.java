@@ -9,9 +9,11 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.spi.WorkTracker;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
+import io.blipmq.core.subscription.Worker;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The lock orders receivers; the engine's signal takes it too, but does not wait for it. It is
  * never held while the engine is told anything but to poll.
  */
-final class EmbeddedConsumer implements Consumer, DeliverySink {
+final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker {
   private static final int MOST_AHEAD = 256;
 
   /** Whether another processor can write while a receiver waits without parking. */
@@ -98,7 +100,8 @@ final class EmbeddedConsumer implements Consumer, DeliverySink {
     this.consumer = broker.subscribe(pattern, options, this::ready);
   }
 
-  static EmbeddedConsumer attach(Broker broker, String pattern, SubscribeOptions options) {
+  static EmbeddedConsumer attach(
+      Broker broker, String pattern, SubscribeOptions options, @Nullable Worker worker) {
     EmbeddedConsumer attached = new EmbeddedConsumer(broker, pattern, options);
     RecordedFuture recorded = new RecordedFuture();
     broker.afterRecorded(attached.consumer, recorded);
@@ -108,6 +111,10 @@ final class EmbeddedConsumer implements Consumer, DeliverySink {
       broker.unsubscribe(attached.consumer);
       throw e;
     }
+    if (worker != null && options.group().isPresent() && broker.journaled()) {
+      attached.consumer.join(worker);
+      attached.awaitJournal();
+    }
     attached.consumer.refill();
     attached.consumer.addCredit(options.prefetch(), 0);
     return attached;
@@ -116,6 +123,16 @@ final class EmbeddedConsumer implements Consumer, DeliverySink {
   @Override
   public SubscribeOptions options() {
     return options;
+  }
+
+  /** Waits until the journal has what a restart needs to know if this program dies now. */
+  private void awaitJournal() {
+    RecordedFuture recorded = afterRecorded(new RecordedFuture());
+    try {
+      recorded.await();
+    } catch (BlipException | IllegalStateException e) {
+      // The journal is full or closed, or this is its own thread. The work goes on uncounted.
+    }
   }
 
   // ---- receiving
@@ -175,6 +192,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink {
     while (true) {
       lock.lockInterruptibly();
       try {
+        consumer.showRevoked(this);
         Delivery found = firstTaken(matching);
         if (found != null) {
           left--;
@@ -371,19 +389,12 @@ final class EmbeddedConsumer implements Consumer, DeliverySink {
 
   /** Tells receivers and futures; the lock is held, and free afterwards. */
   private void told() {
-    boolean receiving;
     try {
-      futures.removeIf(CompletableFuture::isDone);
-      receiving = lock.hasWaiters(arrived) || lock.hasWaiters(looked) || !futures.isEmpty();
       signal();
     } finally {
       lock.unlock();
     }
     serveFutures();
-    // Null if the subscription ends while this is being constructed.
-    if (!receiving && options.group().isPresent() && consumer != null) {
-      consumer.subscription().tellOthers();
-    }
   }
 
   private void signalAll() {
@@ -421,8 +432,23 @@ final class EmbeddedConsumer implements Consumer, DeliverySink {
       } finally {
         release();
       }
-      complete(future, delivery, ended);
+      if (delivery != null && consumer.isWatched()) {
+        completeOnceRecorded(future, delivery);
+      } else {
+        complete(future, delivery, ended);
+      }
     }
+  }
+
+  private void completeOnceRecorded(CompletableFuture<Delivery> future, Delivery delivery) {
+    var ignored =
+        afterRecorded(new RecordedFuture())
+            .whenComplete((done, failure) -> {
+              complete(future, delivery, null);
+              if (future.isCancelled()) {
+                serveFutures();
+              }
+            });
   }
 
   private void complete(
@@ -448,6 +474,9 @@ final class EmbeddedConsumer implements Consumer, DeliverySink {
     release();
     if (serve) {
       serveFutures();
+    }
+    if (consumer.isWatched()) {
+      awaitJournal();
     }
   }
 
@@ -495,11 +524,47 @@ final class EmbeddedConsumer implements Consumer, DeliverySink {
 
   @Override
   public CompletableFuture<Void> settle(Settlement settlement) {
+    return settle(settlement, "");
+  }
+
+  @Override
+  public CompletableFuture<Void> settle(Settlement settlement, String reason) {
     try {
-      return afterRecorded(new RecordedFuture(consumer.settle(settlement)));
+      return afterRecorded(new RecordedFuture(consumer.settle(settlement, reason)));
     } catch (BlipException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  @Override
+  public CompletableFuture<Void> extend(Delivery delivery, Duration time) {
+    try {
+      int missing = consumer.extend(delivery, time);
+      RecordedFuture answer = new RecordedFuture(needsSettling(delivery) ? missing : 0);
+      answer.recorded();
+      return answer;
+    } catch (BlipException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  @Override
+  public void extendUpTo(Duration limit) {
+    consumer.extendUpTo(limit);
+  }
+
+  @Override
+  public void restart(List<Delivery> deliveries) {
+    consumer.started(deliveries);
+  }
+
+  @Override
+  public boolean isInFlight(Delivery delivery) {
+    return !needsSettling(delivery) || consumer.isInFlight(delivery);
+  }
+
+  private boolean needsSettling(Delivery delivery) {
+    return delivery.message().qos().min(options.qos()) == QoS.AT_LEAST_ONCE;
   }
 
   private RecordedFuture afterRecorded(RecordedFuture future) {
@@ -512,7 +577,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink {
     lock.lock();
     try {
       // What is to be settled leaves with the next poll, see revoked.
-      taken.removeIf(delivery -> delivery.message().qos() == QoS.AT_MOST_ONCE);
+      taken.removeIf(delivery -> !needsSettling(delivery));
     } finally {
       lock.unlock();
     }

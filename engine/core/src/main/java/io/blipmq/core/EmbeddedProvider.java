@@ -1,11 +1,13 @@
 package io.blipmq.core;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrokerSettings;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.spi.BrokerProvider;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.MessageLogProvider;
+import io.blipmq.core.subscription.Worker;
 import java.util.Optional;
 import java.util.ServiceLoader;
 
@@ -16,6 +18,11 @@ public final class EmbeddedProvider implements BrokerProvider {
 
   @Override
   public Optional<BlipMQ> open(EmbeddedOptions options) {
+    return open(options, BrokerSettings.defaults());
+  }
+
+  @Override
+  public Optional<BlipMQ> open(EmbeddedOptions options, BrokerSettings settings) {
     Optional<MessageLog> log =
         options
             .journal()
@@ -25,8 +32,14 @@ public final class EmbeddedProvider implements BrokerProvider {
     try {
       BrokerConfig config =
           BrokerConfig.defaults(options.memoryLimitBytes()).withDedupWindow(options.dedupWindow());
+      config =
+          config.withSubscriptions(
+              config
+                  .subscriptions()
+                  .with(settings.groups())
+                  .withNewGroupsAtLatest(settings.newGroupsAtLatest()));
       Broker broker = Broker.open(config, log, Environment.system());
-      return Optional.of(new EmbeddedBroker(broker));
+      return Optional.of(new EmbeddedBroker(broker, Worker.embedded()));
     } catch (RuntimeException e) {
       log.ifPresent(MessageLog::close);
       throw e;

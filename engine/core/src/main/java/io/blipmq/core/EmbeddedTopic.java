@@ -12,6 +12,7 @@ import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.core.port.LogThread;
+import io.blipmq.core.subscription.Worker;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
@@ -30,7 +31,10 @@ final class EmbeddedTopic implements Topic {
   private final Routing routing;
   private volatile @Nullable BrokerTopic known;
 
-  EmbeddedTopic(Broker broker, String name, PublishOptions options) {
+  private final @Nullable Worker worker;
+
+  EmbeddedTopic(Broker broker, String name, PublishOptions options, @Nullable Worker worker) {
+    this.worker = worker;
     this.broker = broker;
     this.name = name;
     this.atLeast = options.durability().orElse(Durability.MEMORY);
@@ -102,7 +106,7 @@ final class EmbeddedTopic implements Topic {
 
   @Override
   public Consumer subscribe(SubscribeOptions options) {
-    return EmbeddedConsumer.attach(broker, name, options);
+    return EmbeddedConsumer.attach(broker, name, options, worker);
   }
 
   private void publish(List<Message> messages, long waitNanos, PublishListener answer) {

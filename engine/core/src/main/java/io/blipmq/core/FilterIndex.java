@@ -1,13 +1,12 @@
 package io.blipmq.core;
 
-import io.blipmq.api.TopicName;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.MemoryBudget;
-import java.util.LinkedHashSet;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArraySet;
 
 /**
  * Which subscriptions read a topic. Each has a set of filters: the topic or pattern that it was
@@ -20,8 +19,8 @@ final class FilterIndex {
 
   private final MemoryBudget budget;
   private final Map<Subscription, Set<String>> filters = new ConcurrentHashMap<>();
-  private final Map<String, Set<Subscription>> ofTopics = new ConcurrentHashMap<>();
-  private final Set<Subscription> ofPatterns = ConcurrentHashMap.newKeySet();
+  private final Map<String, Set<Subscription>> readers = new ConcurrentHashMap<>();
+  private final FilterShapes shapes = new FilterShapes();
 
   FilterIndex(MemoryBudget budget) {
     this.budget = budget;
@@ -43,11 +42,8 @@ final class FilterIndex {
         filters.computeIfAbsent(subscription, key -> ConcurrentHashMap.newKeySet(4)).add(filter);
     if (added) {
       budget.takeState(bytes(filter));
-    }
-    if (added && TopicName.isPattern(filter)) {
-      ofPatterns.add(subscription);
-    } else if (added) {
-      ofTopics.computeIfAbsent(filter, key -> new CopyOnWriteArraySet<>()).add(subscription);
+      readers.computeIfAbsent(filter, key -> ConcurrentHashMap.newKeySet(1)).add(subscription);
+      shapes.add(filter);
     }
     return added;
   }
@@ -59,16 +55,13 @@ final class FilterIndex {
       return false;
     }
     budget.takeState(-bytes(filter));
-    if (!TopicName.isPattern(filter)) {
-      ofTopics.computeIfPresent(
-          filter,
-          (key, readers) -> {
-            readers.remove(subscription);
-            return readers.isEmpty() ? null : readers;
-          });
-    } else if (left.stream().noneMatch(TopicName::isPattern)) {
-      ofPatterns.remove(subscription);
-    }
+    shapes.remove(filter);
+    readers.computeIfPresent(
+        filter,
+        (key, others) -> {
+          others.remove(subscription);
+          return others.isEmpty() ? null : others;
+        });
     return true;
   }
 
@@ -80,22 +73,15 @@ final class FilterIndex {
 
   /** Whether one of its filters matches a topic. */
   boolean reads(Subscription subscription, String topic) {
-    for (String filter : of(subscription)) {
-      if (TopicName.matches(filter, topic)) {
-        return true;
-      }
-    }
-    return false;
+    return shapes.candidates(topic).stream().anyMatch(of(subscription)::contains);
   }
 
-  /** Those that read a topic. */
+  /** Those that read a topic, oldest first. */
   Set<Subscription> reading(String topic) {
-    Set<Subscription> readers = new LinkedHashSet<>(ofTopics.getOrDefault(topic, Set.of()));
-    for (Subscription subscription : ofPatterns) {
-      if (reads(subscription, topic)) {
-        readers.add(subscription);
-      }
+    Set<Subscription> found = new TreeSet<>(Comparator.comparingInt(Subscription::id));
+    for (String filter : shapes.candidates(topic)) {
+      found.addAll(readers.getOrDefault(filter, Set.of()));
     }
-    return readers;
+    return found;
   }
 }

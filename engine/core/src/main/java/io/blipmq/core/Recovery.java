@@ -91,6 +91,7 @@ final class Recovery implements MessageLog.Reader {
           subscriptions.byId(paused.subscription()).ifPresent(one -> one.pause(paused.paused()));
       case LogRecord.DelayCancelled cancelled -> delayed.forget(cancelled.delayed());
       case LogRecord.SubscriptionOpened opened -> subscriptions.recover(opened, settings);
+      case LogRecord.SubscriptionAltered altered -> subscriptions.recover(altered);
       case LogRecord.FilterAdded added -> subscriptions.recover(added);
       case LogRecord.FilterRemoved removed -> subscriptions.recover(removed);
       case LogRecord.TablePut put -> tables.recover(put);
@@ -146,7 +147,7 @@ final class Recovery implements MessageLog.Reader {
   /** Everything has been read. */
   void finish() {
     delayed.recovered();
-    subscriptions.all().forEach(subscription -> subscription.recovering(false));
+    subscriptions.recovered();
   }
 
   /** The number of the last checkpoint, complete or not. */

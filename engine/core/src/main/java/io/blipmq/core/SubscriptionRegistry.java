@@ -1,13 +1,16 @@
 package io.blipmq.core;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.subscription.AttemptStore;
 import io.blipmq.core.subscription.DeadLetterPublisher;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.SubscriptionIdentity;
 import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MemoryBudget;
@@ -36,13 +39,16 @@ final class SubscriptionRegistry {
   private final EngineServices services;
   private final Optional<RetryingLog> log;
   private final DeadLetterPublisher deadLetters;
+  private final Table attempts;
   private int lastId;
 
   SubscriptionRegistry(
       TopicRegistry topics,
       EngineServices services,
       Optional<RetryingLog> log,
-      DeadLetterPublisher deadLetters) {
+      DeadLetterPublisher deadLetters,
+      Table attempts) {
+    this.attempts = attempts;
     this.topics = topics;
     this.services = services;
     this.log = log;
@@ -106,6 +112,7 @@ final class SubscriptionRegistry {
 
   private Subscription add(SubscriptionIdentity identity, SubscriptionSettings settings) {
     Subscription subscription = new Subscription(identity, settings, services, deadLetters);
+    subscription.storeAttemptsIn(attempts);
     lastId = Math.max(lastId, identity.id());
     services.budget().takeState(bytes(identity));
     byId.put(identity.id(), subscription);
@@ -189,6 +196,19 @@ final class SubscriptionRegistry {
     record(subscription, new LogRecord.SubscriptionPaused(subscription.id(), pause));
   }
 
+  /** Changes the settings of a subscription, and tells the journal if that makes a difference. */
+  void alter(Subscription subscription, GroupSettings changes) {
+    GroupSettings altered = subscription.ownSettings().with(changes);
+    if (!altered.equals(subscription.ownSettings())) {
+      subscription.alter(altered);
+      record(subscription, altered(subscription));
+    }
+  }
+
+  private static LogRecord altered(Subscription subscription) {
+    return new LogRecord.SubscriptionAltered(subscription.id(), subscription.ownSettings().toMap());
+  }
+
   private void record(Subscription subscription, LogRecord change) {
     if (subscription.named()) {
       log.ifPresent(state -> state.appendState(RetryingLog.Subject.group(subscription), change));
@@ -229,6 +249,9 @@ final class SubscriptionRegistry {
       }
       if (subscription.isPaused()) {
         log.accept(new LogRecord.SubscriptionPaused(subscription.id(), true));
+      }
+      if (!subscription.ownSettings().toMap().isEmpty()) {
+        log.accept(altered(subscription));
       }
       subscription.checkpoint(log);
     }
@@ -281,5 +304,16 @@ final class SubscriptionRegistry {
 
   void recover(LogRecord.FilterRemoved removed) {
     byId(removed.subscription()).ifPresent(found -> unfollow(found, removed.filter()));
+  }
+
+  void recover(LogRecord.SubscriptionAltered altered) {
+    byId(altered.subscription())
+        .ifPresent(found -> found.alter(GroupSettings.of(altered.settings())));
+  }
+
+  /** The journal has been read. */
+  void recovered() {
+    all().forEach(subscription -> subscription.recovering(false));
+    AttemptStore.removeOrphans(attempts, byId::containsKey);
   }
 }

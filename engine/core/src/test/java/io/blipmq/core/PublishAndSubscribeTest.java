@@ -65,7 +65,7 @@ class PublishAndSubscribeTest {
   }
 
   @Test
-  void aConsumerThatPassesLetsAnotherBeTold() {
+  void aConsumerThatIgnoresItsSignalLetsAnotherBeTold() {
     var first = engine.reader("t", SubscribeOptions.group("g"));
     var second = engine.reader("t", SubscribeOptions.group("g"));
     first.poll();
@@ -73,7 +73,7 @@ class PublishAndSubscribeTest {
     engine.publish("t", "a");
     assertThat(first.signals).isEqualTo(1);
     assertThat(second.signals).isZero();
-    first.consumer.pass();
+    engine.advance(Duration.ofMillis(2));
     assertThat(second.signals).isEqualTo(1);
   }
 

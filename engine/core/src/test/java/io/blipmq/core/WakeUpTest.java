@@ -73,7 +73,7 @@ final class WakeUpTest {
   @ValueSource(ints = {0, 1})
   void aReceiverThatFindsSomethingBehindItsOwnPollDoesNotWait(int looksAtTheClock)
       throws InterruptedException {
-    Consumer subscription = EmbeddedConsumer.attach(broker, "t", SubscribeOptions.unnamed());
+    Consumer subscription = EmbeddedConsumer.attach(broker, "t", SubscribeOptions.unnamed(), null);
     publish(Message.builder("expired").qos(QoS.AT_MOST_ONCE).ttlMillis(1).build());
     now += Duration.ofMillis(2).toNanos();
     Message fresh = Message.builder("fresh").qos(QoS.AT_MOST_ONCE).build();

@@ -83,6 +83,7 @@ public final class LostOffsets {
       case LogRecord.TopicDeleted ignored -> {}
       case LogRecord.TopicPurged ignored -> {}
       case LogRecord.SubscriptionPaused ignored -> {}
+      case LogRecord.SubscriptionAltered ignored -> {}
       case LogRecord.DelayCancelled ignored -> {}
       case LogRecord.SubscriptionOpened ignored -> {}
       case LogRecord.FilterAdded ignored -> {}

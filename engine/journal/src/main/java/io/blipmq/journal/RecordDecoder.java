@@ -33,8 +33,7 @@ final class RecordDecoder {
       }
       LogRecord record = body(type, version, payload);
       if (payload.hasRemaining()) {
-        throw new MalformedRecordException(
-            payload.remaining() + " bytes too many after a record of type " + type);
+        var ignored = RecordTail.decode(payload);
       }
       return record;
     } catch (BufferUnderflowException e) {
@@ -83,6 +82,8 @@ final class RecordDecoder {
           new LogRecord.TopicPurged(payload.getInt(), numbers(payload));
       case RecordDescriptor.SUBSCRIPTION_PAUSED ->
           new LogRecord.SubscriptionPaused(payload.getInt(), payload.get() != 0);
+      case RecordDescriptor.SUBSCRIPTION_ALTERED ->
+          new LogRecord.SubscriptionAltered(payload.getInt(), RecordTail.decode(payload));
       case RecordDescriptor.DELAY_CANCELLED -> new LogRecord.DelayCancelled(payload.getLong());
       case RecordDescriptor.SUBSCRIPTION_OPENED ->
           new LogRecord.SubscriptionOpened(

@@ -68,9 +68,10 @@ final class RecordDescriptor {
   static final byte DELAY_CANCELLED = 28;
   static final byte APPLIED = 29;
   static final byte DEDUP_IDS = 30;
+  static final byte SUBSCRIPTION_ALTERED = 31;
 
   /** The largest number of a type. */
-  static final byte NEWEST_TYPE = DEDUP_IDS;
+  static final byte NEWEST_TYPE = SUBSCRIPTION_ALTERED;
 
   /** The newest version that any type's body has. */
   static final byte NEWEST_BODY = 4;

@@ -39,6 +39,8 @@ final class RecordEncoder {
           case LogRecord.TopicDeleted ignored -> Integer.BYTES;
           case LogRecord.TopicPurged purged -> Integer.BYTES + listBytes(purged.before());
           case LogRecord.SubscriptionPaused ignored -> Integer.BYTES + 1;
+          case LogRecord.SubscriptionAltered altered ->
+              Integer.BYTES + RecordTail.bytes(altered.settings());
           case LogRecord.DelayCancelled ignored -> Long.BYTES;
           case LogRecord.SubscriptionOpened opened ->
               Integer.BYTES
@@ -109,6 +111,10 @@ final class RecordEncoder {
         begin(RecordDescriptor.TOPIC_PURGED, target).putInt(purged.topic());
         encode(purged.before(), target);
       }
+      case LogRecord.SubscriptionAltered altered ->
+          RecordTail.encode(
+              altered.settings(),
+              begin(RecordDescriptor.SUBSCRIPTION_ALTERED, target).putInt(altered.subscription()));
       case LogRecord.SubscriptionPaused paused ->
           begin(RecordDescriptor.SUBSCRIPTION_PAUSED, target)
               .putInt(paused.subscription())

@@ -10,6 +10,7 @@ import io.blipmq.core.port.LogRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** What {@link OldFormatTest} writes into the folder of a new version: records of every type. */
 final class FormatRecords {
@@ -59,6 +60,7 @@ final class FormatRecords {
     records.add(new LogRecord.DelayCancelled(3));
     records.add(new LogRecord.TopicPurged(1, List.of(1L, 0L)));
     records.add(new LogRecord.SubscriptionPaused(1, true));
+    records.add(new LogRecord.SubscriptionAltered(1, Map.of("max_retries", "7")));
     records.add(new LogRecord.Settle(1, 1, 0, 1, List.of()));
     records.add(new LogRecord.Settle(1, 1, 1, 0, List.of(1L, 2L, 5L, 9L)));
     records.add(new LogRecord.Settle(1, 1, 1, false, 0, List.of(11L, 12L)));

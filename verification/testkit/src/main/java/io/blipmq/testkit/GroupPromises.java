@@ -66,6 +66,11 @@ public final class GroupPromises {
 
   private record Stretch(TopicLife topic, int partition, @Nullable Receiver receiver) {}
 
+  /** The highest attempt of each message in earlier lives of the broker, which it may remember. */
+  private final Map<Integer, Integer> beforeRestart = new HashMap<>();
+
+  private final Map<Integer, Integer> highestAttempts;
+
   /** A delivery that has not been settled. */
   private record Flight(@Nullable Receiver receiver, int attempt) {}
 
@@ -74,6 +79,7 @@ public final class GroupPromises {
     this.pattern = pattern;
     this.name = name;
     this.since = since;
+    this.highestAttempts = promises.highestAttempts(pattern, name);
   }
 
   /** The topic or pattern. */
@@ -177,7 +183,12 @@ public final class GroupPromises {
   private void checkAttempt(SentBatch batch, int number, Got got) {
     Flight before = flights.get(number);
     int last = before == null ? 0 : before.attempt();
-    boolean right = promises.exact() ? got.attempt() == last + 1 : got.attempt() >= 1;
+    if (promises.exact()) {
+      highestAttempts.merge(number, got.attempt(), Math::max);
+    }
+    int most = before == null ? beforeRestart.getOrDefault(number, 0) : last;
+    boolean right =
+        promises.exact() ? got.attempt() > last && got.attempt() <= most + 1 : got.attempt() >= 1;
     if (!right && batch.terms.journaled()) {
       throw broken(number, "as attempt %d after attempt %d".formatted(got.attempt(), last));
     }
@@ -310,6 +321,7 @@ public final class GroupPromises {
     }
     recordings.removeIf(one -> power || promises.isDurable(one.at()));
     accepted.clear();
+    beforeRestart.putAll(highestAttempts);
     flights.clear();
     repeating.clear();
     fresh.clear();

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Promises {
   private final Durability policy;
+  private final Map<List<String>, Map<Integer, Integer>> highestAttempts =
+      new ConcurrentHashMap<>();
   private final boolean exact;
   private final List<SentBatch> batchOf = new ArrayList<>();
   private final Map<String, TopicLife> topics = new HashMap<>();
@@ -392,5 +395,10 @@ public final class Promises {
   static boolean reads(String pattern, String topic) {
     return pattern.equals(topic)
         || (TopicName.isPattern(pattern) && TopicName.matches(pattern, topic));
+  }
+
+  /** Shared by the groups of one name: a crash can undo a deletion, and bring attempts back. */
+  Map<Integer, Integer> highestAttempts(String pattern, String name) {
+    return highestAttempts.computeIfAbsent(List.of(pattern, name), _ -> new HashMap<>());
   }
 }

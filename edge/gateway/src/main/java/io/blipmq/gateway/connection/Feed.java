@@ -34,9 +34,6 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
   /** Whether it is on the list of those to be polled. */
   boolean active;
 
-  /** Whether the engine knows that it can't be polled for now. */
-  boolean passed;
-
   protected Feed(FeedScheduler scheduler) {
     this.scheduler = scheduler;
   }
@@ -91,7 +88,7 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
 
   @Override
   protected final void read() {
-    passed = false;
+
     scheduler.activate(this);
   }
 
@@ -110,7 +107,7 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
   /** Writes what is there, as long as there is room. */
   final Polled poll() {
     polled = Polled.WAITS;
-    passed = false;
+
     ConsumerState consumer = consumer();
     int taken;
     try {

@@ -128,7 +128,6 @@ public final class FeedScheduler {
         }
       }
     }
-    active.forEach(FeedScheduler::pass);
   }
 
   /** Polls the next feed; false if there is none. */
@@ -146,18 +145,10 @@ public final class FeedScheduler {
         if (!blocked.contains(feed)) {
           blocked.add(feed);
         }
-        pass(feed);
       }
       case ENDED -> end(feed);
     }
     return true;
-  }
-
-  private static void pass(Feed feed) {
-    if (!feed.passed) {
-      feed.passed = true;
-      feed.consumer().pass();
-    }
   }
 
   private static void end(Feed feed) {

@@ -1,6 +1,7 @@
 package io.blipmq.gateway.frame;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.core.Broker;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Audit;
@@ -11,6 +12,7 @@ import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.Tags;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** Carries out the operations that CALL names. Runs on a virtual thread, and may block. */
 record Calls(Broker broker, Access access, Audit audit, ClientConnection connection) {
@@ -41,7 +43,8 @@ record Calls(Broker broker, Access access, Audit audit, ClientConnection connect
 
   private List<Tags> run(String operation, Tags arguments) {
     return switch (operation) {
-      case "ping" -> List.of(arguments.knowing());
+      case "group.settings" -> groupSettings(arguments.knowing());
+      case "group.alter" -> alterGroup(arguments.knowing());
       case ScheduleTags.DECLARE -> schedules().declare(arguments);
       case ScheduleTags.DELETE -> schedules().delete(arguments);
       case ScheduleTags.FIND -> schedules().find(arguments);
@@ -52,5 +55,27 @@ record Calls(Broker broker, Access access, Audit audit, ClientConnection connect
                   + operation.substring(0, Math.min(operation.length(), 100))
                   + "; upgrade it");
     };
+  }
+
+  private List<Tags> groupSettings(Tags arguments) {
+    String pattern = arguments.require("pattern");
+    access.subscribe(pattern);
+    return List.of(
+        Tags.of(broker.admin().groupSettings(pattern, arguments.require("group")).toMap()));
+  }
+
+  private List<Tags> alterGroup(Tags arguments) {
+    String pattern = arguments.require("pattern");
+    String group = arguments.require("group");
+    // A key that may subscribe sets these with its options anyway.
+    access.subscribe(pattern);
+    GroupSettings changes = GroupSettings.of(arguments.texts());
+    broker.blockingAdmin().alterGroup(pattern, group, changes);
+    audit.changed(
+        connection,
+        "group.altered",
+        pattern,
+        Map.of("group", group, "settings", changes.toMap().toString()));
+    return List.of();
   }
 }

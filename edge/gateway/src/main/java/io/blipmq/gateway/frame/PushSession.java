@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Worker;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.ChannelExecutor;
 import io.blipmq.gateway.connection.ClientConnection;
@@ -33,6 +34,7 @@ final class PushSession implements FrameSession {
   private final AdminRequests admin;
   private final FeedScheduler scheduler;
   private final Map<Integer, PushSubscription> subscriptions = new HashMap<>();
+  private final Worker worker = Worker.remote();
   private int lastSubscription;
   private boolean ended;
 
@@ -86,6 +88,7 @@ final class PushSession implements FrameSession {
         subscription.tellOfRevoked();
         recorded(correlationId, subscription, missing);
       }
+      case ClientFrame.Progress f -> progress(correlationId, f);
       case ClientFrame.Subscribe f -> subscribe(correlationId, f);
       case ClientFrame.Unsubscribe f -> unsubscribe(correlationId, f.subscription());
       case ClientFrame.Seek f -> {
@@ -146,6 +149,13 @@ final class PushSession implements FrameSession {
     ConsumerState consumer =
         services.broker().subscribe(frame.pattern(), options, subscription::ready);
     subscription.attach(consumer);
+    consumer.join(worker);
+    if (frame.reportsProgress()) {
+      consumer.expectReports();
+    }
+    if (frame.resumes() && !consumer.subscription().named()) {
+      consumer.subscription().skipLaterPartitions();
+    }
     lastSubscription = id;
     subscriptions.put(id, subscription);
     services
@@ -219,16 +229,45 @@ final class PushSession implements FrameSession {
       missing +=
           switch (frame.action()) {
             case ClientFrame.Action.GiveUp giveUp ->
-                consumer.reject(range.cursor(), from, range.to());
+                consumer.reject(range.cursor(), from, range.to(), frame.reason());
             case ClientFrame.Action.Retry retry ->
                 consumer.retry(
                     range.cursor(),
                     from,
                     range.to(),
-                    retry.delay().isPresent() ? retry.delay().get().toMillis() : -1);
+                    retry.delay().isPresent() ? retry.delay().get().toMillis() : -1,
+                    frame.reason());
           };
     }
     return missing;
+  }
+
+  /** Answered at once: the journal is not told of it. */
+  private void progress(long correlationId, ClientFrame.Progress frame) {
+    PushSubscription subscription = require(frame.subscription());
+    ConsumerState consumer = subscription.consumer();
+    consumer.alive();
+    long missing = 0;
+    switch (frame.kind()) {
+      case STARTED -> {
+        for (ClientFrame.Range range : frame.ranges()) {
+          missing += consumer.started(range.cursor(), checkedFrom(range), range.to());
+        }
+      }
+      case EXTEND -> {
+        for (ClientFrame.Range range : frame.ranges()) {
+          missing += consumer.extend(range.cursor(), checkedFrom(range), range.to(), frame.time());
+        }
+      }
+      case EXTEND_UP_TO -> consumer.extendUpTo(frame.time());
+      case RELEASE -> {
+        consumer.release();
+        subscription.tellOfRevoked();
+      }
+    }
+    if (correlationId != 0) {
+      ServerFrameEncoder.encode(outbound.buffer(), correlationId, new ServerFrame.Ok(missing));
+    }
   }
 
   private static long checkedFrom(ClientFrame.Range range) {
@@ -253,7 +292,11 @@ final class PushSession implements FrameSession {
 
   /** A delivery that can't be encoded is given up, once the poll that found it is over. */
   void undeliverable(PushSubscription subscription, int cursor, long offset) {
-    executor.execute(() -> subscription.consumer().reject(cursor, offset, offset));
+    executor.execute(() ->
+        subscription
+            .consumer()
+            .reject(
+                cursor, offset, offset, "its key or a header is too long for the native protocol"));
   }
 
   /** A server that is going down lets clients settle what they have, and sends nothing more. */
@@ -293,6 +336,10 @@ final class PushSession implements FrameSession {
   @Override
   public void closed() {
     ended = true;
+    if (!services.goingDown().get()) {
+      // A client that leaves in an orderly way has unsubscribed.
+      worker.lose();
+    }
     subscriptions.values().forEach(scheduler::remove);
     subscriptions.clear();
   }

@@ -21,6 +21,7 @@ import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.connectors.bridge.BridgeOptions;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.journal.RecoveryPolicy;
 import java.nio.file.Path;
@@ -286,6 +287,20 @@ final class ConfigKeys {
           integer(1, 24 * HOUR_MS),
           30_000,
           "The maximum delay between two attempts.");
+  static final ConfigKey<Integer> MAX_LOST_WORKERS =
+      key(
+          "delivery.max_lost_workers",
+          integer(0, 1_000_000),
+          SubscriptionSettings.DEFAULT_MAX_LOST_WORKERS,
+          "How many workers may die while they run one message alone before the broker gives up on"
+              + " it. 0 does not count lost workers.");
+  static final ConfigKey<GroupStart> NEW_GROUPS_START =
+      key(
+          "delivery.new_groups_start",
+          oneOf(GroupStart.class),
+          GroupStart.EARLIEST,
+          "Where a new group starts if its first consumer names no position: at the `earliest`"
+              + " message that the topic still has, or at the `latest`.");
   static final ConfigKey<DeadLetterPolicy> DEAD_LETTERS =
       key(
           "delivery.dead_letters",

@@ -1,6 +1,7 @@
 package io.blipmq.api.spi;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrokerSettings;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.EmbeddedOptions;
 import java.util.Optional;
@@ -12,6 +13,11 @@ import java.util.Optional;
 public interface BrokerProvider {
   /** A broker inside this process, or empty if this provider is not the embedded one. */
   default Optional<BlipMQ> open(EmbeddedOptions options) {
+    return Optional.empty();
+  }
+
+  /** Like {@link #open(EmbeddedOptions)}; empty if this provider does not support the settings. */
+  default Optional<BlipMQ> open(EmbeddedOptions options, BrokerSettings settings) {
     return Optional.empty();
   }
 

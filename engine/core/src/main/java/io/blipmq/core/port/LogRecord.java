@@ -3,6 +3,7 @@ package io.blipmq.core.port;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicOptions;
 import java.util.List;
+import java.util.Map;
 
 /**
  * One record of a {@link MessageLog}. Topics and subscriptions are numbered by the engine from 1; a
@@ -138,6 +139,9 @@ public sealed interface LogRecord {
 
   /** A named subscription delivers nothing from now on, or goes on. */
   record SubscriptionPaused(int subscription, boolean paused) implements LogRecord {}
+
+  /** The settings that a named subscription has of its own, in place of those it had before. */
+  record SubscriptionAltered(int subscription, Map<String, String> settings) implements LogRecord {}
 
   /** A named subscription is gone. */
   record SubscriptionClosed(int subscription) implements LogRecord {}

@@ -2,18 +2,44 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one consumer has in flight, oldest first, which is also the order of the ack deadlines; one
- * timer, for the oldest, serves them all. Guarded by the subscription's lock.
+ * The messages that one consumer has in flight, in the order in which their deadlines are checked;
+ * one timer, for the first, serves them all. Guarded by the subscription's lock.
+ *
+ * <p>Whatever gives a message more time only changes a field. The check then finds out the real
+ * deadline ({@link #dueNanos}) and puts the message back into the list.
  */
 final class AckDeadlines extends Timeout {
+  /** The deadline of a consumer that has none. */
+  private static final long NEVER_NANOS = Duration.ofDays(3_650).toNanos();
+
+  /** A remote listener sends a sign of life each second, so a shorter silence means nothing. */
+  private static final long MIN_SILENCE_NANOS = 5_000_000_000L;
+
   private final ConsumerState consumer;
+
+  /** Whether nothing is ever taken back. */
+  boolean disabled;
+
+  /** Whether the consumer says when it starts on a message, and that it is alive. */
+  boolean reported;
+
+  /** How long a message that has been started is kept from expiring; 0 for not at all. */
+  long extendUpToNanos;
+
+  long lastStartNanos = Long.MIN_VALUE;
+  long lastReportNanos = Long.MIN_VALUE;
+
   private @Nullable UnackedMessage oldest;
   private @Nullable UnackedMessage youngest;
   private int size;
   private boolean timed;
+  private long timerNanos;
 
   AckDeadlines(ConsumerState consumer) {
     this.consumer = consumer;
@@ -40,18 +66,73 @@ final class AckDeadlines extends Timeout {
     return youngest;
   }
 
+  /** Returns the ack deadline that applies to this consumer. */
+  long deadlineNanos() {
+    return disabled ? NEVER_NANOS : consumer.subscription.settings().ackDeadline().toNanos();
+  }
+
+  /** Returns when a message is taken back, as things stand. */
+  long dueNanos(UnackedMessage unacked) {
+    long deadline = deadlineNanos();
+    if (!unacked.started) {
+      // A buffer keeps its messages as long as its consumer gets on.
+      return Math.max(unacked.sinceNanos, lastStartNanos) + deadline;
+    }
+    long extended = unacked.sinceNanos + extendUpToNanos;
+    if (reported) {
+      extended = Math.min(extended, lastReportNanos + Math.max(deadline, MIN_SILENCE_NANOS));
+    }
+    long due = Math.max(unacked.sinceNanos + deadline, extended);
+    Long asked = unacked.history == null ? null : unacked.history.extendedToNanos;
+    return asked == null ? due : Math.max(due, asked);
+  }
+
+  /** Returns the next message whose deadline has passed, which the caller takes out; or null. */
+  @Nullable UnackedMessage overdue(long now) {
+    UnackedMessage unacked = oldest;
+    while (unacked != null && unacked.ackDeadlineNanos <= now) {
+      long due = dueNanos(unacked);
+      if (due <= now) {
+        return unacked;
+      }
+      remove(unacked);
+      unacked.ackDeadlineNanos = Math.min(due, now + deadlineNanos());
+      add(unacked);
+      unacked = oldest;
+    }
+    return null;
+  }
+
+  /** Returns a copy of the messages, in the order of their checks. */
+  List<UnackedMessage> all() {
+    List<UnackedMessage> all = new ArrayList<>(size);
+    for (UnackedMessage unacked = oldest; unacked != null; unacked = unacked.younger) {
+      all.add(unacked);
+    }
+    return all;
+  }
+
   void add(UnackedMessage unacked) {
     UnackedMessage before = youngest;
+    UnackedMessage after = null;
+    while (before != null && before.ackDeadlineNanos > unacked.ackDeadlineNanos) {
+      after = before;
+      before = before.older;
+    }
     unacked.older = before;
-    unacked.younger = null;
+    unacked.younger = after;
     if (before == null) {
       oldest = unacked;
     } else {
       before.younger = unacked;
     }
-    youngest = unacked;
+    if (after == null) {
+      youngest = unacked;
+    } else {
+      after.older = unacked;
+    }
     size++;
-    if (!timed) {
+    if (!timed || unacked.ackDeadlineNanos < timerNanos) {
       watch(unacked);
     }
   }
@@ -93,6 +174,7 @@ final class AckDeadlines extends Timeout {
 
   private void watch(UnackedMessage unacked) {
     timed = true;
+    timerNanos = unacked.ackDeadlineNanos;
     consumer.subscription.services().timers().schedule(this, unacked.ackDeadlineNanos);
   }
 }

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * pages that are read from the log.
  */
 final class Backlog {
+  /** In place of an arrival number: no message can be read now. */
+  static final long UNREADABLE = -1;
+
   private final Cursor cursor;
   private final Subscription subscription;
   private final Partition partition;
@@ -84,6 +87,38 @@ final class Backlog {
     return false;
   }
 
+  /**
+   * The arrival number of the next message. If that is {@link #UNREADABLE}, the cursor is looked at
+   * again when there is one.
+   */
+  long readableArrival() {
+    if (backlog != null && backlog.shelvedArrival != UNREADABLE) {
+      return backlog.shelvedArrival;
+    }
+    do {
+      long visible = partition.visible();
+      boolean there = position < visible && before(visible);
+      commit();
+      if (there) {
+        return walker.arrival();
+      }
+    } while (awaitMore());
+    return UNREADABLE;
+  }
+
+  /** A lower bound for the arrival of a message that cannot be read yet, if there is one. */
+  long awaitArrival() {
+    return backlog == null ? partition.awaitArrival(cursor, position) : 0;
+  }
+
+  /** Other cursors go first: gives up the page that it stands in, if pages take too much memory. */
+  void shelveIfCrowded() {
+    BacklogReader reader = backlog;
+    if (reader != null && reader.shelvedArrival == UNREADABLE && reader.isCrowded()) {
+      reader.shelve(walker.arrival());
+    }
+  }
+
   /** How many messages. */
   long count() {
     Chunk memory = chunk;
@@ -105,7 +140,8 @@ final class Backlog {
     long visible = partition.visible();
     long now = 0;
     int taken = 0;
-    while (taken < max && before(visible)) {
+    ArrivalMerge.Head head = cursor.head;
+    while (taken < max && before(visible) && (head == null || walker.arrival() <= head.limit)) {
       Message message = walker.message();
       long deadline = walker.deadlineNanos();
       if (deadline != 0 && now == 0) {
@@ -119,6 +155,10 @@ final class Backlog {
       if (message == null || expired || !wants(message)) {
         cursor.passOver(walker.offset++, expired);
         continue;
+      }
+      if (cursor.taken.restore(walker.offset, message, deadline)) {
+        walker.offset++;
+        break;
       }
       QoS qos = message.qos().min(consumer.qos);
       String key = subscription.laneKey(message);
@@ -137,7 +177,7 @@ final class Backlog {
         cursor.refused = true;
         break;
       }
-      consumer.took(message.size());
+      consumer.took(message.size(), qos);
       if (qos == QoS.AT_LEAST_ONCE) {
         cursor.taken.markInFlight(
             new UnackedMessage(cursor, walker.offset, message, deadline), consumer);

@@ -21,10 +21,18 @@ import org.jspecify.annotations.Nullable;
  * <p>A page's memory is charged when it is asked for, corrected when it has come, and given back
  * when the cursor has gone over it. Where pages take all that they may, none is read ahead. Fires
  * to try again after the disk could not be read.
+ *
+ * <p>The cursors of an {@link ArrivalMerge} all need their next message at once. Their pages are
+ * smaller the more of them are behind, and a reader gives up its turn as soon as its page has come.
  */
 final class BacklogReader extends Timeout implements MessageLog.PageListener {
   private static final Logger LOG = Logger.of(BacklogReader.class);
   private static final int SMALLEST_PAGE = 16 << 10;
+  private static final int SMALLEST_MERGED_PAGE = 1 << 10;
+
+  /** One merge plans to take one part in so many of the memory for pages. */
+  private static final int MERGE_SHARE = 4;
+
   private static final int LARGEST_PAGE = 1 << 20;
   private static final long RETRY_NANOS = 1_000_000_000;
 
@@ -34,6 +42,9 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   /** Whether it waits for its turn; for {@link BacklogScheduler}. */
   boolean queued;
+
+  /** The arrival of the next message, if its page was given up to make room. */
+  long shelvedArrival = Backlog.UNREADABLE;
 
   private @Nullable Page current;
   private @Nullable Page ahead;
@@ -73,6 +84,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
    * @return whether there was either; if not, the cursor becomes ready when a page has come
    */
   boolean goOn(ChunkWalker walker) {
+    shelvedArrival = Backlog.UNREADABLE;
     Page read = current;
     if (read != null) {
       walker.offset = Math.max(walker.offset, read.nextOffset);
@@ -129,6 +141,10 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
       return;
     }
     int bytes = Math.clamp(free / 8, SMALLEST_PAGE, LARGEST_PAGE);
+    if (cursor.head != null) {
+      long share = pages.limitBytes() / MERGE_SHARE / subscription.backlogs().readers();
+      bytes = Math.clamp(share, SMALLEST_MERGED_PAGE, bytes);
+    }
     charge(bytes);
     asked = bytes;
     partition.read(next, end, place, bytes, this);
@@ -181,6 +197,9 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     int taken = memoryBytes(page);
     charge(taken - charged);
     ahead = new Page(partition.chunks(page), page.nextOffset(), taken);
+    if (cursor.head != null) {
+      subscription.backlogs().hold(this);
+    }
     subscription.look(cursor);
   }
 
@@ -199,6 +218,23 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   /** Lets go of its pages, with nobody there to read for; goes on from here another time. */
   void rest() {
+    dropPages();
+    subscription.backlogs().want(this);
+  }
+
+  /** Whether pages take more memory than they may, and its subscription holds many of them. */
+  boolean isCrowded() {
+    MemoryBudget pages = subscription.services().pages();
+    return subscription.backlogs().holdsMany() && pages.usedBytes() > pages.limitBytes();
+  }
+
+  /** Lets go of its pages until the cursor has to deliver the message with that arrival. */
+  void shelve(long arrival) {
+    dropPages();
+    shelvedArrival = arrival;
+  }
+
+  private void dropPages() {
     cursor.rest();
     drop(current);
     drop(ahead);
@@ -208,7 +244,6 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     place = 0;
     stale = asked > 0;
     subscription.backlogs().leave(this);
-    subscription.backlogs().want(this);
   }
 
   /** Ends; a page on its way is dropped when it comes. */

@@ -15,6 +15,10 @@ final class BacklogScheduler {
 
   private final ArrayDeque<BacklogReader> waiting = new ArrayDeque<>(1);
   private final Set<BacklogReader> reading = new LinkedHashSet<>();
+
+  /** Readers of a merge that have a page, and need no turn to keep it. */
+  private final Set<BacklogReader> holding = new LinkedHashSet<>();
+
   private boolean consumers;
 
   /** Whether a reader has its turn. */
@@ -36,8 +40,25 @@ final class BacklogScheduler {
     }
   }
 
+  /** How many readers read, wait to, or hold a page. */
+  int readers() {
+    return waiting.size() + reading.size() + holding.size();
+  }
+
+  /** Whether more readers hold a page than could have a turn. */
+  boolean holdsMany() {
+    return holding.size() > MOST;
+  }
+
+  /** A reader gives up its turn and keeps its page. */
+  void hold(BacklogReader reader) {
+    leave(reader);
+    holding.add(reader);
+  }
+
   /** A reader is done for now. */
   void leave(BacklogReader reader) {
+    holding.remove(reader);
     if (reader.queued) {
       reader.queued = false;
       waiting.remove(reader);
@@ -54,6 +75,7 @@ final class BacklogScheduler {
       giveOut();
     } else {
       List.copyOf(reading).forEach(BacklogReader::rest);
+      List.copyOf(holding).forEach(BacklogReader::rest);
     }
   }
 

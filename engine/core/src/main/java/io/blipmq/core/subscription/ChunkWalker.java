@@ -50,6 +50,11 @@ final class ChunkWalker {
     return chunk.message(offset);
   }
 
+  /** The arrival number of the message here. */
+  long arrival() {
+    return chunk.arrival(offset);
+  }
+
   /** When its TTL is over; 0 for never. */
   long deadlineNanos() {
     return chunk.deadline(offset);

@@ -1,22 +1,28 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.Position;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.topic.Partition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
+// style: the protocols' one handle on a subscription; the rules are in the classes that it calls
 /**
  * One receiver attached to a subscription. It polls when it is told that there may be something, as
  * long as it has credit; each message taken costs one of it, and settling does not give it back,
@@ -40,8 +46,30 @@ public final class ConsumerState implements AutoCloseable {
 
   private volatile boolean wasRevoked;
   private final @Nullable BitSet partitions;
+
+  /** The topics that it takes from first, in this order. */
+  final List<String> priority;
+
   private volatile Supplier<String> peer = () -> "";
-  private boolean refills;
+  boolean refills;
+  private @Nullable Worker worker;
+  private @Nullable Pace pace;
+
+  /** Whether it has a suspect, and so gets nothing else. */
+  private boolean hasSuspect;
+
+  /** Whether it was refused a message because of those that it has in flight. */
+  private boolean throttled;
+
+  /** The last message in flight that a delivery at QoS 0 has followed. */
+  private @Nullable UnackedMessage beforeAtMostOnce;
+
+  /** Messages in flight that the journal has to know of before they run. */
+  private final AtomicInteger watched = new AtomicInteger();
+
+  /** Whether one of its deadlines has passed, so that its acknowledgements may be late. */
+  boolean wasOverdue;
+
   long credit;
   long creditBytes;
   boolean byBytes;
@@ -51,17 +79,14 @@ public final class ConsumerState implements AutoCloseable {
 
   private record Revocation(Cursor cursor, long offset) {}
 
-  /**
-   * Without credit.
-   *
-   * @param partitions those it reads; empty for all
-   */
-  ConsumerState(Subscription subscription, QoS qos, List<Integer> partitions, Runnable ready) {
+  /** Creates one without credit. */
+  ConsumerState(Subscription subscription, SubscribeOptions options, Runnable ready) {
     this.subscription = subscription;
-    this.qos = qos;
+    this.qos = options.qos();
     this.ready = ready;
-    this.partitions = partitions.isEmpty() ? null : new BitSet();
-    partitions.forEach(number -> Objects.requireNonNull(this.partitions).set(number));
+    this.priority = options.priority();
+    this.partitions = options.partitions().isEmpty() ? null : new BitSet();
+    options.partitions().forEach(number -> Objects.requireNonNull(this.partitions).set(number));
   }
 
   /** Whether there are partitions that it does not read. */
@@ -79,6 +104,100 @@ public final class ConsumerState implements AutoCloseable {
    */
   public void refill() {
     subscription.inside(() -> refills = true);
+  }
+
+  /** Makes it part of a worker, whose loss counts against the messages that it has. */
+  public void join(Worker whose) {
+    subscription.inside(() -> {
+      if (ended == null) {
+        worker = whose;
+        if (whose.isEmbedded()) {
+          subscription.embeddedAttached();
+        }
+      }
+    });
+  }
+
+  /** Takes nothing back from it, however long it does not answer. */
+  public void disableDeadline() {
+    subscription.inside(() -> inFlight.disabled = true);
+  }
+
+  /** Limits its messages in flight by how quickly it answers, see {@link Pace}. */
+  public void pace() {
+    subscription.inside(() -> pace = new Pace());
+  }
+
+  /** From now on a message only waits in its buffer, until it says that it has {@link #started}. */
+  public void expectReports() {
+    subscription.inside(() -> inFlight.reported = true);
+  }
+
+  /** Notes a sign of life. */
+  public void alive() {
+    subscription.inside(() -> inFlight.lastReportNanos = subscription.services().nanos());
+  }
+
+  /** Keeps each message that it has started from expiring for this long, while it is alive. */
+  public void extendUpTo(Duration limit) {
+    long nanos = limit.toDays() > 36_500 ? Duration.ofDays(36_500).toNanos() : limit.toNanos();
+    subscription.inside(() -> inFlight.extendUpToNanos = nanos);
+  }
+
+  /** Starts the ack deadline of offsets from … to; returns how many were not in flight. */
+  public int started(int cursor, long from, long to) {
+    return subscription.settle(this, cursor, from, to, Disposition.START);
+  }
+
+  /** Starts the ack deadline of these deliveries again. */
+  public void started(List<Delivery> deliveries) {
+    subscription.settle(this, deliveries, Disposition.START);
+  }
+
+  /**
+   * Keeps offsets from … to from expiring for this long; returns how many were not in flight.
+   *
+   * @throws BlipException.InvalidRequest if the time is not above zero
+   */
+  public int extend(int cursor, long from, long to, Duration time) {
+    return subscription.settle(this, cursor, from, to, Disposition.Extend.by(time));
+  }
+
+  /** Like {@link #extend(int, long, long, Duration)}, for one delivery. */
+  public int extend(Delivery delivery, Duration time) {
+    return subscription.settle(this, List.of(delivery), Disposition.Extend.by(time));
+  }
+
+  /** Returns whether it has this attempt of a message in flight. */
+  public boolean isInFlight(Delivery delivery) {
+    return subscription.isInFlight(this, delivery);
+  }
+
+  /** Returns whether a message that it has taken must not run until {@link #afterRecorded}. */
+  public boolean isWatched() {
+    return watched.get() > 0;
+  }
+
+  /**
+   * Takes back its credit, and the messages that it has not started, as if they had never been
+   * delivered. They stay if a message at QoS 0 came after one of them, which would overtake it.
+   */
+  public void release() {
+    subscription.inside(() -> {
+      credit = 0;
+      subscription.stopWaiting(this);
+      UnackedMessage followed = beforeAtMostOnce;
+      if (followed != null && !followed.started) {
+        return;
+      }
+      List<UnackedMessage> untouched = inFlight.all();
+      untouched.removeIf(unacked -> unacked.started);
+      for (UnackedMessage unacked : untouched) {
+        unacked.attempt--;
+        unacked.released = true;
+        unacked.cursor.taken.giveBackIfInFlight(unacked);
+      }
+    });
   }
 
   /** The subscription, for its name and numbers. */
@@ -133,11 +252,6 @@ public final class ConsumerState implements AutoCloseable {
     return subscription.poll(this, sink, max, true);
   }
 
-  /** It was told to poll but can't now: another consumer of the subscription may. */
-  public void pass() {
-    subscription.pass(this);
-  }
-
   /**
    * Whether something was in flight and is not any more, without this consumer's doing; the next
    * poll shows the sink what. Any thread, without a lock.
@@ -153,7 +267,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Acknowledges everything that this consumer has from a cursor up to an offset, inclusive. */
   public int acceptThrough(int cursor, long to) {
-    subscription.settle(this, cursor, 0, to, Disposition.ACCEPT);
+    subscription.settle(this, cursor, 0, to, Disposition.ACCEPT_THROUGH);
     return 0;
   }
 
@@ -163,17 +277,32 @@ public final class ConsumerState implements AutoCloseable {
    * @param delayMillis how long to wait first; negative for the retry backoff
    */
   public int retry(int cursor, long from, long to, long delayMillis) {
-    return subscription.settle(this, cursor, from, to, new Disposition.Retry(delayMillis));
+    return retry(cursor, from, to, delayMillis, "");
+  }
+
+  /** Like {@link #retry(int, long, long, long)}, with the worker's reason. */
+  public int retry(int cursor, long from, long to, long delayMillis, String reason) {
+    return subscription.settle(this, cursor, from, to, new Disposition.Retry(delayMillis, reason));
   }
 
   /** Gives up on offsets. */
   public int reject(int cursor, long from, long to) {
-    return subscription.settle(this, cursor, from, to, Disposition.REJECT);
+    return reject(cursor, from, to, "");
+  }
+
+  /** Gives up on offsets, with the worker's reason. */
+  public int reject(int cursor, long from, long to, String reason) {
+    return subscription.settle(this, cursor, from, to, new Disposition.Reject(reason));
   }
 
   /** Carries out a settlement; returns how many of its deliveries were not in flight. */
   public int settle(Settlement settlement) {
-    return subscription.settle(this, settlement);
+    return settle(settlement, "");
+  }
+
+  /** Like {@link #settle(Settlement)}, with the worker's reason for a retry or a rejection. */
+  public int settle(Settlement settlement, String reason) {
+    return subscription.settle(this, settlement, reason);
   }
 
   /** Where the subscription stands in the partitions that this consumer reads. */
@@ -209,14 +338,14 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Under the subscription's lock. */
   ConsumerStatus status() {
-    UnackedMessage oldest = inFlight.oldest();
+    long now = subscription.services().nanos();
     Duration since =
-        oldest == null
-            ? Duration.ZERO
-            : subscription
-                .settings()
-                .ackDeadline()
-                .minusNanos(oldest.ackDeadlineNanos - subscription.services().nanos());
+        Duration.ofNanos(
+            now
+                - inFlight.all().stream()
+                    .mapToLong(unacked -> unacked.sinceNanos)
+                    .min()
+                    .orElse(now));
     boolean more = byBytes && creditBytes <= 0;
     return new ConsumerStatus(peer(), more ? 0 : credit, inFlight.size(), since);
   }
@@ -226,10 +355,76 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   boolean mayTake(int bytes) {
+    if (hasSuspect || (pace != null && !pace.admits(inFlight.size(), subscription))) {
+      throttled = true;
+      return false;
+    }
     return credit > 0 && (!byBytes || creditBytes >= bytes);
   }
 
-  void took(int bytes) {
+  /** Returns whether it may take a suspect now; then it gets nothing else until that has left. */
+  boolean admitSuspect() {
+    if (worker == null) {
+      return true;
+    }
+    throttled |= inFlight.size() > 0;
+    hasSuspect = inFlight.size() == 0 && worker.admitSuspect(this);
+    return hasSuspect;
+  }
+
+  void suspectLeft() {
+    if (hasSuspect) {
+      hasSuspect = false;
+      Objects.requireNonNull(worker)
+          .suspectLeft()
+          .forEach(other -> subscription.later(other::signal));
+    }
+  }
+
+  /** Gives back what it has in flight, once it has ended. */
+  void leave() {
+    Worker whose = worker;
+    boolean lost = whose != null && whose.isLost() && subscription.countsLostWorkers();
+    List<UnackedMessage> all = inFlight.all();
+    // The last of a key first, or the earlier ones would take it back uncounted.
+    all.sort(Comparator.comparingLong(unacked -> lost ? -unacked.offset : unacked.offset));
+    for (UnackedMessage unacked : all) {
+      if (lost) {
+        unacked.cursor.taken.fail(unacked, DeadLetters.Cause.WORKER_LOST, "", 0);
+      } else {
+        unacked.cursor.taken.giveBackIfInFlight(unacked);
+      }
+    }
+    if (whose != null) {
+      whose.forget(this);
+      if (whose.isEmbedded()) {
+        subscription.embeddedLeft();
+      }
+    }
+  }
+
+  /** A message has been delivered to it. */
+  void addInFlight(UnackedMessage unacked) {
+    unacked.started = !inFlight.reported;
+    unacked.sinceNanos = subscription.services().nanos();
+    unacked.ackDeadlineNanos = unacked.sinceNanos + inFlight.deadlineNanos();
+    inFlight.add(unacked);
+    AttemptStore store = subscription.attempts();
+    if (store != null
+        && worker != null
+        && worker.isEmbedded()
+        && subscription.countsLostWorkers()
+        && store.watches(unacked)) {
+      unacked.attempts().running = true;
+      watched.incrementAndGet();
+      store.store(unacked, 0);
+    }
+  }
+
+  void took(int bytes, QoS at) {
+    if (at == QoS.AT_MOST_ONCE && inFlight.reported) {
+      beforeAtMostOnce = inFlight.youngest();
+    }
     credit--;
     creditBytes -= bytes;
   }
@@ -244,10 +439,20 @@ public final class ConsumerState implements AutoCloseable {
   /** A delivery is in flight no more. */
   void removeInFlight(UnackedMessage unacked, boolean byItself) {
     inFlight.remove(unacked);
+    if (unacked == beforeAtMostOnce) {
+      beforeAtMostOnce = null;
+    }
+    if (unacked.history != null) {
+      attemptOver(unacked, unacked.history);
+    }
     if (ended != null) {
       return;
     }
-    if (refills && credit++ == 0) {
+    if (pace != null && byItself) {
+      pace.answered(unacked, inFlight.size(), subscription);
+    }
+    if ((refills && credit++ == 0) || (throttled && credit > 0)) {
+      throttled = false;
       subscription.refilled(this);
     }
     if (!byItself) {
@@ -256,6 +461,16 @@ public final class ConsumerState implements AutoCloseable {
         wasRevoked = true;
         subscription.later(this::signal);
       }
+    }
+  }
+
+  private void attemptOver(UnackedMessage unacked, Attempts attempts) {
+    suspectLeft();
+    attempts.extendedToNanos = null;
+    if (attempts.running) {
+      attempts.running = false;
+      watched.decrementAndGet();
+      Objects.requireNonNull(subscription.attempts()).store(unacked, 0);
     }
   }
 
@@ -272,14 +487,27 @@ public final class ConsumerState implements AutoCloseable {
 
   /** What becomes of deliveries. */
   sealed interface Disposition {
-    Disposition ACCEPT = new Accept();
-    Disposition REJECT = new Reject();
+    Disposition ACCEPT = new Accept(false);
+    Disposition ACCEPT_THROUGH = new Accept(true);
+    Disposition START = new Start();
 
-    record Accept() implements Disposition {}
+    record Accept(boolean through) implements Disposition {}
 
-    record Reject() implements Disposition {}
+    record Reject(String reason) implements Disposition {}
 
-    record Retry(long delayMillis) implements Disposition {}
+    record Retry(long delayMillis, String reason) implements Disposition {}
+
+    record Start() implements Disposition {}
+
+    record Extend(long millis) implements Disposition {
+      static Extend by(Duration time) {
+        if (!time.isPositive()) {
+          throw new BlipException.InvalidRequest(
+              "an extension of " + time + "; use more than zero");
+        }
+        return new Extend(TimeUnit.MILLISECONDS.convert(time));
+      }
+    }
   }
 
   /** Learns that settlements have been recorded; called once, by any thread, must not block. */

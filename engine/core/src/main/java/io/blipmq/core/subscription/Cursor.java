@@ -68,6 +68,12 @@ public final class Cursor extends PartitionReader {
   /** Whether it is on the subscription's list of those that may have something. */
   boolean ready;
 
+  /** Whether nobody has polled it since the dispatcher's timer was set. */
+  boolean ignored;
+
+  /** Null unless its subscription delivers in the order of arrival. */
+  ArrivalMerge.@Nullable Head head;
+
   /** Whether the last delivery ended because the consumer had no room or no credit. */
   boolean refused;
 
@@ -118,6 +124,10 @@ public final class Cursor extends PartitionReader {
 
   boolean reads(String topic, int index) {
     return partitionIndex == index && topic().equals(topic);
+  }
+
+  Backlog backlog() {
+    return backlog;
   }
 
   SettledOffsets settled() {
@@ -508,6 +518,13 @@ public final class Cursor extends PartitionReader {
   }
 
   @Override
+  protected void arrived() {
+    if (head != null) {
+      head.arrived();
+    }
+  }
+
+  @Override
   protected void purged() {
     subscription.inside(this::passOverPurged);
   }
@@ -520,6 +537,11 @@ public final class Cursor extends PartitionReader {
   @Override
   protected @Nullable Chunk chunk() {
     return backlog.chunk();
+  }
+
+  @Override
+  protected boolean isCaughtUp() {
+    return subscription.within(() -> lag() == 0);
   }
 
   @Override

@@ -10,13 +10,18 @@ import io.blipmq.core.topic.ReadPosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A subscription's cursors, in the order of their numbers. Guarded by the subscription's lock. */
 final class Cursors {
   private final Subscription subscription;
   private final List<Cursor> cursors = new ArrayList<>();
+  private final IdentityHashMap<Partition, Cursor> byPartition = new IdentityHashMap<>(1);
+  private @Nullable ArrivalMerge merge;
   private int last;
   private boolean released;
 
@@ -31,8 +36,33 @@ final class Cursors {
   Cursor add(Partition partition, StartPosition start) {
     Cursor cursor = new Cursor(subscription, partition, ++last, place(partition, start));
     cursors.add(cursor);
+    byPartition.put(partition, cursor);
     subscription.services().budget().takeState(Subscription.CURSOR_BYTES);
     return cursor;
+  }
+
+  /**
+   * Puts a new cursor into the order of arrival. Only a set of filters has that order, and only
+   * from its second cursor on: what the first one has until then came before all else.
+   *
+   * @return the merge, if it begins with this cursor
+   */
+  Optional<ArrivalMerge> order(Cursor cursor) {
+    if (merge != null) {
+      merge.add(cursor);
+    } else if (cursors.size() > 1 && subscription.pattern().isEmpty()) {
+      merge = new ArrivalMerge(subscription.services().arrivals());
+      cursors.forEach(merge::add);
+      return Optional.of(merge);
+    }
+    return Optional.empty();
+  }
+
+  /** Whether none has anything left to read. */
+  boolean areCaughtUp() {
+    return merge != null
+        ? merge.isEmpty()
+        : cursors.stream().allMatch(cursor -> cursor.position() >= cursor.partition().visible());
   }
 
   /** The one that a commit is about. */
@@ -58,7 +88,11 @@ final class Cursors {
   }
 
   void remove(Cursor cursor) {
-    if (cursors.remove(cursor) && !released) {
+    if (!byPartition.remove(cursor.partition(), cursor)) {
+      return;
+    }
+    cursors.remove(indexOf(cursor.id()));
+    if (!released) {
       subscription.services().budget().takeState(-Subscription.CURSOR_BYTES);
     }
   }
@@ -72,24 +106,29 @@ final class Cursors {
   }
 
   @Nullable Cursor byId(int id) {
+    int index = indexOf(id);
+    return index < 0 ? null : cursors.get(index);
+  }
+
+  private int indexOf(int id) {
     int low = 0;
     int high = cursors.size() - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
       int found = cursors.get(middle).id();
       if (found == id) {
-        return cursors.get(middle);
+        return middle;
       } else if (found < id) {
         low = middle + 1;
       } else {
         high = middle - 1;
       }
     }
-    return null;
+    return -1;
   }
 
   List<Cursor> of(BrokerTopic topic) {
-    return cursors.stream().filter(cursor -> cursor.brokerTopic() == topic).toList();
+    return topic.partitions().stream().map(byPartition::get).filter(Objects::nonNull).toList();
   }
 
   /** By topic and partition. */
@@ -110,15 +149,10 @@ final class Cursors {
   }
 
   @Nullable Cursor of(Partition partition) {
-    for (Cursor cursor : cursors) {
-      if (cursor.partition() == partition) {
-        return cursor;
-      }
-    }
-    return null;
+    return byPartition.get(partition);
   }
 
-  private @Nullable Cursor of(String topic, int partition) {
+  @Nullable Cursor of(String topic, int partition) {
     for (Cursor cursor : cursors) {
       if (cursor.reads(topic, partition)) {
         return cursor;
@@ -128,24 +162,25 @@ final class Cursors {
   }
 
   /** Carries out a settlement; returns how many of its deliveries were not in flight. */
-  int settle(ConsumerState consumer, Settlement settlement) {
+  int settle(ConsumerState consumer, Settlement settlement, String reason) {
     return switch (settlement) {
       case Settlement.Accept accept ->
           settle(consumer, accept.deliveries(), ConsumerState.Disposition.ACCEPT);
       case Settlement.AcceptThrough(Delivery last) -> {
         Cursor cursor = of(last.topic(), last.partition());
         if (cursor != null) {
-          cursor.taken.dispose(consumer, 0, last.offset(), ConsumerState.Disposition.ACCEPT);
+          cursor.taken.dispose(
+              consumer, 0, last.offset(), ConsumerState.Disposition.ACCEPT_THROUGH);
         }
         yield 0;
       }
       case Settlement.Retry retry -> {
         long delayMillis = retry.delay().map(Duration::toMillis).orElse(-1L);
         yield settle(
-            consumer, retry.deliveries(), new ConsumerState.Disposition.Retry(delayMillis));
+            consumer, retry.deliveries(), new ConsumerState.Disposition.Retry(delayMillis, reason));
       }
       case Settlement.Reject reject ->
-          settle(consumer, reject.deliveries(), ConsumerState.Disposition.REJECT);
+          settle(consumer, reject.deliveries(), new ConsumerState.Disposition.Reject(reason));
       case Settlement.Commit commit -> {
         consumer.throwIfEnded();
         of(commit).commit(commit.offset());
@@ -154,8 +189,7 @@ final class Cursors {
     };
   }
 
-  private int settle(
-      ConsumerState consumer, List<Delivery> deliveries, ConsumerState.Disposition how) {
+  int settle(ConsumerState consumer, List<Delivery> deliveries, ConsumerState.Disposition how) {
     int missed = 0;
     Cursor cursor = null;
     for (Delivery delivery : deliveries) {
@@ -177,7 +211,10 @@ final class Cursors {
       case StartPosition.Earliest ignored -> partition.place(partition.firstKept());
       case StartPosition.Latest ignored -> partition.place(Long.MAX_VALUE);
       case StartPosition.LastCommitted ignored ->
-          partition.place(subscription.named() ? partition.firstKept() : Long.MAX_VALUE);
+          partition.place(
+              subscription.named() && !subscription.settings().newGroupsAtLatest()
+                  ? partition.firstKept()
+                  : Long.MAX_VALUE);
       case StartPosition.Offset o -> partition.place(o.offset());
       case StartPosition.Time t -> partition.placeAt(t.time().toEpochMilli());
     };

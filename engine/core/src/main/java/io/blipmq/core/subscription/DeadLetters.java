@@ -5,11 +5,13 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.Units;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 
 /**
@@ -23,8 +25,19 @@ public final class DeadLetters {
   /** What dead-letter topics begin with. */
   public static final String PREFIX = BrokerTopic.DEAD_LETTERS;
 
-  /** Why: {@code rejected} or {@code max-retries}. */
+  /**
+   * Which limit ended the attempts: {@code rejected}, {@code max-retries} or {@code worker-lost}.
+   */
   public static final String REASON = "blip-dead-reason";
+
+  /**
+   * How the last attempt ended: {@code deadline}, {@code failed}, {@code rejected} or {@code
+   * worker-lost}.
+   */
+  public static final String CAUSE = "blip-dead-cause";
+
+  /** The worker's own text, or a sentence about the deadline or the lost workers. */
+  public static final String DETAIL = "blip-dead-detail";
 
   public static final String TOPIC = "blip-dead-topic";
   public static final String PARTITION = "blip-dead-partition";
@@ -40,6 +53,48 @@ public final class DeadLetters {
   private static final String UNNAMED = "unnamed";
 
   private DeadLetters() {}
+
+  /** How an attempt ended. */
+  enum Cause {
+    DEADLINE("deadline", "max-retries"),
+    FAILED("failed", "max-retries"),
+    REJECTED("rejected", "rejected"),
+    WORKER_LOST("worker-lost", "worker-lost");
+
+    private final String text;
+    private final String reason;
+
+    Cause(String text, String reason) {
+      this.text = text;
+      this.reason = reason;
+    }
+
+    String text() {
+      return text;
+    }
+
+    /** Returns the worker's text, cut to its limit, or what the broker knows; may be empty. */
+    String detail(String given, UnackedMessage unacked) {
+      if (!given.isBlank()) {
+        int end = Math.min(given.length(), io.blipmq.api.Consumer.MAX_REASON_LENGTH);
+        return given.substring(0, Character.isHighSurrogate(given.charAt(end - 1)) ? end - 1 : end);
+      }
+      return switch (this) {
+        case DEADLINE ->
+            "the worker did not answer within "
+                + Units.text(
+                    Duration.ofMillis(
+                        (unacked.cursor.subscription.services().nanos() - unacked.sinceNanos)
+                            / 1_000_000));
+        case FAILED, REJECTED -> "";
+        case WORKER_LOST ->
+            unacked.attempts().losses
+                + " workers died while they had this message, "
+                + unacked.attempts().blames
+                + " of them while it ran alone";
+      };
+    }
+  }
 
   /** The group that a subscription's dead letters are for. */
   public static String owner(Subscription subscription) {
@@ -60,9 +115,11 @@ public final class DeadLetters {
   }
 
   /** The message as it goes to the dead-letter topic; it has no TTL any more. */
-  static Message letter(UnackedMessage unacked, String group, String reason, Instant now) {
+  static Message letter(
+      UnackedMessage unacked, String group, Cause cause, String detail, Instant now) {
     Message message = unacked.message;
-    Headers headers = headers(message.headers(), REASON, reason, TOPIC, unacked.cursor.topic());
+    Headers headers =
+        headers(message.headers(), REASON, cause.reason, TOPIC, unacked.cursor.topic());
     headers =
         headers(
             headers,
@@ -71,8 +128,9 @@ public final class DeadLetters {
             OFFSET,
             Long.toString(unacked.offset));
     headers = headers(headers, SUBSCRIPTION, group, ATTEMPTS, Integer.toString(unacked.attempt));
+    headers = detail.isEmpty() ? headers : headers(headers, DETAIL, detail);
     return message.toBuilder()
-        .headers(headers(headers, TIME, now.toString()))
+        .headers(headers(headers, TIME, now.toString(), CAUSE, cause.text))
         .ttlMillis(0)
         .delayMillis(0)
         .build();

@@ -1,34 +1,61 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.core.timer.Timeout;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Whose turn it is in a subscription. Guarded by its lock.
  *
  * <p>{@code ready} has the cursors that may have something for any consumer, {@code waiting} the
  * consumers that have credit and found nothing. A cursor that becomes ready takes one consumer out
- * of {@code waiting} and tells it; a consumer whose poll leaves something behind tells the next
- * one. So no message waits for a busy consumer while another is idle, and a message usually wakes
- * only one. What a key binds to one consumer is in that one's {@code owed}.
+ * of {@code waiting} and signals it, and so does each poll that leaves something behind. What a key
+ * binds to one consumer is in that one's {@code owed}.
+ *
+ * <p>A consumer that is signalled owes nothing: it may poll late, or never. While a cursor is ready
+ * beside a waiting consumer, a timer runs. Each millisecond in which nobody has polled that cursor,
+ * it signals further consumers, twice as many each time. So a message usually wakes one consumer,
+ * however many are idle, and an ignored signal costs a millisecond or two.
  */
-final class Dispatcher {
+final class Dispatcher extends Timeout {
+  private static final long PATIENCE_NANOS = 1_000_000;
+
+  private final Subscription subscription;
   private final DeferringLock lock;
   private final ArrayDeque<Cursor> ready = new ArrayDeque<>(1);
   private final Set<ConsumerState> waiting = new LinkedHashSet<>();
+
+  /** Stands in for {@code ready} where cursors deliver in the order of arrival. */
+  private @Nullable ArrivalMerge merge;
+
   private boolean lingers;
   private boolean paused;
 
-  Dispatcher(DeferringLock lock) {
+  private boolean timed;
+
+  /** How many consumers the timer signals next. */
+  private int burst = 1;
+
+  Dispatcher(Subscription subscription, DeferringLock lock) {
+    this.subscription = subscription;
     this.lock = lock;
   }
 
   /** Whether the only consumer will poll again: then cursors stay ready, and nothing wakes them. */
   void linger(boolean comesBack) {
     lingers = comesBack;
+  }
+
+  /** From now on delivers in the order of arrival; the merge has all cursors. */
+  void merge(ArrivalMerge ordered) {
+    merge = ordered;
+    ready.clear();
   }
 
   boolean isPaused() {
@@ -44,18 +71,6 @@ final class Dispatcher {
     }
   }
 
-  /**
-   * The one that was told is busy. All at once: if each told the next, the stack could overflow.
-   */
-  void tellOthers() {
-    if (!waiting.isEmpty() && !paused) {
-      for (ConsumerState next : waiting.stream().filter(this::isReadyFor).toList()) {
-        waiting.remove(next);
-        lock.later(next::signal);
-      }
-    }
-  }
-
   /** Gives a consumer what it may have now. */
   int poll(ConsumerState consumer, DeliverySink sink, int max) {
     if (paused) {
@@ -63,8 +78,12 @@ final class Dispatcher {
       return 0;
     }
     waiting.remove(consumer);
-    int taken = pollOwed(consumer, sink, max);
-    taken += pollReady(consumer, sink, max - taken);
+    int taken = 0;
+    for (int i = 0; i < consumer.priority.size(); i++) {
+      taken += pollReady(consumer, sink, max - taken, consumer.priority.get(i));
+    }
+    taken += pollOwed(consumer, sink, max - taken);
+    taken += pollReady(consumer, sink, max - taken, null);
     if (!consumer.owed.isEmpty()) {
       // What came back was delivered with the rest of its key, and is owed no more.
       consumer.owed.removeIf(cursor -> !cursor.taken.hasOwned(consumer));
@@ -90,29 +109,41 @@ final class Dispatcher {
   /**
    * Cursors take turns, until none has anything. What comes after a cursor was looked at must be
    * found here: its consumer is not on the list of those that wait, and nobody else would tell it.
+   *
+   * @param topic the only topic to take from; null for all
    */
-  private int pollReady(ConsumerState consumer, DeliverySink sink, int max) {
-    if (!consumer.isChoosy()) {
-      return pollReady(consumer, sink, max, List.of());
+  private int pollReady(
+      ConsumerState consumer, DeliverySink sink, int max, @Nullable String topic) {
+    if (merge != null) {
+      return merge.deliver(consumer, sink, max);
+    }
+    if (!consumer.isChoosy() && topic == null) {
+      return pollReady(consumer, sink, max, null, List.of());
     }
     List<Cursor> others = new ArrayList<>();
-    int taken = pollReady(consumer, sink, max, others);
+    int taken = pollReady(consumer, sink, max, topic, others);
     ready.addAll(others);
     return taken;
   }
 
   /** The same; what the consumer does not read is put aside. */
-  private int pollReady(ConsumerState consumer, DeliverySink sink, int max, List<Cursor> others) {
+  private int pollReady(
+      ConsumerState consumer,
+      DeliverySink sink,
+      int max,
+      @Nullable String topic,
+      List<Cursor> others) {
     int taken = 0;
     int turns = ready.size();
     // Turns end the loop only for a consumer that lingers, whose empty cursors stay ready.
     while (taken < max && !ready.isEmpty() && (turns > 0 || !lingers)) {
       Cursor cursor = ready.removeFirst();
-      if (!consumer.reads(cursor.partition())) {
+      if (!consumer.reads(cursor.partition()) || (topic != null && !topic.equals(cursor.topic()))) {
         others.add(cursor);
         continue;
       }
       cursor.ready = false;
+      cursor.ignored = false;
       int got = cursor.deliver(consumer, sink, max - taken);
       taken += got;
       boolean more = cursor.hasMore() || (!lingers && cursor.awaitMore());
@@ -138,7 +169,10 @@ final class Dispatcher {
    * what comes next. Whatever moves a cursor, or changes what it has, ends here.
    */
   void look(Cursor cursor) {
-    if (!cursor.ready && (cursor.hasMore() || cursor.awaitMore())) {
+    if (merge != null) {
+      merge.look(cursor);
+      tellNext();
+    } else if (!cursor.ready && (cursor.hasMore() || cursor.awaitMore())) {
       cursor.ready = true;
       ready.addLast(cursor);
       tellNext();
@@ -162,8 +196,8 @@ final class Dispatcher {
     }
   }
 
-  /** A consumer can't take anything now, or is gone. */
-  void pass(ConsumerState consumer) {
+  /** A consumer has no credit any more, or is gone. */
+  void stopWaiting(ConsumerState consumer) {
     waiting.remove(consumer);
     tellNext();
   }
@@ -172,10 +206,17 @@ final class Dispatcher {
   void forget(Cursor cursor) {
     ready.remove(cursor);
     cursor.ready = true;
+    if (merge != null) {
+      merge.forget(cursor);
+      tellNext();
+    }
   }
 
   /** Whether a cursor is ready that the consumer reads. */
   private boolean isReadyFor(ConsumerState consumer) {
+    if (merge != null) {
+      return merge.isReady();
+    }
     if (!consumer.isChoosy()) {
       return !ready.isEmpty();
     }
@@ -188,15 +229,55 @@ final class Dispatcher {
   }
 
   private void tellNext() {
-    if (ready.isEmpty() || paused) {
+    if ((ready.isEmpty() && merge == null) || waiting.isEmpty() || paused) {
       return;
     }
-    for (ConsumerState next : waiting) {
-      if (isReadyFor(next)) {
-        waiting.remove(next);
+    signal(this::isReadyFor, 1);
+    watch();
+  }
+
+  /** Signals the first waiting consumers that the predicate accepts. */
+  private void signal(Predicate<ConsumerState> wanted, int count) {
+    // A clock that stands runs no timer, and an embedded consumer need not be receiving.
+    boolean standing = subscription.services().environment().manual();
+    int left = count;
+    for (Iterator<ConsumerState> each = waiting.iterator(); left > 0 && each.hasNext(); ) {
+      ConsumerState next = each.next();
+      if (wanted.test(next)) {
+        each.remove();
         lock.later(next::signal);
-        return;
+        left -= standing && next.refills ? 0 : 1;
       }
     }
+  }
+
+  /** Keeps the timer running while a waiting consumer could have something. */
+  private void watch() {
+    if (!timed && !paused && !ready.isEmpty() && waiting.stream().anyMatch(this::isReadyFor)) {
+      timed = true;
+      ready.forEach(cursor -> cursor.ignored = true);
+      subscription
+          .services()
+          .timers()
+          .schedule(this, subscription.services().nanos() + PATIENCE_NANOS);
+    }
+  }
+
+  @Override
+  protected void fire() {
+    subscription.inside(() -> {
+      timed = false;
+      List<Cursor> ignored =
+          paused ? List.of() : ready.stream().filter(cursor -> cursor.ignored).toList();
+      if (ignored.isEmpty()) {
+        burst = 1;
+      } else {
+        signal(
+            consumer -> ignored.stream().anyMatch(cursor -> consumer.reads(cursor.partition())),
+            burst);
+        burst = Math.min(2 * burst, waiting.size() + 1);
+      }
+      watch();
+    });
   }
 }

@@ -41,7 +41,7 @@ final class KeyLanes {
         ? 0
         : lanes.values().stream()
             .flatMap(lane -> lane.pending.stream())
-            .filter(unacked -> unacked.attempt == 0)
+            .filter(unacked -> !unacked.delivered)
             .count();
   }
 
@@ -113,6 +113,12 @@ final class KeyLanes {
       lane.waiting++;
     }
     attach(lane);
+  }
+
+  /** An entry waits, without having been in flight; its key waits with it. */
+  void await(UnackedMessage unacked, String key) {
+    unacked.lane = lanes.computeIfAbsent(key, Lane::new);
+    leave(unacked, true);
   }
 
   /** An entry that waited does so no more. */

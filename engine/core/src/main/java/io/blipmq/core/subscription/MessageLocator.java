@@ -4,6 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.subscription.MessageStatus.Reason;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,13 +34,17 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
 
   private MessageStatus taken(UnackedMessage unacked) {
     long now = cursor.subscription.services().nanos();
-    Duration left = Duration.ofNanos(Math.max(0, unacked.ackDeadlineNanos - now));
+    long due =
+        unacked.state == UnackedMessage.State.IN_FLIGHT
+            ? Objects.requireNonNull(unacked.consumer).inFlight.dueNanos(unacked)
+            : unacked.ackDeadlineNanos;
+    Duration left = Duration.ofNanos(Math.max(0, due - now));
     return switch (unacked.state) {
       case IN_FLIGHT ->
           new MessageStatus.InFlight(
               peer(unacked.consumer),
               unacked.attempt,
-              cursor.subscription.settings().ackDeadline().minus(left),
+              Duration.ofNanos(now - unacked.sinceNanos),
               left);
       case WAITING -> new MessageStatus.Waiting(unacked.attempt, left);
       case DEAD -> new MessageStatus.GivenUp(unacked.attempt);

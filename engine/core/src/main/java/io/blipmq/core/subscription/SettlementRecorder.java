@@ -106,7 +106,11 @@ final class SettlementRecorder implements MessageLog.AppendListener {
           subscription.later(() -> tell(listener, why));
         }
         now.clear();
-        if (why == null) {
+        if (why == null && changed.isEmpty()) {
+          // What these waited for has gone with its topic.
+          next.forEach(listener -> subscription.later(listener::recorded));
+          next.clear();
+        } else if (why == null) {
           flush();
         } else {
           written.forEach(cursor -> cursor.settled().wholeIsDue());

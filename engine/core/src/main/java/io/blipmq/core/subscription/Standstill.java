@@ -21,14 +21,13 @@ final class Standstill {
     this.aloneSinceNanos = subscription.services().nanos();
   }
 
-  /** A consumer has said what becomes of something, or is new. */
+  /** A consumer has said what becomes of something. */
   void end() {
     stuck = false;
   }
 
   /** A consumer has gone. */
   void left(boolean wasLast) {
-    stuck = false;
     if (wasLast) {
       aloneSinceNanos = subscription.services().nanos();
     }
@@ -38,12 +37,8 @@ final class Standstill {
   void deadlinePassed(UnackedMessage unacked) {
     if (!stuck) {
       stuck = true;
-      stuckSinceNanos = deliveredNanos(unacked);
+      stuckSinceNanos = unacked.sinceNanos;
     }
-  }
-
-  private long deliveredNanos(UnackedMessage unacked) {
-    return unacked.ackDeadlineNanos - subscription.settings().ackDeadline().toNanos();
   }
 
   Progress progress(List<Cursor> cursors, List<ConsumerState> consumers) {
@@ -56,29 +51,33 @@ final class Standstill {
     for (ConsumerState consumer : consumers) {
       inFlight += consumer.inFlight.size();
     }
+    // A receiver over HTTP is attached only now and then, and stays stuck in between.
+    boolean abandoned =
+        lag == 0 || (consumers.isEmpty() && now - aloneSinceNanos >= MOST.toNanos());
+    stuck &= !abandoned;
     return new Progress(
         consumers.size(),
         lag,
         inFlight,
         consumers.isEmpty() ? Duration.ofNanos(now - aloneSinceNanos) : Duration.ZERO,
-        consumers.isEmpty() || lag == 0 ? Duration.ZERO : stuck(now, lag > inFlight, consumers));
+        abandoned ? Duration.ZERO : stuck(now, lag > inFlight, consumers));
   }
 
   private Duration stuck(long now, boolean moreWaits, List<ConsumerState> consumers) {
     if (stuck) {
       return Duration.ofNanos(now - stuckSinceNanos);
     }
-    if (!moreWaits || subscription.settings().ackDeadline().compareTo(Duration.ofDays(1)) < 0) {
+    if (!moreWaits || consumers.isEmpty()) {
       return Duration.ZERO;
     }
     Duration shortest = Duration.ofNanos(Long.MAX_VALUE);
     for (ConsumerState consumer : consumers) {
       // What is settled makes room for more: if there is none, nothing has been.
       UnackedMessage last = consumer.inFlight.youngest();
-      if (last == null) {
+      if (last == null || consumer.inFlight.deadlineNanos() < Duration.ofDays(1).toNanos()) {
         return Duration.ZERO;
       }
-      Duration since = Duration.ofNanos(now - deliveredNanos(last));
+      Duration since = Duration.ofNanos(now - last.sinceNanos);
       shortest = since.compareTo(shortest) < 0 ? since : shortest;
     }
     return shortest.compareTo(MOST) < 0 ? Duration.ZERO : shortest;

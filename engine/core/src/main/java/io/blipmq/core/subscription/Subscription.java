@@ -1,6 +1,8 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.Position;
 import io.blipmq.api.Settlement;
@@ -9,6 +11,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Partition;
@@ -41,13 +44,24 @@ public final class Subscription {
   private final EngineServices services;
   private final DeadLetterPublisher deadLetters;
   private final DeferringLock lock = new DeferringLock();
-  private final Dispatcher dispatcher = new Dispatcher(lock);
+  private final Dispatcher dispatcher = new Dispatcher(this, lock);
   private final BacklogScheduler backlogs = new BacklogScheduler();
   private final Cursors cursors = new Cursors(this);
   private final List<ConsumerState> consumers = new ArrayList<>();
   private final Standstill standstill;
   private final @Nullable SettlementRecorder recorder;
+  private @Nullable AttemptStore attempts;
+  private @Nullable FailureLog failureLog;
+
+  /** The settings in force: {@code defaults}, with {@code own} in their place. */
   private volatile SubscriptionSettings settings;
+
+  private SubscriptionSettings defaults;
+  private volatile GroupSettings own = GroupSettings.unchanged();
+
+  /** Messages of the current poll that were counted when they were first delivered. */
+  private int deliveredAgain;
+
   private MessageFilter filter;
   private List<Integer> partitions = List.of();
   private @Nullable BlipException ended;
@@ -60,6 +74,7 @@ public final class Subscription {
       DeadLetterPublisher deadLetters) {
     this.identity = identity;
     this.settings = settings;
+    this.defaults = settings;
     this.filter = MessageFilter.parse(identity.filter());
     this.services = services;
     this.deadLetters = deadLetters;
@@ -104,25 +119,90 @@ public final class Subscription {
     return settings;
   }
 
+  /** Returns the settings that it has of its own. */
+  public GroupSettings ownSettings() {
+    return own;
+  }
+
+  /** Returns its own settings, and the broker's defaults for the rest. */
+  public GroupSettings settingsInForce() {
+    SubscriptionSettings now = settings;
+    return GroupSettings.unchanged()
+        .withAckDeadline(now.ackDeadline())
+        .withMaxRetries(now.maxRetries())
+        .withRetryBackoff(now.retryBackoff())
+        .withMaxLostWorkers(now.maxLostWorkers());
+  }
+
+  /** Replaces its own settings; they apply at once. */
+  public void alter(GroupSettings replacement) {
+    inside(() -> {
+      own = replacement;
+      settings = defaults.with(replacement);
+    });
+  }
+
+  /** Keeps the attempts of failed messages in a table, if it is a group with a journal. */
+  public void storeAttemptsIn(Table table) {
+    inside(
+        () -> attempts = durable() && !pattern().isEmpty() ? new AttemptStore(this, table) : null);
+  }
+
+  @Nullable AttemptStore attempts() {
+    return attempts;
+  }
+
+  /** A cursor has moved or is gone; a shutdown keeps the attempts for the next start. */
+  void forgetAttempts(Cursor cursor) {
+    if (attempts != null && !isRecovering() && !(ended instanceof BlipException.ShuttingDown)) {
+      attempts.forget(cursor);
+    }
+  }
+
+  boolean countsLostWorkers() {
+    return named() && settings.maxLostWorkers() > 0;
+  }
+
+  void embeddedAttached() {
+    if (attempts != null) {
+      attempts.embeddedAttached();
+      // A record that the consumer can wait for.
+      cursors.all().stream().limit(1).forEach(this::changed);
+    }
+  }
+
+  void embeddedLeft() {
+    if (attempts != null) {
+      attempts.embeddedLeft();
+    }
+  }
+
+  FailureLog failureLog() {
+    if (failureLog == null) {
+      failureLog = new FailureLog(this);
+    }
+    return failureLog;
+  }
+
   // ---- consumers
 
   /** Attaches a consumer; the first one of a subscription without any sets how it behaves. */
   public ConsumerState attach(
       SubscribeOptions options, SubscriptionSettings wanted, Runnable signal) {
     MessageFilter parsed = MessageFilter.parse(options.filter());
-    ConsumerState consumer = new ConsumerState(this, options.qos(), options.partitions(), signal);
+    ConsumerState consumer = new ConsumerState(this, options, signal);
     inside(() -> {
       if (ended != null) {
         throw ended;
       }
       services.budget().take(CONSUMER_BYTES);
       if (consumers.isEmpty()) {
-        settings = wanted;
+        defaults = wanted;
+        settings = wanted.with(own);
         filter = parsed;
         cursors.all().forEach(Cursor::limitChanged);
       }
       consumers.add(consumer);
-      standstill.end();
       backlogs.consumers(true);
     });
     return consumer;
@@ -160,7 +240,8 @@ public final class Subscription {
       dispatcher.linger(lingers && consumers.size() == 1 && cursors.all().size() <= MOST_LINGERING);
       int taken = consumer.ended == null ? dispatcher.poll(consumer, sink, max) : 0;
       if (taken > 0) {
-        services.tally().delivered(taken);
+        services.tally().delivered(taken - deliveredAgain);
+        deliveredAgain = 0;
       }
       flush();
       return taken;
@@ -169,13 +250,17 @@ public final class Subscription {
     }
   }
 
-  /** A consumer was told to poll, and may not do so for long: the others are told too. */
-  public void tellOthers() {
-    inside(dispatcher::tellOthers);
+  void deliveredAgain() {
+    deliveredAgain++;
   }
 
-  void pass(ConsumerState consumer) {
-    inside(() -> dispatcher.pass(consumer));
+  void stopWaiting(ConsumerState consumer) {
+    dispatcher.stopWaiting(consumer);
+  }
+
+  /** Returns its lag divided among its consumers; the lock is held. */
+  long lagPerConsumer() {
+    return lag() / Math.max(1, consumers.size());
   }
 
   /** Detaches a consumer and gives back what it has not settled. */
@@ -188,13 +273,9 @@ public final class Subscription {
       consumers.remove(consumer);
       standstill.left(consumers.isEmpty());
       services.budget().release(CONSUMER_BYTES);
-      dispatcher.pass(consumer);
+      dispatcher.stopWaiting(consumer);
       services.timers().cancel(consumer.inFlight);
-      UnackedMessage unacked = consumer.inFlight.oldest();
-      while (unacked != null) {
-        unacked.cursor.taken.giveBack(unacked, false, 0, false);
-        unacked = consumer.inFlight.oldest();
-      }
+      consumer.leave();
       consumer.owed.clear();
       backlogs.consumers(!consumers.isEmpty());
       lock.later(consumer::signal);
@@ -239,12 +320,50 @@ public final class Subscription {
       int done = cursor == null ? 0 : cursor.taken.dispose(consumer, from, to, how);
       long span = to - from;
       long asked = span < 0 || span >= Integer.MAX_VALUE ? Integer.MAX_VALUE : span + 1;
-      return (int) (Math.max(asked, done) - done);
+      int missed = (int) (Math.max(asked, done) - done);
+      return ConsumerState.Disposition.ACCEPT.equals(how) ? missedAcks(consumer, missed) : missed;
     });
   }
 
-  int settle(ConsumerState consumer, Settlement settlement) {
-    return within(() -> cursors.settle(consumer, settlement));
+  int settle(ConsumerState consumer, Settlement settlement, String reason) {
+    return within(() -> {
+      int missed = cursors.settle(consumer, settlement, reason);
+      return settlement instanceof Settlement.Accept ? missedAcks(consumer, missed) : missed;
+    });
+  }
+
+  int settle(ConsumerState consumer, List<Delivery> deliveries, ConsumerState.Disposition how) {
+    return within(() -> cursors.settle(consumer, deliveries, how));
+  }
+
+  private int missedAcks(ConsumerState consumer, int missed) {
+    if (missed > 0 && consumer.wasOverdue) {
+      failureLog().lateAcknowledgement(false);
+    }
+    return missed;
+  }
+
+  /**
+   * Acknowledges a message for a consumer that is gone, if its ack deadline has passed and no other
+   * consumer has it. Returns whether it did.
+   */
+  public boolean acceptLate(String topic, int partition, long offset) {
+    return within(() -> {
+      Cursor cursor = cursors.of(topic, partition);
+      boolean settled = cursor != null && cursor.taken.acceptLate(offset);
+      if (!settled) {
+        failureLog().lateAcknowledgement(false);
+      }
+      return settled;
+    });
+  }
+
+  boolean isInFlight(ConsumerState consumer, Delivery delivery) {
+    return within(() -> {
+      Cursor cursor = cursors.of(delivery.topic(), delivery.partition());
+      return cursor != null
+          && cursor.taken.isInFlight(consumer, delivery.offset(), delivery.attempt());
+    });
   }
 
   /** Where it stands in the partitions that a consumer reads. */
@@ -258,18 +377,19 @@ public final class Subscription {
   void ackDeadlinePassed(ConsumerState consumer) {
     inside(() -> {
       long now = services.nanos();
-      UnackedMessage unacked = consumer.inFlight.oldest();
-      while (unacked != null && unacked.ackDeadlineNanos <= now) {
+      UnackedMessage unacked = consumer.inFlight.overdue(now);
+      while (unacked != null) {
         standstill.deadlinePassed(unacked);
-        unacked.cursor.taken.giveBack(unacked, true, -1, false);
-        unacked = consumer.inFlight.oldest();
+        if (unacked.started) {
+          consumer.wasOverdue = true;
+          unacked.cursor.taken.fail(unacked, DeadLetters.Cause.DEADLINE, "", -1);
+        } else {
+          unacked.cursor.taken.giveBackIfInFlight(unacked);
+        }
+        unacked = consumer.inFlight.overdue(now);
       }
       consumer.inFlight.rewatch();
     });
-  }
-
-  long ackDeadlineFromNow() {
-    return services.nanos() + settings.ackDeadline().toNanos();
   }
 
   long backoffNanos(int failures) {
@@ -306,10 +426,10 @@ public final class Subscription {
     });
   }
 
-  void sendDeadLetter(UnackedMessage unacked, String reason) {
+  void sendDeadLetter(UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
     String owner = DeadLetters.owner(this);
     Message letter =
-        DeadLetters.letter(unacked, owner, reason, services.environment().wall().instant());
+        DeadLetters.letter(unacked, owner, cause, detail, services.environment().wall().instant());
     String topic = DeadLetters.topic(unacked.cursor.topic(), owner);
     lock.later(() -> deadLetters.send(topic, letter, new DeadLetters.Sent(unacked)));
   }
@@ -325,6 +445,7 @@ public final class Subscription {
       for (Partition partition : topic.partitions()) {
         if (ended == null && (partitions.isEmpty() || partitions.contains(partition.index()))) {
           Cursor cursor = cursors.add(partition, start);
+          cursors.order(cursor).ifPresent(this::beginMerge);
           changed(cursor);
           partition.follow(cursor, settings.holdsPublishersBack());
           cursor.followed();
@@ -332,6 +453,24 @@ public final class Subscription {
         }
       }
     });
+  }
+
+  private void beginMerge(ArrivalMerge merge) {
+    dispatcher.merge(merge);
+    look(cursors.all().getFirst());
+  }
+
+  /** The offset that it reads next in a partition; negative if it does not read that one. */
+  public long position(Partition partition) {
+    return within(() -> {
+      Cursor cursor = cursors.of(partition);
+      return cursor == null ? -1 : cursor.position();
+    });
+  }
+
+  /** Whether it has read everything that its topics have. */
+  public boolean isCaughtUp() {
+    return within(cursors::areCaughtUp);
   }
 
   /** Takes the cursors of a topic away; what is in flight from there is forgotten. */
@@ -387,6 +526,14 @@ public final class Subscription {
     return within(() -> cursors.require(partition).settled().missing(from, to));
   }
 
+  /** Moves the cursors of all partitions but the first to the latest message. */
+  public void skipLaterPartitions() {
+    inside(() ->
+        cursors.all().stream()
+            .filter(cursor -> cursor.partitionIndex() > 0)
+            .forEach(cursor -> cursor.seek(new StartPosition.Latest())));
+  }
+
   /** Moves every cursor; what is in flight is forgotten. */
   public void seek(StartPosition position) {
     inside(() -> cursors.seek(position));
@@ -431,6 +578,9 @@ public final class Subscription {
           cursors.all().forEach(Cursor::recovered);
         }
         recorder.pause(reading);
+        if (!reading && attempts != null) {
+          attempts.load(cursors.all());
+        }
         cursors.all().forEach(this::look);
       });
     }
@@ -502,7 +652,7 @@ public final class Subscription {
 
   /** What it has done on one topic, and where it stands there. */
   public SubscriptionStats stats(BrokerTopic topic) {
-    return within(() -> new SubscriptionReport(this, cursors.all(), consumers).of(topic));
+    return within(() -> new SubscriptionReport(this, cursors.of(topic), consumers).of(topic));
   }
 
   /** Messages that are not settled, those in flight included. */
@@ -512,7 +662,8 @@ public final class Subscription {
 
   /** What segments of the log take that it holds back with messages of a topic. */
   public long pinnedBytes(BrokerTopic topic) {
-    return within(() -> new SubscriptionReport(this, cursors.all(), consumers).pinnedBytes(topic));
+    return within(
+        () -> new SubscriptionReport(this, cursors.of(topic), consumers).pinnedBytes(topic));
   }
 
   /** Whether it holds back a segment of the log, as far as that is known. */

@@ -1,9 +1,11 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * What a subscription does, with the broker's defaults filled in.
@@ -11,6 +13,8 @@ import java.time.Duration;
  * @param capacity messages it may fall behind in memory
  * @param maxRetries attempts after the first before a message is given up
  * @param deadLetters whether what is given up goes to the dead-letter topic, else it is discarded
+ * @param maxLostWorkers workers that one message may kill before it is given up; 0 for no limit
+ * @param newGroupsAtLatest whether a new group that names no position starts at the latest message
  */
 public record SubscriptionSettings(
     int capacity,
@@ -19,30 +23,83 @@ public record SubscriptionSettings(
     int maxRetries,
     Duration retryBackoff,
     Duration retryBackoffMax,
-    boolean deadLetters) {
+    boolean deadLetters,
+    int maxLostWorkers,
+    boolean newGroupsAtLatest) {
+  /** The workers that one message may kill, unless configured. */
+  public static final int DEFAULT_MAX_LOST_WORKERS = 3;
 
-  /** What the options ask for, these defaults for the rest. */
-  public SubscriptionSettings with(SubscribeOptions options) {
-    return new SubscriptionSettings(
-        options.capacity() == 0 ? capacity : options.capacity(),
-        options.overflow().orElse(overflow),
-        options.ackDeadline().isZero() ? ackDeadline : options.ackDeadline(),
-        options.maxRetries() < 0 ? maxRetries : options.maxRetries(),
-        options.retryBackoff().isZero() ? retryBackoff : options.retryBackoff(),
-        retryBackoffMax,
-        deadLetters);
-  }
-
-  /** What a topic asks of its subscriptions, these defaults for the rest. */
-  public SubscriptionSettings with(TopicOptions options) {
-    return new SubscriptionSettings(
-        options.capacity() == 0 ? capacity : options.capacity(),
-        options.overflow().orElse(overflow),
+  /** Creates settings with the defaults for lost workers and new groups. */
+  // style: the record's components but the last two
+  public SubscriptionSettings(
+      int capacity,
+      OverflowPolicy overflow,
+      Duration ackDeadline,
+      int maxRetries,
+      Duration retryBackoff,
+      Duration retryBackoffMax,
+      boolean deadLetters) {
+    this(
+        capacity,
+        overflow,
         ackDeadline,
         maxRetries,
         retryBackoff,
         retryBackoffMax,
-        deadLetters);
+        deadLetters,
+        DEFAULT_MAX_LOST_WORKERS,
+        false);
+  }
+
+  /** Returns these settings with the capacity and the overflow policy of a consumer. */
+  public SubscriptionSettings with(SubscribeOptions options) {
+    return with(options.capacity(), options.overflow());
+  }
+
+  /** Returns these settings with the capacity and the overflow policy of a topic. */
+  public SubscriptionSettings with(TopicOptions options) {
+    return with(options.capacity(), options.overflow());
+  }
+
+  private SubscriptionSettings with(int ownCapacity, Optional<OverflowPolicy> ownOverflow) {
+    return new SubscriptionSettings(
+        ownCapacity == 0 ? capacity : ownCapacity,
+        ownOverflow.orElse(overflow),
+        ackDeadline,
+        maxRetries,
+        retryBackoff,
+        retryBackoffMax,
+        deadLetters,
+        maxLostWorkers,
+        newGroupsAtLatest);
+  }
+
+  /** Returns these settings with those that a group has of its own. */
+  public SubscriptionSettings with(GroupSettings own) {
+    return new SubscriptionSettings(
+        capacity,
+        overflow,
+        own.ackDeadline().orElse(ackDeadline),
+        own.maxRetries().orElse(maxRetries),
+        own.retryBackoff().orElse(retryBackoff),
+        retryBackoffMax,
+        deadLetters,
+        own.maxLostWorkers().orElse(maxLostWorkers),
+        newGroupsAtLatest);
+  }
+
+  /** Returns these settings with another start for new groups. */
+  public SubscriptionSettings withNewGroupsAtLatest(boolean latest) {
+    return new SubscriptionSettings(
+        capacity,
+        overflow,
+        ackDeadline,
+        maxRetries,
+        retryBackoff,
+        retryBackoffMax,
+        deadLetters,
+        maxLostWorkers,
+        latest);
   }
 
   /** Whether publishers wait or fail while the subscription is full. */
@@ -58,6 +115,8 @@ public record SubscriptionSettings(
    */
   long backoffNanos(int failures, double random) {
     double wait = (double) retryBackoff.toNanos() * Math.pow(2, Math.min(failures - 1, 62));
-    return (long) (Math.min(wait, (double) retryBackoffMax.toNanos()) * (1 + random / 5));
+    return (long)
+        (Math.min(wait, (double) Math.max(retryBackoffMax.toNanos(), retryBackoff.toNanos()))
+            * (1 + random / 5));
   }
 }

@@ -34,8 +34,20 @@ final class UnackedMessage extends Timeout {
   /** How often it was delivered. */
   int attempt;
 
-  /** How often it came back because a consumer failed; what maxRetries counts. */
-  int failures;
+  /** Whether it was ever delivered, and so is among its cursor's unsettled messages. */
+  boolean delivered;
+
+  /** Whether its consumer gave it back untouched, so that the next delivery is not a new one. */
+  boolean released;
+
+  /** Whether its consumer is working on it; false while it waits in the consumer's buffer. */
+  boolean started;
+
+  /** When it was delivered, or when its consumer started on it. */
+  long sinceNanos;
+
+  /** Null as long as nothing has gone wrong. */
+  @Nullable Attempts history;
 
   /** Who has it or had it last. */
   @Nullable ConsumerState consumer;
@@ -43,7 +55,7 @@ final class UnackedMessage extends Timeout {
   /** The lane of its key, if it has one. */
   @Nullable Lane lane;
 
-  /** When it comes back from its consumer, or from its backoff. */
+  /** When its ack deadline is checked next, or when its backoff is over. */
   long ackDeadlineNanos;
 
   @Nullable UnackedMessage older;
@@ -54,6 +66,21 @@ final class UnackedMessage extends Timeout {
     this.offset = offset;
     this.message = message;
     this.deadlineNanos = deadlineNanos;
+  }
+
+  Attempts attempts() {
+    if (history == null) {
+      history = new Attempts();
+    }
+    return history;
+  }
+
+  int failures() {
+    return history == null ? 0 : history.failures;
+  }
+
+  boolean isSuspect() {
+    return history != null && history.isSuspect();
   }
 
   boolean expired(long nowNanos) {

@@ -1,13 +1,16 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.topic.MemoryBudget;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.PriorityQueue;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 // style: the states of an entry; splitting them would hide the order of its steps
@@ -25,9 +28,12 @@ final class UnackedMessages {
   private static final int MOST_PARKED = 4_096;
 
   /** What an entry takes beside its message, and what the lane of its key takes, in bytes. */
-  private static final int ENTRY_BYTES = 100;
+  private static final int ENTRY_BYTES = 112;
 
   private static final int LANE_BYTES = 330;
+
+  /** A century: longer waits would overflow the monotonic clock. */
+  private static final long MAX_WAIT_MILLIS = Duration.ofDays(36_500).toMillis();
 
   private final Cursor cursor;
   private final Subscription subscription;
@@ -113,7 +119,7 @@ final class UnackedMessages {
     before.removeIf(unacked -> unacked.lane != lane);
     before.addAll(
         lane.pending.stream()
-            .filter(unacked -> unacked.attempt == 0 && unacked.offset < offset)
+            .filter(unacked -> !unacked.delivered && unacked.offset < offset)
             .toList());
     before.sort(Comparator.comparingLong(unacked -> unacked.offset));
     return before;
@@ -179,17 +185,27 @@ final class UnackedMessages {
 
   private boolean offer(UnackedMessage unacked, ConsumerState consumer, DeliverySink sink) {
     QoS qos = unacked.message.qos().min(consumer.qos);
-    if (!consumer.mayTake(unacked.message.size())
-        || !sink.accept(cursor, unacked.offset, unacked.attempt + 1, qos, unacked.message)) {
+    boolean suspect =
+        qos == QoS.AT_LEAST_ONCE && unacked.isSuspect() && subscription.countsLostWorkers();
+    if (!consumer.mayTake(unacked.message.size()) || (suspect && !consumer.admitSuspect())) {
+      return false;
+    }
+    if (!sink.accept(cursor, unacked.offset, unacked.attempt + 1, qos, unacked.message)) {
+      consumer.suspectLeft();
       return false;
     }
     remove(unacked);
-    consumer.took(unacked.message.size());
-    cursor.counters.delivered++;
-    cursor.brokerTopic().tally().delivered(1);
-    if (unacked.attempt > 0) {
+    consumer.took(unacked.message.size(), qos);
+    if (unacked.released) {
+      subscription.deliveredAgain();
+    } else {
+      cursor.counters.delivered++;
+      cursor.brokerTopic().tally().delivered(1);
+    }
+    if (unacked.attempt > 0 && !unacked.released) {
       cursor.counters.redelivered++;
     }
+    unacked.released = false;
     if (qos == QoS.AT_MOST_ONCE) {
       settle(unacked);
     } else {
@@ -212,9 +228,8 @@ final class UnackedMessages {
   /** An entry goes to a consumer. */
   void markInFlight(UnackedMessage unacked, ConsumerState consumer) {
     unacked.attempt++;
-    if (unacked.attempt == 1) {
-      unsettled.add(unacked);
-      charge(unacked);
+    if (!unacked.delivered) {
+      enter(unacked);
     }
     String key = subscription.laneKey(unacked.message);
     if (key != null) {
@@ -222,8 +237,44 @@ final class UnackedMessages {
     }
     unacked.state = UnackedMessage.State.IN_FLIGHT;
     unacked.consumer = consumer;
-    unacked.ackDeadlineNanos = subscription.ackDeadlineFromNow();
-    consumer.inFlight.add(unacked);
+    consumer.addInFlight(unacked);
+  }
+
+  private void enter(UnackedMessage unacked) {
+    unacked.delivered = true;
+    unsettled.add(unacked);
+    charge(unacked);
+  }
+
+  /**
+   * Takes over a message that failed before the start, with its attempts and its wait.
+   *
+   * @return false if the journal knows nothing about it
+   */
+  boolean restore(long offset, Message message, long deadlineNanos) {
+    AttemptStore store = subscription.attempts();
+    AttemptStore.Restored entry = store == null ? null : store.take(cursor, offset);
+    if (entry == null) {
+      return false;
+    }
+    var unacked = new UnackedMessage(cursor, offset, message, deadlineNanos);
+    unacked.attempt = entry.attempt();
+    unacked.history = entry.attempts();
+    enter(unacked);
+    String key = subscription.laneKey(message);
+    if (key != null) {
+      lanes.await(unacked, key);
+    }
+    long waitMillis = entry.dueMillis() - subscription.services().millis();
+    unacked.state = UnackedMessage.State.WAITING;
+    if (hasKilledTooMany(unacked)) {
+      bury(unacked, DeadLetters.Cause.WORKER_LOST, "");
+    } else if (waitMillis > 0) {
+      waitFor(unacked, TimeUnit.MILLISECONDS.toNanos(waitMillis));
+    } else {
+      backoffOver(unacked);
+    }
+    return true;
   }
 
   // ---- what becomes of it
@@ -246,25 +297,79 @@ final class UnackedMessages {
 
   private boolean dispose(
       UnackedMessage unacked, ConsumerState consumer, ConsumerState.Disposition disposition) {
-    if (unacked.consumer != consumer || unacked.state == UnackedMessage.State.DEAD) {
-      return false;
+    boolean own = unacked.consumer == consumer;
+    if (!own || unacked.state != UnackedMessage.State.IN_FLIGHT) {
+      return disposition instanceof ConsumerState.Disposition.Accept accept
+          && (own || !accept.through())
+          && acceptLate(unacked, own);
     }
-    subscription.answered();
-    if (disposition instanceof ConsumerState.Disposition.Accept) {
-      withdraw(unacked, true);
-      cursor.counters.acknowledged++;
-      settle(unacked);
-      return true;
-    }
-    if (unacked.state != UnackedMessage.State.IN_FLIGHT) {
-      return false;
-    }
-    if (disposition instanceof ConsumerState.Disposition.Retry retry) {
-      giveBack(unacked, true, retry.delayMillis() < 0 ? -1 : retry.delayMillis() * 1_000_000, true);
-    } else {
-      deadLetter(unacked, "rejected", true);
+    switch (disposition) {
+      case ConsumerState.Disposition.Accept ignored -> accept(unacked);
+      case ConsumerState.Disposition.Retry retry -> {
+        subscription.answered();
+        long delay =
+            retry.delayMillis() < 0
+                ? -1
+                : TimeUnit.MILLISECONDS.toNanos(Math.min(retry.delayMillis(), MAX_WAIT_MILLIS));
+        fail(unacked, DeadLetters.Cause.FAILED, retry.reason(), delay);
+      }
+      case ConsumerState.Disposition.Reject reject -> {
+        subscription.answered();
+        leaveFlight(unacked, true, true);
+        bury(unacked, DeadLetters.Cause.REJECTED, reject.reason());
+      }
+      case ConsumerState.Disposition.Start ignored -> {
+        unacked.started = true;
+        unacked.sinceNanos = subscription.services().nanos();
+        consumer.inFlight.lastStartNanos = unacked.sinceNanos;
+      }
+      case ConsumerState.Disposition.Extend extend -> {
+        long wanted =
+            subscription.services().nanos()
+                + TimeUnit.MILLISECONDS.toNanos(Math.min(extend.millis(), MAX_WAIT_MILLIS));
+        Long before = unacked.attempts().extendedToNanos;
+        unacked.attempts().extendedToNanos = before == null ? wanted : Math.max(before, wanted);
+        unacked.started = true;
+      }
     }
     return true;
+  }
+
+  private void accept(UnackedMessage unacked) {
+    subscription.answered();
+    withdraw(unacked, true);
+    cursor.counters.acknowledged++;
+    settle(unacked);
+  }
+
+  /** Acknowledges a message whose deadline has passed, if no consumer has it; false otherwise. */
+  boolean acceptLate(long offset) {
+    UnackedMessage unacked = unsettled.get(offset);
+    return unacked != null && acceptLate(unacked, false);
+  }
+
+  private boolean acceptLate(UnackedMessage unacked, boolean byLastConsumer) {
+    boolean overdue = unacked.history != null && unacked.history.overdue;
+    boolean free =
+        unacked.state == UnackedMessage.State.WAITING
+            || unacked.state == UnackedMessage.State.PENDING;
+    if (!free || !(overdue || byLastConsumer)) {
+      return false;
+    }
+    if (overdue) {
+      subscription.failureLog().lateAcknowledgement(true);
+    }
+    accept(unacked);
+    return true;
+  }
+
+  /** Returns whether a consumer has this attempt of a message in flight. */
+  boolean isInFlight(ConsumerState consumer, long offset, int attempt) {
+    UnackedMessage unacked = unsettled.get(offset);
+    return unacked != null
+        && unacked.state == UnackedMessage.State.IN_FLIGHT
+        && unacked.consumer == consumer
+        && unacked.attempt == attempt;
   }
 
   /** Takes an entry out of flight, out of its backoff, or out of what is to be delivered. */
@@ -297,36 +402,70 @@ final class UnackedMessages {
     }
   }
 
-  /**
-   * Returns an entry in flight to the subscription, and those of its key behind it with it.
-   *
-   * @param failed whether this counts as a failure of the message
-   * @param delayNanos how long to wait first, negative for the backoff
-   * @param byConsumer whether its consumer wants it so, and need not be told
-   */
-  void giveBack(UnackedMessage unacked, boolean failed, long delayNanos, boolean byConsumer) {
+  /** Takes an entry back at once, unless an earlier one of its key has; that is no failure. */
+  void giveBackIfInFlight(UnackedMessage unacked) {
+    if (unacked.state != UnackedMessage.State.IN_FLIGHT) {
+      return;
+    }
+    rewind(unacked);
+    leaveFlight(unacked, false, false);
+    makePending(unacked);
+  }
+
+  /** Takes back the entries in flight that are behind this one in its key. */
+  private void rewind(UnackedMessage unacked) {
     if (unacked.lane != null) {
       for (UnackedMessage behind : lanes.rewind(unacked)) {
         leaveFlight(behind, false, false);
         makePending(behind);
       }
     }
-    boolean purged = isPurged(unacked);
-    if (failed && !purged) {
-      unacked.failures++;
-      if (unacked.failures > subscription.settings().maxRetries() && !cursor.readsDeadLetters()) {
-        deadLetter(unacked, "max-retries", byConsumer);
-        return;
-      }
+  }
+
+  /**
+   * Takes an entry in flight back after a failed attempt, or makes it a dead letter.
+   *
+   * @param delayNanos how long to wait first, negative for the backoff
+   */
+  void fail(UnackedMessage unacked, DeadLetters.Cause cause, String detail, long delayNanos) {
+    rewind(unacked);
+    leaveFlight(unacked, true, cause == DeadLetters.Cause.FAILED);
+    unacked.state = UnackedMessage.State.WAITING;
+    if (isPurged(unacked)) {
+      backoffOver(unacked);
+      return;
     }
-    long delay = delayNanos < 0 ? subscription.backoffNanos(unacked.failures) : delayNanos;
-    delay = purged ? 0 : delay;
-    leaveFlight(unacked, delay > 0, byConsumer);
+    Attempts attempts = unacked.attempts();
+    attempts.overdue |= cause == DeadLetters.Cause.DEADLINE;
+    if (cause == DeadLetters.Cause.WORKER_LOST) {
+      attempts.workerLost();
+    } else {
+      attempts.failures++;
+    }
+    boolean exhausted =
+        cause == DeadLetters.Cause.WORKER_LOST
+            ? hasKilledTooMany(unacked)
+            : attempts.failures > subscription.settings().maxRetries();
+    if (exhausted && !cursor.readsDeadLetters()) {
+      bury(unacked, cause, detail);
+      return;
+    }
+    long delay = delayNanos < 0 ? subscription.backoffNanos(attempts.failures) : delayNanos;
+    AttemptStore store = subscription.attempts();
+    if (store != null) {
+      store.store(unacked, delay);
+    }
     if (delay > 0) {
       waitFor(unacked, delay);
     } else {
-      makePending(unacked);
+      backoffOver(unacked);
     }
+  }
+
+  private boolean hasKilledTooMany(UnackedMessage unacked) {
+    return subscription.countsLostWorkers()
+        && !cursor.readsDeadLetters()
+        && unacked.attempts().blames >= subscription.settings().maxLostWorkers();
   }
 
   private void waitFor(UnackedMessage unacked, long delayNanos) {
@@ -363,8 +502,11 @@ final class UnackedMessages {
   }
 
   private void settle(UnackedMessage unacked) {
-    if (unacked.attempt > 0) {
+    if (unacked.delivered) {
       unsettled.remove(unacked.offset);
+    }
+    if (unacked.history != null && unacked.history.stored) {
+      Objects.requireNonNull(subscription.attempts()).remove(unacked);
     }
     giveBackMemory(unacked);
     unacked.state = UnackedMessage.State.SETTLED;
@@ -423,17 +565,17 @@ final class UnackedMessages {
   }
 
   // ---- dead letters
-
-  private void deadLetter(UnackedMessage unacked, String reason, boolean byConsumer) {
+  /** Gives up on an entry that has left flight; its key waits until the dead letter is stored. */
+  private void bury(UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
     cursor.counters.deadLettered++;
-    if (!subscription.settings().deadLetters() || cursor.readsDeadLetters()) {
-      withdraw(unacked, byConsumer);
-      settleDead(unacked);
-      return;
-    }
-    leaveFlight(unacked, true, byConsumer);
     unacked.state = UnackedMessage.State.DEAD;
-    subscription.sendDeadLetter(unacked, reason);
+    String why = cause.detail(detail, unacked);
+    subscription.failureLog().deadLetter(unacked, cause, why);
+    if (subscription.settings().deadLetters() && !cursor.readsDeadLetters()) {
+      subscription.sendDeadLetter(unacked, cause, why);
+    } else {
+      deadLetterStored(unacked);
+    }
   }
 
   void deadLetterStored(UnackedMessage unacked) {
@@ -444,7 +586,9 @@ final class UnackedMessages {
   }
 
   private void settleDead(UnackedMessage unacked) {
-    boolean often = unacked.failures > subscription.settings().maxRetries();
+    boolean often =
+        unacked.failures() > subscription.settings().maxRetries()
+            || (unacked.isSuspect() && hasKilledTooMany(unacked));
     cursor.passedOver(
         unacked.offset,
         unacked.offset + 1,
@@ -479,6 +623,7 @@ final class UnackedMessages {
     lanes.clear();
     returned.clear();
     held.clear();
+    subscription.forgetAttempts(cursor);
   }
 
   /** An entry holds its message in memory, whatever becomes of the chunk that it was in. */

@@ -36,6 +36,7 @@ final class Export implements ScanVisitor {
       case LogRecord.TopicDeleted ignored -> true;
       case LogRecord.TopicPurged ignored -> true;
       case LogRecord.SubscriptionPaused ignored -> true;
+      case LogRecord.SubscriptionAltered ignored -> true;
       case LogRecord.DelayCancelled ignored -> true;
       case LogRecord.SubscriptionOpened ignored -> true;
       case LogRecord.FilterAdded ignored -> true;

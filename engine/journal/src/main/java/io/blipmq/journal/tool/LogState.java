@@ -69,6 +69,7 @@ final class LogState {
       case LogRecord.Publish ignored -> {}
       case LogRecord.TopicAltered ignored -> {}
       case LogRecord.SubscriptionPaused ignored -> {}
+      case LogRecord.SubscriptionAltered ignored -> {}
       case LogRecord.CheckpointBegin ignored -> {}
       case LogRecord.CheckpointEnd ignored -> {}
       case LogRecord.Applied ignored -> {}

@@ -36,6 +36,8 @@ public final class Names {
       case LogRecord.TopicPurged purged ->
           "the purge of topic %s, before offsets %s"
               .formatted(topic(purged.topic()), purged.before());
+      case LogRecord.SubscriptionAltered altered ->
+          "the settings of subscription " + subscription(altered.subscription());
       case LogRecord.SubscriptionPaused paused ->
           "the %s of subscription %s"
               .formatted(

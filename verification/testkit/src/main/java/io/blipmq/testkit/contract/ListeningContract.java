@@ -104,7 +104,7 @@ public abstract class ListeningContract extends BrokerContract {
   }
 
   @Test
-  void handlesEveryMessageOfEachKeyThroughFailures() throws InterruptedException {
+  void keepsTheOrderOfEachKeyThroughFailures() throws InterruptedException {
     Map<String, List<String>> handled = new ConcurrentHashMap<>();
     AtomicInteger failures = new AtomicInteger();
     ListenOptions options =
@@ -134,6 +134,7 @@ public abstract class ListeningContract extends BrokerContract {
     }
     assertThat(failures.get()).isPositive();
     assertThat(handled).hasSize(5);
+    handled.values().forEach(texts -> assertThat(texts).isSorted());
   }
 
   @Test

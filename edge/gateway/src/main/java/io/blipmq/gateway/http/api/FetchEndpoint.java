@@ -136,11 +136,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
 
   /** What it may still have is for others of the group. */
   private void takeNoMore() {
-    long left = consumer().credit();
-    if (left > 0) {
-      consumer().addCredit((int) -left, 0);
-    }
-    consumer().pass();
+    consumer().release();
   }
 
   @Override

@@ -1,0 +1,88 @@
+package io.blipmq.client;
+
+/**
+ * Decides how far a consumer of a group fetches ahead when its options do not say. Event loop only.
+ *
+ * <p>The <i>window</i> is the number of deliveries that may wait in the inbox or be on their way,
+ * beyond those that receivers are waiting for. It grows when the program empties the inbox quickly.
+ * When a delivery has waited for {@value #STALE_MILLIS} ms, the inbox goes back to the broker and
+ * the window closes. So a slow worker holds what it is working on, and a fast one a full window.
+ */
+final class Prefetch {
+  private static final int STALE_MILLIS = 100;
+  private static final long STALE_NANOS = STALE_MILLIS * 1_000_000L;
+  private static final long QUICK_NANOS = STALE_NANOS / 4;
+  private static final long RATE_PERIOD_NANOS = 1_000_000_000;
+  private static final int FIRST_WINDOW = 32;
+
+  private final int max;
+  private int window;
+  private long arrived;
+  private long arrivedNanos;
+  private long arrivedAtGrowth;
+
+  /** Arrivals are counted for a period, so that a trickle does not open the window. */
+  private long periodNanos;
+
+  private long arrivedBeforePeriod;
+
+  /** The deliveries that had arrived at a time when some were waiting. */
+  private long marked;
+
+  private long markedNanos;
+
+  Prefetch(int max) {
+    this.max = max;
+    this.window = Math.min(max, FIRST_WINDOW);
+  }
+
+  /** Deliveries have arrived. */
+  void arrived(int count, long now) {
+    if (arrived == 0 || now - periodNanos > RATE_PERIOD_NANOS) {
+      periodNanos = now;
+      arrivedBeforePeriod = arrived;
+    }
+    arrived += count;
+    arrivedNanos = now;
+  }
+
+  /** Returns how much credit to grant now, given the credit that the broker has left. */
+  long credit(Inbox.Demand demand, long onTheWay, long now) {
+    if (demand.style() == Inbox.Style.PICKS) {
+      return max;
+    }
+    if (demand.ranDry() && arrived > arrivedAtGrowth && now - arrivedNanos < QUICK_NANOS) {
+      arrivedAtGrowth = arrived;
+      long needed = Math.min(4L * window + 1, 2 * (arrived - arrivedBeforePeriod) - 1);
+      window = Math.clamp(needed, window, max);
+    } else if (demand.ranDry() && demand.style() == Inbox.Style.POLLS) {
+      // It gets only what is fetched between two of its polls.
+      window = Math.min(max, Math.max(window, FIRST_WINDOW));
+    }
+    long has = demand.buffered() + onTheWay;
+    long missing = window + demand.wanted() - has;
+    return demand.wanted() > has || missing >= Math.max(1, window / 2) ? missing : 0;
+  }
+
+  /**
+   * Returns whether the inbox should go back to the broker, and closes the window if so.
+   *
+   * @param busy whether the program has a delivery that it has not settled
+   */
+  boolean isStale(int buffered, Inbox.Style style, boolean busy, long now) {
+    if (arrived - buffered >= marked) {
+      marked = arrived;
+      markedNanos = now;
+      return false;
+    }
+    boolean comesBack =
+        style == Inbox.Style.WAITS || (style == Inbox.Style.POLLS && busy && buffered > 1);
+    if (!comesBack || now - markedNanos < STALE_NANOS) {
+      return false;
+    }
+    window = style == Inbox.Style.POLLS ? 1 : 0;
+    arrivedAtGrowth = arrived;
+    marked = 0;
+    return true;
+  }
+}

@@ -1,0 +1,187 @@
+package io.blipmq.core.subscription;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Headers;
+import io.blipmq.api.Message;
+import io.blipmq.core.table.Table;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the {@link Attempts} of a group's messages in a table of the journal, so that they survive
+ * a restart and a change of leader. A message that succeeds at once has no entry. Guarded by the
+ * subscription's lock.
+ *
+ * <p>A job that kills a program with an embedded broker kills the broker too, which cannot write
+ * down the loss. So the table marks a group while it has embedded consumers. A start that finds the
+ * mark records each of the next {@value #WATCHED_DELIVERIES} deliveries before the program gets it,
+ * and the start after that knows which messages were running.
+ */
+public final class AttemptStore {
+  /** The table's name. Keys are {@code group/topic/partition/offset}, all numbers. */
+  public static final String TABLE = "attempts";
+
+  private static final String EMBEDDED = "embedded";
+  private static final int WATCHED_DELIVERIES = 4_096;
+
+  /** An entry that was read at the start, and whose message the cursor has not come to yet. */
+  record Restored(int attempt, long dueMillis, Attempts attempts) {}
+
+  private final Subscription subscription;
+  private final Table table;
+  private final String prefix;
+  private final Map<Cursor, Map<Long, Restored>> restored = new HashMap<>(0);
+  private int embeddedConsumers;
+  private int watched;
+
+  AttemptStore(Subscription subscription, Table table) {
+    this.subscription = subscription;
+    this.table = table;
+    this.prefix = subscription.id() + "/";
+  }
+
+  /** Removes the entries of groups that no longer exist. */
+  public static void removeOrphans(Table table, IntPredicate groupExists) {
+    for (String key : table.entries().keySet()) {
+      if (!groupExists.test(Integer.parseInt(key.substring(0, key.indexOf('/'))))) {
+        table.remove(key, Table.NOBODY);
+      }
+    }
+  }
+
+  /** Reads the group's entries, once its cursors stand where the journal says. */
+  void load(List<Cursor> cursors) {
+    Map<String, Message> entries = under(prefix);
+    if (entries.isEmpty()) {
+      return;
+    }
+    Map<String, Cursor> byPrefix = new HashMap<>();
+    cursors.forEach(cursor -> byPrefix.put(prefix(cursor), cursor));
+    entries.forEach((key, value) -> {
+      int last = key.lastIndexOf('/') + 1;
+      Cursor cursor = byPrefix.get(key.substring(0, last));
+      if (key.equals(prefix + EMBEDDED)) {
+        watched = WATCHED_DELIVERIES;
+        table.remove(key, Table.NOBODY);
+      } else if (cursor == null || cursor.isSettled(Long.parseLong(key.substring(last)))) {
+        table.remove(key, Table.NOBODY);
+      } else {
+        restore(cursor, Long.parseLong(key.substring(last)), value);
+      }
+    });
+  }
+
+  private void restore(Cursor cursor, long offset, Message value) {
+    Headers stored = value.headers();
+    Attempts attempts = new Attempts();
+    attempts.failures = (int) number(stored, "failures");
+    attempts.losses = (int) number(stored, "losses");
+    attempts.blames = (int) number(stored, "blames");
+    attempts.stored = true;
+    // A clock that was set back must not make the wait longer than it was.
+    long setBack = Math.max(0, value.createdMillis() - subscription.services().millis());
+    var entry =
+        new Restored((int) number(stored, "attempt"), number(stored, "due") - setBack, attempts);
+    if (number(stored, "running") != 0) {
+      attempts.workerLost();
+      write(cursor, offset, entry);
+    }
+    restored.computeIfAbsent(cursor, ignored -> new HashMap<>()).put(offset, entry);
+  }
+
+  private static long number(Headers stored, String name) {
+    String text = stored.getOrNull(name);
+    return text == null ? 0 : Long.parseLong(text);
+  }
+
+  /** Returns and forgets what the start has read about a message, if anything. */
+  @Nullable Restored take(Cursor cursor, long offset) {
+    Map<Long, Restored> some = restored.isEmpty() ? null : restored.get(cursor);
+    if (some == null) {
+      return null;
+    }
+    Restored entry = some.remove(offset);
+    if (some.isEmpty()) {
+      restored.remove(cursor);
+    }
+    return entry;
+  }
+
+  /** Stores a message's attempts, and when its wait is over. */
+  void store(UnackedMessage unacked, long waitNanos) {
+    long due = waitNanos <= 0 ? 0 : subscription.services().millis() + waitNanos / 1_000_000;
+    write(unacked.cursor, unacked.offset, new Restored(unacked.attempt, due, unacked.attempts()));
+  }
+
+  private void write(Cursor cursor, long offset, Restored entry) {
+    Attempts attempts = entry.attempts();
+    Message value =
+        Message.builder("")
+            .header("attempt", Integer.toString(entry.attempt()))
+            .header("failures", Integer.toString(attempts.failures))
+            .header("losses", Integer.toString(attempts.losses))
+            .header("blames", Integer.toString(attempts.blames))
+            .header("running", attempts.running ? "1" : "0")
+            .header("due", Long.toString(entry.dueMillis()))
+            .createdMillis(subscription.services().millis())
+            .build();
+    attempts.stored |= put(prefix(cursor) + offset, value);
+    // The cursor's next record follows this one, so waiting for that one covers both.
+    subscription.changed(cursor);
+  }
+
+  private boolean put(String key, Message value) {
+    try {
+      table.put(key, value, Table.NOBODY);
+      return true;
+    } catch (BlipException.QueueFull e) {
+      // Without memory for the entry, only a restart forgets the attempts.
+      return false;
+    }
+  }
+
+  /** Removes the entry of a message that has been settled. */
+  void remove(UnackedMessage unacked) {
+    table.remove(prefix(unacked.cursor) + unacked.offset, Table.NOBODY);
+  }
+
+  /** Removes the entries of a cursor that has moved or is gone. */
+  void forget(Cursor cursor) {
+    restored.remove(cursor);
+    under(prefix(cursor)).keySet().forEach(key -> table.remove(key, Table.NOBODY));
+  }
+
+  /** An embedded consumer has attached. */
+  void embeddedAttached() {
+    if (embeddedConsumers++ == 0) {
+      put(prefix + EMBEDDED, Message.of(""));
+    }
+  }
+
+  /** An embedded consumer has left in an orderly way. */
+  void embeddedLeft() {
+    if (--embeddedConsumers == 0) {
+      table.remove(prefix + EMBEDDED, Table.NOBODY);
+    }
+  }
+
+  /** Returns whether a delivery to an embedded consumer has to be recorded before it runs. */
+  boolean watches(UnackedMessage unacked) {
+    if (watched > 0) {
+      watched--;
+      return true;
+    }
+    return unacked.history != null && unacked.history.losses > 0;
+  }
+
+  private String prefix(Cursor cursor) {
+    return prefix + cursor.brokerTopic().id() + "/" + cursor.partitionIndex() + "/";
+  }
+
+  private Map<String, Message> under(String start) {
+    return table.entries().subMap(start, start + Character.MAX_VALUE);
+  }
+}

@@ -1,0 +1,65 @@
+package io.blipmq.core.subscription;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The consumers that die together: those of one connection, or those of a program with an embedded
+ * broker. A worker has at most one suspect at a time, see {@link Attempts}. Any thread.
+ */
+public final class Worker {
+  private final boolean embedded;
+  private final Set<ConsumerState> waiting = new HashSet<>();
+  private boolean hasSuspect;
+  private volatile boolean lost;
+
+  private Worker(boolean embedded) {
+    this.embedded = embedded;
+  }
+
+  /** Returns a worker that ends with its connection. */
+  public static Worker remote() {
+    return new Worker(false);
+  }
+
+  /** Returns a worker that takes the broker with it when it dies. */
+  public static Worker embedded() {
+    return new Worker(true);
+  }
+
+  /** Marks it as gone without a word. Call this before its consumers are closed. */
+  public void lose() {
+    lost = true;
+  }
+
+  boolean isLost() {
+    return lost;
+  }
+
+  boolean isEmbedded() {
+    return embedded;
+  }
+
+  /** Lets a consumer take a suspect; if another has one, it is signalled when that is over. */
+  synchronized boolean admitSuspect(ConsumerState consumer) {
+    if (hasSuspect) {
+      waiting.add(consumer);
+      return false;
+    }
+    hasSuspect = true;
+    return true;
+  }
+
+  /** The suspect has left; returns the consumers to signal. */
+  synchronized List<ConsumerState> suspectLeft() {
+    hasSuspect = false;
+    List<ConsumerState> all = List.copyOf(waiting);
+    waiting.clear();
+    return all;
+  }
+
+  synchronized void forget(ConsumerState consumer) {
+    waiting.remove(consumer);
+  }
+}
