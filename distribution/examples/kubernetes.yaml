@@ -61,7 +61,8 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet:
-              path: /readyz
+              # Not /readyz: consumers must still get in while the journal is full.
+              path: /leaderz
               port: metrics
             periodSeconds: 2
           resources:

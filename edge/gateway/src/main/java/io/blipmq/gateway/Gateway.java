@@ -54,6 +54,7 @@ public final class Gateway implements AutoCloseable {
   private final EventLoopGroup loops;
   private final Connections connections;
   private final List<Channel> listeners = new ArrayList<>();
+  private volatile @Nullable Tls tls;
   private Runnable atEnd = () -> {};
 
   private Gateway(GatewayServices services, EventLoopGroup loops, Connections connections) {
@@ -72,18 +73,27 @@ public final class Gateway implements AutoCloseable {
    * @throws IllegalArgumentException as start does
    */
   public static void check(GatewayConfig config) throws IOException {
-    var ignored = tls(config, Protocols.all(config.http(), config.mqtt(), List.of()));
+    checkTls(config);
     for (Listener listener : config.listeners()) {
-      InetSocketAddress address = listener.bind();
-      ProtocolFamily family =
-          address.getAddress() instanceof Inet6Address
-              ? StandardProtocolFamily.INET6
-              : StandardProtocolFamily.INET;
-      try (SocketChannel socket = SocketChannel.open(family)) {
-        socket.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address);
-      } catch (IOException e) {
-        throw new CannotListenException(address, e);
-      }
+      checkBind(listener.bind());
+    }
+  }
+
+  /** The part of {@link #check} that concerns certificates. */
+  public static void checkTls(GatewayConfig config) throws IOException {
+    var ignored = tls(config, Protocols.all(config.http(), config.mqtt(), List.of()));
+  }
+
+  /** The part of {@link #check} that concerns one address. */
+  public static void checkBind(InetSocketAddress address) throws CannotListenException {
+    ProtocolFamily family =
+        address.getAddress() instanceof Inet6Address
+            ? StandardProtocolFamily.INET6
+            : StandardProtocolFamily.INET;
+    try (SocketChannel socket = SocketChannel.open(family)) {
+      socket.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address);
+    } catch (IOException e) {
+      throw new CannotListenException(address, e);
     }
   }
 
@@ -236,7 +246,7 @@ public final class Gateway implements AutoCloseable {
       GatewayConfig config, Protocols protocols, Transport transport, long deadlineNanos)
       throws IOException {
     try {
-      Tls tls = tls(config, protocols);
+      tls = tls(config, protocols);
       for (Listener listener : config.listeners()) {
         ConnectionInitializer entrance = entrance(config, listener, protocols, tls);
         while (!listen(transport, listener, entrance, deadlineNanos)) {
@@ -327,6 +337,14 @@ public final class Gateway implements AutoCloseable {
   /** Closes the connections of somebody whose API key is not valid any more. */
   public void disconnect(Principal principal) {
     connections.closeAll(principal);
+  }
+
+  /** Reads the files of TLS again if they have changed; if they are wrong, the old ones stay. */
+  public void reloadCertificates() {
+    Tls current = tls;
+    if (current != null) {
+      current.reloadIfChanged();
+    }
   }
 
   public GatewayStats stats() {

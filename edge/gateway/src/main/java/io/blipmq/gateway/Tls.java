@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.internal.PemFiles;
 import io.blipmq.api.spi.Logger;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
@@ -14,8 +15,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.PrivateKey;
-import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -147,38 +146,14 @@ final class Tls {
     store.load(null, null);
     char[] noPassword = {};
     for (int i = 0; i < config.certificates().size(); i++) {
-      Path keyFile = config.keys().get(i);
-      List<X509Certificate> chain = PemFiles.certificates(config.certificates().get(i));
-      PrivateKey key = PemFiles.key(keyFile);
-      if (!belongTogether(chain.getFirst(), key)) {
-        throw new IOException(
-            keyFile + ": is not the key of the certificate in " + config.certificates().get(i));
-      }
-      store.setKeyEntry("key-" + i, key, noPassword, chain.toArray(X509Certificate[]::new));
+      PemFiles.Identity own = PemFiles.identity(config.certificates().get(i), config.keys().get(i));
+      store.setKeyEntry(
+          "key-" + i, own.key(), noPassword, own.chain().toArray(X509Certificate[]::new));
     }
     // The one that looks at the server's name.
     KeyManagerFactory factory = KeyManagerFactory.getInstance("NewSunX509");
     factory.init(store, noPassword);
     return factory;
-  }
-
-  private static boolean belongTogether(X509Certificate certificate, PrivateKey key)
-      throws GeneralSecurityException {
-    String algorithm = certificate.getPublicKey().getAlgorithm();
-    boolean edwards = algorithm.equals("EdDSA") || algorithm.startsWith("Ed");
-    String signing =
-        edwards ? "EdDSA" : "SHA256with" + (algorithm.equals("EC") ? "ECDSA" : algorithm);
-    if (!edwards && !key.getAlgorithm().equals(algorithm)) {
-      return false;
-    }
-    byte[] sample = {1, 2, 3};
-    Signature signature = Signature.getInstance(signing);
-    signature.initSign(key);
-    signature.update(sample);
-    byte[] signed = signature.sign();
-    signature.initVerify(certificate.getPublicKey());
-    signature.update(sample);
-    return signature.verify(signed);
   }
 
   private static List<FileTime> times(TlsConfig config) throws IOException {

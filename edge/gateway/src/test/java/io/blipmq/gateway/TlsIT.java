@@ -3,6 +3,7 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blipmq.api.internal.PemFiles;
 import io.blipmq.testkit.tls.CertificateFiles;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.Unpooled;
@@ -277,12 +278,15 @@ final class TlsIT {
     Path key = a.keys().getFirst();
     Path text = Files.writeString(folder.resolve("text"), "nothing");
     Path old = Files.writeString(folder.resolve("old"), "-----BEGIN RSA PRIVATE KEY-----\n");
-    Path locked = Files.writeString(folder.resolve("l"), "-----BEGIN ENCRYPTED PRIVATE KEY-----\n");
+    Path locked =
+        Files.writeString(
+            folder.resolve("l"),
+            "-----BEGIN ENCRYPTED PRIVATE KEY-----\n-----END ENCRYPTED PRIVATE KEY-----\n");
     assertFails(folder.resolve("missing"), key, "there is no such file");
     assertFails(folder, key, "is a folder");
     assertFails(text, key, "holds no certificate");
     assertFails(certificate, text, "holds no private key");
-    assertFails(certificate, old, "not PKCS#8; convert it: openssl");
+    assertFails(certificate, old, "has no END line");
     assertFails(certificate, locked, "is encrypted; decrypt it: openssl");
     assertFails(certificate, b.keys().getFirst(), "is not the key of the certificate");
   }

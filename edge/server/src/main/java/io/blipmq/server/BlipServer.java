@@ -7,12 +7,16 @@ import io.blipmq.gateway.connection.Authenticator;
 import io.blipmq.gateway.connection.Principal;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
+import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.metrics.StatusPages;
+import io.blipmq.server.operations.PasswordUsers;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The daemon: its status pages, which are there as long as it is, and a broker with its listeners.
@@ -21,10 +25,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class BlipServer implements AutoCloseable {
   private final StatusPages pages;
   private final Optional<Gateway> status;
+  private final PasswordUsers users;
   private final Serving serving;
   private final AtomicBoolean closing = new AtomicBoolean();
 
-  private BlipServer(StatusPages pages, Optional<Gateway> status, Serving serving) {
+  private BlipServer(
+      StatusPages pages, Optional<Gateway> status, PasswordUsers users, Serving serving) {
+    this.users = users;
     this.pages = pages;
     this.status = status;
     this.serving = serving;
@@ -54,12 +61,13 @@ public final class BlipServer implements AutoCloseable {
       Optional<Gateway> status = openPages(config, pages);
       status.ifPresent(opened::add);
       check(config.gateway());
+      PasswordUsers users = new PasswordUsers(config.users());
       Serving serving =
           config.cluster().isPresent()
-              ? ClusterMember.start(config, pages, port(status), recovered, before)
-              : single(config, pages, port(status), recovered, before);
+              ? ClusterMember.start(config, pages, port(status), users, recovered, before)
+              : single(config, pages, port(status), users, recovered, before);
       opened.keep();
-      return new BlipServer(pages, status, serving);
+      return new BlipServer(pages, status, users, serving);
     }
   }
 
@@ -67,6 +75,7 @@ public final class BlipServer implements AutoCloseable {
       ServerConfig config,
       StatusPages pages,
       OptionalInt statusPort,
+      PasswordUsers users,
       Runnable recovered,
       long before)
       throws StartFailedException {
@@ -75,7 +84,8 @@ public final class BlipServer implements AutoCloseable {
       journal.ifPresent(opened::add);
       Life life =
           Life.begin(
-              new Life.Surroundings(config, pages, statusPort, Gateway::start, Optional.empty()),
+              new Life.Surroundings(
+                  config, pages, statusPort, Gateway::start, users, Optional.empty()),
               Life.Storage.of(journal),
               recovered);
       opened.keep();
@@ -89,6 +99,9 @@ public final class BlipServer implements AutoCloseable {
     /** The port for clients. */
     int port();
 
+    /** Reads the files of TLS again if they have changed. */
+    void reloadCertificates();
+
     /** Ends in order. */
     @Override
     void close();
@@ -97,6 +110,18 @@ public final class BlipServer implements AutoCloseable {
   /** The port for clients. */
   public int port() {
     return serving.port();
+  }
+
+  /** Reads certificates, the password file and the ACL file again. Wrong files change nothing. */
+  public void reload() {
+    Logger log = LoggerFactory.getLogger(BlipServer.class);
+    serving.reloadCertificates();
+    try {
+      users.reload();
+      log.info("event=reloaded users={}", users.count());
+    } catch (ConfigException e) {
+      e.problems().forEach(problem -> log.warn("event=reload_failed reason=\"{}\"", problem));
+    }
   }
 
   /** The port for HTTP; empty if there is none. */

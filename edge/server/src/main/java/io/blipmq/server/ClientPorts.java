@@ -56,6 +56,10 @@ final class ClientPorts {
     return config.address().getPort();
   }
 
+  synchronized void reloadCertificates() {
+    gateway.reloadCertificates();
+  }
+
   /** A broker has them from now on. */
   synchronized Gateway lead(
       GatewayConfig sameConfig, Broker broker, Authenticator keys, List<Route> more)

@@ -12,6 +12,7 @@ import io.blipmq.server.metrics.StatusPages;
 import io.blipmq.server.operations.Cluster;
 import io.blipmq.server.operations.ClusterRequests;
 import io.blipmq.server.operations.Keys;
+import io.blipmq.server.operations.PasswordUsers;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -41,17 +42,22 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   private volatile @Nullable ClusterNode node;
 
   private ClusterMember(
-      ServerConfig config, ClusterConfig cluster, StatusPages pages, OptionalInt statusPort)
+      ServerConfig config,
+      ClusterConfig cluster,
+      StatusPages pages,
+      OptionalInt statusPort,
+      PasswordUsers users)
       throws StartFailedException {
     this.config = cluster;
     this.pages = pages;
     this.ports =
         new ClientPorts(
             config.gateway(),
-            new Keys(config.keys()),
+            new Keys(config.keys(), users),
             List.of(new ClusterRequests(Optional.of(this)).show()),
             this::leaderAddress);
-    this.process = new Life.Surroundings(config, pages, statusPort, ports::lead, Optional.of(this));
+    this.process =
+        new Life.Surroundings(config, pages, statusPort, ports::lead, users, Optional.of(this));
   }
 
   /**
@@ -65,11 +71,12 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
       ServerConfig config,
       StatusPages pages,
       OptionalInt statusPort,
+      PasswordUsers users,
       Runnable started,
       long beforeNanos)
       throws StartFailedException {
     ClusterConfig cluster = config.cluster().orElseThrow();
-    ClusterMember member = new ClusterMember(config, cluster, pages, statusPort);
+    ClusterMember member = new ClusterMember(config, cluster, pages, statusPort, users);
     try {
       member.node = ClusterNode.start(cluster, config.journal().orElseThrow(), member);
     } catch (BlipException e) {
@@ -88,6 +95,11 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   @Override
   public int port() {
     return ports.port();
+  }
+
+  @Override
+  public void reloadCertificates() {
+    ports.reloadCertificates();
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.blipmq.server.metrics.StatusPages;
 import io.blipmq.server.operations.Cluster;
 import io.blipmq.server.operations.DaemonRequests;
 import io.blipmq.server.operations.Keys;
+import io.blipmq.server.operations.PasswordUsers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -62,6 +63,7 @@ final class Life implements BlipServer.Serving {
       StatusPages pages,
       OptionalInt statusPort,
       Entrance entrance,
+      PasswordUsers users,
       Optional<Cluster> cluster) {}
 
   /** Opens the listeners for clients. */
@@ -100,12 +102,13 @@ final class Life implements BlipServer.Serving {
       Broker broker = open(config, storage.log());
       opened.add(broker);
       recovered.run();
-      Keys keys = new Keys(config.keys());
+      Keys keys = new Keys(config.keys(), process.users());
       keys.open(broker);
       DaemonRequests requests = new DaemonRequests(config, keys, journal, process.cluster());
       Gateway gateway = listen(process, broker, keys, requests.routes());
       opened.add(gateway);
       keys.whenRevoked(gateway::disconnect);
+      process.users().whenChanged(gateway::disconnect);
       requests.listening(gateway.addresses());
       Connectors connectors = Connectors.start(config.connectors(), broker);
       opened.add(connectors);
@@ -143,7 +146,9 @@ final class Life implements BlipServer.Serving {
       Console console = new Console(keys, config.console().readOnly(), config.console().payloads());
       keys.whenRevoked(console::forget);
       List<Route> all = Stream.concat(console.routes().stream(), more.stream()).toList();
-      return process.entrance().open(config.gateway(), broker, console.authenticator(), all);
+      return process
+          .entrance()
+          .open(config.gateway(), broker, console.authenticator().withUsers(keys.users()), all);
     } catch (IOException | IllegalArgumentException e) {
       throw StartFailedException.cannotOpen(config.gateway(), e);
     }
@@ -167,6 +172,11 @@ final class Life implements BlipServer.Serving {
   @Override
   public int port() {
     return gateway.port();
+  }
+
+  @Override
+  public void reloadCertificates() {
+    gateway.reloadCertificates();
   }
 
   /**

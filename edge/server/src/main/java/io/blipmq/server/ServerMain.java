@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,19 +46,26 @@ public final class ServerMain {
   }
 
   /**
-   * Checks the configuration and starts nothing. Says what is wrong on standard error, or that
-   * nothing is on standard output.
+   * Checks the configuration and what it refers to, and starts nothing. Says what is wrong on
+   * standard error, or that nothing is on standard output.
    *
    * @return the exit code
    */
   public static int check(
       Optional<Path> configFile, Map<String, String> environment, Map<String, String> options) {
     Optional<ServerConfig> config = load(configFile, environment, options, System.err);
-    config.ifPresent(loaded -> {
-      loaded.warnings().forEach(warning -> System.err.println("blipmq: warning: " + warning));
-      System.out.println("the configuration is right");
-    });
-    return config.isPresent() ? OK : USAGE;
+    if (config.isEmpty()) {
+      return USAGE;
+    }
+    try {
+      Stream.concat(config.get().warnings().stream(), StartCheck.run(config.get()).stream())
+          .forEach(warning -> System.err.println("blipmq: warning: " + warning));
+    } catch (StartFailedException e) {
+      System.err.println("blipmq: " + e.getMessage());
+      return FAILED;
+    }
+    System.out.println("the configuration is right");
+    return OK;
   }
 
   static Optional<ServerConfig> load(
@@ -89,7 +97,7 @@ public final class ServerMain {
     config.warnings().forEach(each -> logger().warn("event=config_warning reason=\"{}\"", each));
     StopSignals signals = new StopSignals();
     try (BlipServer server = start(config, signals)) {
-      String signal = signals.await();
+      String signal = signals.await(server::reload);
       logger().info("event=signal name={} port={}", signal, server.port());
       return OK;
     } catch (StartFailedException e) {

@@ -37,6 +37,15 @@ public final class StartFailedException extends Exception {
           e);
     }
     String reason = String.valueOf(e.getMessage());
+    if (table.equals("cluster")) {
+      return new StartFailedException(
+          "cannot listen on "
+              + where
+              + ": "
+              + reason
+              + "; give this node another address in cluster.nodes",
+          e);
+    }
     String advice =
         isInUse(e)
             ? "the port is in use; stop what uses it, or set another " + table + ".port"

@@ -1,5 +1,6 @@
 package io.blipmq.server;
 
+import io.blipmq.api.internal.ShellCommand;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.core.Broker;
 import io.blipmq.gateway.Gateway;
@@ -26,7 +27,8 @@ record StartReport(
   private static final Logger LOG = LoggerFactory.getLogger(StartReport.class);
 
   /** How the launcher was called. */
-  private static final String COMMAND = System.getProperty("blipmq.command", "blipmq");
+  private static final String COMMAND =
+      ShellCommand.quote(System.getProperty("blipmq.command", "blipmq"));
 
   private static final int DEFAULT_PORT = 7_878;
 
@@ -55,7 +57,11 @@ record StartReport(
       LOG.info(
           "No API keys are set: everyone {} can publish and read.", audience(gateway.addresses()));
     }
-    if (topics == 0) {
+    if (keys.required() && keys.count() == 0) {
+      LOG.info(
+          "There are users but no API keys: only MQTT clients can log in. For the command line and"
+              + " the console, set auth.allowed_api_keys.");
+    } else if (topics == 0) {
       writeFirstSteps();
     }
   }

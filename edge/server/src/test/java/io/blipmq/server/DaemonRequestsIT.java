@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
 import io.blipmq.connectors.webhook.SigningKey;
+import io.blipmq.gateway.connection.Users;
 import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.operations.DaemonRequests;
@@ -98,7 +99,8 @@ final class DaemonRequestsIT {
                 }));
     Set<String> routed = new TreeSet<>();
     for (Route route :
-        new DaemonRequests(config, new Keys(config.keys()), Optional.empty(), Optional.empty())
+        new DaemonRequests(
+                config, new Keys(config.keys(), Users.NONE), Optional.empty(), Optional.empty())
             .routes()) {
       routed.add(route.method() + " " + route.template());
     }

@@ -25,13 +25,17 @@ final class ServerProcessIT {
   @TempDir Path folder;
 
   @ParameterizedTest
-  @ValueSource(strings = {"TERM", "INT", "HUP"})
+  @ValueSource(strings = {"TERM", "INT"})
   void endsInOrderOnASignal(String signal) throws Exception {
     assumeThat(ignored())
         .as("signals that the server would inherit as ignored")
         .doesNotContain(signal);
     try (ServerProcess server = ServerProcess.start(folder, ANY_PORTS)) {
       String started = server.event("started");
+      if (!ignored().contains("HUP")) {
+        server.signal("HUP");
+        assertThat(server.event("reloaded")).endsWith("users=0");
+      }
       server.signal(signal);
 
       assertThat(server.event("signal")).contains("name=SIG" + signal);

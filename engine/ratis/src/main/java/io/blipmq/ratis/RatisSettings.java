@@ -1,9 +1,12 @@
 package io.blipmq.ratis;
 
+import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.PemFiles;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.Member;
 import io.blipmq.cluster.Replicator;
 import java.io.File;
+import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -55,20 +58,24 @@ final class RatisSettings {
   /** With certificates, both sides show theirs. */
   static Parameters connections(ClusterConfig config) {
     var parameters = new Parameters();
-    config
-        .tls()
-        .ifPresent(tls ->
-            GrpcConfigKeys.TLS.setConf(
-                parameters,
-                GrpcTlsConfig.newBuilder()
-                    .setKeyCertificates(new CertificatesConf(tls.certificate().toFile()))
-                    .setPrivateKey(new PrivateKeyConf(tls.key().toFile()))
-                    .setTrustCertificates(new CertificatesConf(tls.authority().toFile()))
-                    .setMutualTls(true)
-                    // That of the JDK; Ratis would unpack a native library.
-                    .setSslProvider(SslProvider.JDK)
-                    .build()));
+    config.tls().ifPresent(tls -> GrpcConfigKeys.TLS.setConf(parameters, tls(tls)));
     return parameters;
+  }
+
+  private static GrpcTlsConfig tls(ClusterConfig.Tls files) {
+    try {
+      PemFiles.Identity own = PemFiles.identity(files.certificate(), files.key());
+      return GrpcTlsConfig.newBuilder()
+          .setKeyCertificates(new CertificatesConf(own.chain()))
+          .setPrivateKey(new PrivateKeyConf(own.key()))
+          .setTrustCertificates(new CertificatesConf(PemFiles.certificates(files.authority())))
+          .setMutualTls(true)
+          // That of the JDK; Ratis would unpack a native library.
+          .setSslProvider(SslProvider.JDK)
+          .build();
+    } catch (IOException e) {
+      throw new BlipException.InvalidRequest("TLS between nodes: " + e.getMessage());
+    }
   }
 
   private static void addresses(RaftProperties settings, Member self) {

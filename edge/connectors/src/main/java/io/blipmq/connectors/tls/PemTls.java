@@ -1,22 +1,12 @@
 package io.blipmq.connectors.tls;
 
 import io.blipmq.api.TlsOptions;
+import io.blipmq.api.internal.PemFiles;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.Socket;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.KeyStore;
-import java.security.PrivateKey;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
-import java.security.spec.InvalidKeySpecException;
-import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.Base64;
-import java.util.Collection;
-import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -53,8 +43,7 @@ public final class PemTls {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(keys(options), trust(options), null);
       return context.getSocketFactory();
-    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-      // The last comes from base64.
+    } catch (IOException | GeneralSecurityException e) {
       throw new IOException("the files for TLS can't be used: " + e.getMessage(), e);
     }
   }
@@ -66,7 +55,7 @@ public final class PemTls {
     }
     KeyStore store = empty();
     int number = 0;
-    for (Certificate each : certificates(options.trust().get())) {
+    for (Certificate each : PemFiles.certificates(options.trust().get())) {
       store.setCertificateEntry("trusted-" + number++, each);
     }
     TrustManagerFactory factory =
@@ -81,8 +70,8 @@ public final class PemTls {
       return null;
     }
     KeyStore store = empty();
-    Certificate[] chain = certificates(options.certificate().get()).toArray(new Certificate[0]);
-    store.setKeyEntry("own", key(options.key().get()), NO_PASSWORD, chain);
+    PemFiles.Identity own = PemFiles.identity(options.certificate().get(), options.key().get());
+    store.setKeyEntry("own", own.key(), NO_PASSWORD, own.chain().toArray(new Certificate[0]));
     KeyManagerFactory factory =
         KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
     factory.init(store, NO_PASSWORD);
@@ -93,25 +82,5 @@ public final class PemTls {
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, NO_PASSWORD);
     return store;
-  }
-
-  private static Collection<? extends Certificate> certificates(Path file)
-      throws IOException, GeneralSecurityException {
-    try (InputStream in = Files.newInputStream(file)) {
-      return CertificateFactory.getInstance("X.509").generateCertificates(in);
-    }
-  }
-
-  private static PrivateKey key(Path file) throws IOException, GeneralSecurityException {
-    String pem = Files.readString(file).replaceAll("-----[A-Z ]+-----|\\s", "");
-    PKCS8EncodedKeySpec spec = new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(pem));
-    for (String algorithm : List.of("RSA", "EC", "EdDSA")) {
-      try {
-        return KeyFactory.getInstance(algorithm).generatePrivate(spec);
-      } catch (InvalidKeySpecException e) {
-        // Perhaps one of the others.
-      }
-    }
-    throw new InvalidKeySpecException(file + " is no PKCS#8 key without a password");
   }
 }

@@ -36,12 +36,15 @@ final class AdminRequests {
   /** Topics and subscriptions in one frame, which keeps it well below its limit. */
   private static final int MOST_ENTRIES = 4_000;
 
+  private static final int PAGE_TOPICS = 1_000;
+
   private final Broker broker;
   private final OutboundBuffer outbound;
   private final Mailbox mailbox;
   private final Audit audit;
   private final ClientConnection connection;
   private final ArrayDeque<Slow> waiting = new ArrayDeque<>(1);
+  private boolean running;
 
   AdminRequests(GatewayServices services, ConnectionParts parts, Mailbox mailbox) {
     this.broker = services.broker();
@@ -82,15 +85,43 @@ final class AdminRequests {
   }
 
   void handle(long correlationId, ClientFrame.Stats frame) {
-    slowly(
-        new Slow(
-            correlationId,
-            topics ->
-                switch (frame.what()) {
-                  case BROKER -> List.of(StatsReply.of(broker.stats()));
-                  case TOPICS -> replies(topics.list());
-                  case TOPIC -> replies(List.of(topics.describe(frame.topic())));
-                }));
+    Work work =
+        switch (frame.what()) {
+          case BROKER -> topics -> List.of(StatsReply.of(broker.stats()));
+          case TOPICS -> new TopicPages();
+          case TOPIC -> topics -> replies(List.of(topics.describe(frame.topic())), true);
+        };
+    slowly(new Slow(correlationId, work));
+  }
+
+  /** All topics, one page for each run. */
+  private final class TopicPages implements Work {
+    private String after = "";
+    private boolean more;
+
+    @Override
+    public List<ServerFrame> run(Topics topics) {
+      more = false;
+      List<TopicStats> page = broker.topics("", after, PAGE_TOPICS);
+      more = page.size() == PAGE_TOPICS;
+      after = more ? page.getLast().name() : after;
+      return replies(page, !more);
+    }
+
+    @Override
+    public boolean hasMore() {
+      return more;
+    }
+  }
+
+  /** Starts the next request, or the next page once the peer has read enough of the last one. */
+  void writable() {
+    if (!running
+        && !waiting.isEmpty()
+        && (outbound.writable() || !waiting.getFirst().work.hasMore())) {
+      running = true;
+      Thread.startVirtualThread(waiting.getFirst());
+    }
   }
 
   void handle(long correlationId, ClientFrame.Resend frame) {
@@ -181,7 +212,7 @@ final class AdminRequests {
     return new RecordedAnswer(mailbox, outbound, correlationId, new ServerFrame.Ok(0));
   }
 
-  private static List<ServerFrame> replies(List<TopicStats> topics) {
+  private static List<ServerFrame> replies(List<TopicStats> topics, boolean last) {
     List<ServerFrame> replies = new ArrayList<>();
     int from = 0;
     int entries = 0;
@@ -196,7 +227,7 @@ final class AdminRequests {
         entries = 0;
       }
     }
-    replies.add(StatsReply.of(true, topics.subList(from, topics.size())));
+    replies.add(StatsReply.of(last, topics.subList(from, topics.size())));
     return replies;
   }
 
@@ -222,13 +253,16 @@ final class AdminRequests {
           "more than " + MOST_WAITING + " such requests of this connection; wait for answers");
     }
     waiting.addLast(request);
-    if (waiting.size() == 1) {
-      Thread.startVirtualThread(request);
-    }
+    writable();
   }
 
   private interface Work {
     List<? extends ServerFrame> run(Topics topics);
+
+    /** Whether it is to run again, for a further part of its answer. */
+    default boolean hasMore() {
+      return false;
+    }
   }
 
   /** A request that is done elsewhere and answered by the event loop. */
@@ -256,9 +290,8 @@ final class AdminRequests {
 
     @Override
     protected void read() {
-      waiting.removeFirst();
-      if (!waiting.isEmpty()) {
-        Thread.startVirtualThread(waiting.getFirst());
+      if (!work.hasMore()) {
+        waiting.removeFirst();
       }
       for (ServerFrame answer : answers) {
         if (answer instanceof ServerFrame.Nack(int code, String text)) {
@@ -267,6 +300,9 @@ final class AdminRequests {
           ServerFrameEncoder.encode(outbound.buffer(), correlationId, answer);
         }
       }
+      outbound.flush();
+      running = false;
+      writable();
     }
   }
 }

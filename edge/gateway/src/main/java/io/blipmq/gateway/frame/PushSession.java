@@ -319,6 +319,7 @@ final class PushSession implements FrameSession {
 
   @Override
   public void writable() {
+    admin.writable();
     deliver();
   }
 

@@ -23,6 +23,7 @@ public final class ApiKeys {
 
   private final List<Owned> keys = new ArrayList<>();
   private final Principal anonymous;
+  private final boolean users;
 
   /** A key, and who has it. */
   private record Owned(Digest digest, Principal owner) {}
@@ -71,10 +72,14 @@ public final class ApiKeys {
    *
    * @param full those that may do everything; they are called key-1, key-2, …
    * @param entries further ones, with what they may do
+   * @param users whether there are users, and so a login is required even without any key
    */
-  ApiKeys(List<String> full, List<KeyEntry> entries) {
+  ApiKeys(List<String> full, List<KeyEntry> entries, boolean users) {
+    this.users = users;
     for (int i = 0; i < full.size(); i++) {
-      keys.add(new Owned(Digest.of(full.get(i)), new Principal("key-" + (i + 1), Permissions.ALL)));
+      keys.add(
+          new Owned(
+              Digest.of(stripped(full.get(i))), new Principal("key-" + (i + 1), Permissions.ALL)));
     }
     Principal withoutKey = Principal.ANYONE;
     for (KeyEntry entry : entries) {
@@ -87,14 +92,19 @@ public final class ApiKeys {
     anonymous = withoutKey;
   }
 
+  /** A key without the line end, spaces or byte order mark that come with it from a file. */
+  public static String stripped(String key) {
+    return (key.startsWith("\uFEFF") ? key.substring(1) : key).strip();
+  }
+
   /** Whether a text can be a key: 1 to 1,024 bytes, not blank. */
   static boolean isUsable(String key) {
-    return !key.isBlank() && key.getBytes(StandardCharsets.UTF_8).length <= MAX_BYTES;
+    return !stripped(key).isEmpty() && key.getBytes(StandardCharsets.UTF_8).length <= MAX_BYTES;
   }
 
   /** Whether clients must show a key. */
   public boolean required() {
-    return !keys.isEmpty();
+    return users || !keys.isEmpty();
   }
 
   /** How many there are. */
@@ -104,7 +114,7 @@ public final class ApiKeys {
 
   /** Who has that key; empty if nobody. */
   public Optional<Principal> find(String key) {
-    Digest offered = Digest.of(key);
+    Digest offered = Digest.of(stripped(key));
     Optional<Principal> found = Optional.empty();
     for (Owned one : keys) {
       found = one.digest.equals(offered) ? Optional.of(one.owner) : found;

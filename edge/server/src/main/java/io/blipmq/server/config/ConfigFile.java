@@ -1,13 +1,5 @@
 package io.blipmq.server.config;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -33,7 +25,7 @@ final class ConfigFile {
    * @throws ConfigException if it cannot be read, or is not what its name says
    */
   static List<RawEntry> read(Path file) throws ConfigException {
-    String text = text(file);
+    String text = TextFile.read(file, MAX_BYTES, "a TOML or YAML file");
     boolean yaml = isYaml(file);
     TomlLines lines = new TomlLines(yaml ? "" : text);
     RawEntries entries =
@@ -54,47 +46,6 @@ final class ConfigFile {
   private static boolean isYaml(Path file) {
     String name = file.toString().toLowerCase(Locale.ROOT);
     return name.endsWith(".yaml") || name.endsWith(".yml");
-  }
-
-  private static String text(Path file) throws ConfigException {
-    byte[] bytes;
-    try (InputStream in = Files.newInputStream(file)) {
-      bytes = in.readNBytes(MAX_BYTES + 1);
-    } catch (NoSuchFileException e) {
-      throw problem(file, "there is no such file; give the path of a TOML or YAML file");
-    } catch (AccessDeniedException e) {
-      throw problem(file, "no permission to read it; change its owner or mode");
-    } catch (IOException e) {
-      String why = Files.isDirectory(file) ? "it is a folder" : String.valueOf(e.getMessage());
-      throw problem(file, "cannot be read: " + Printable.of(why));
-    }
-    if (bytes.length > MAX_BYTES) {
-      throw problem(file, "larger than " + MAX_BYTES + " bytes; is it a configuration file?");
-    }
-    try {
-      String text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-      return text.startsWith("\uFEFF") ? text.substring(1) : text;
-    } catch (CharacterCodingException e) {
-      throw problem(file, lineOfBadBytes(bytes), "not UTF-8; save the file as UTF-8");
-    }
-  }
-
-  /** The first line that is not UTF-8; a line feed is never part of a longer sequence. */
-  private static int lineOfBadBytes(byte[] bytes) {
-    int line = 1;
-    int start = 0;
-    for (int i = 0; i <= bytes.length; i++) {
-      if (i == bytes.length || bytes[i] == '\n') {
-        try {
-          StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, start, i - start));
-        } catch (CharacterCodingException e) {
-          return line;
-        }
-        start = i + 1;
-        line++;
-      }
-    }
-    return 1;
   }
 
   /** What the parser has to say, without what it quotes of the file: an API key, perhaps. */
@@ -126,9 +77,5 @@ final class ConfigFile {
 
   private static ConfigException problem(Path file, int line, String what) {
     return new ConfigException(List.of(file + ":" + line + ": " + what));
-  }
-
-  private static ConfigException problem(Path file, String what) {
-    return new ConfigException(List.of(file + ": " + what));
   }
 }

@@ -76,7 +76,8 @@ final class ConfigKeys {
           "server.max_message_size_bytes",
           integer(1, 16 * MIB - 65_536),
           MIB,
-          "The maximum size of a payload. Larger ones are refused with 413.");
+          "The maximum size of a message: its payload, and its key and headers beyond their first"
+              + " KiB. Larger ones are refused with 413.");
   static final ConfigKey<Integer> HELLO_TIMEOUT_MS =
       key(
           "server.hello_timeout_ms",
@@ -184,7 +185,8 @@ final class ConfigKeys {
           "wal.history_age_ms",
           number(0, 10 * YEAR_MS),
           BrokerConfig.DEFAULT_HISTORY_AGE.toMillis(),
-          "How long such messages are kept at most. 0 means as long as there is space.");
+          "How long such messages are kept at most. 0 means as long as there is space. A topic that"
+              + " a publish created, and that nobody uses, is removed after the same time.");
   static final ConfigKey<RecoveryPolicy> RECOVERY =
       key(
           "wal.recovery",
@@ -331,6 +333,26 @@ final class ConfigKeys {
           List.of(),
           "API keys that may do less; see [Permissions](#permissions).",
           "auth.key");
+  static final ConfigKey<List<User>> AUTH_USERS =
+      key(
+          "auth.users",
+          EntryFields.list(User.EXPECTED, User::of),
+          List.of(),
+          "MQTT users with passwords; see [Users](#users).",
+          "auth.user");
+  static final ConfigKey<Path> AUTH_PASSWORD_FILE =
+      key(
+          "auth.password_file",
+          file(),
+          Path.of(""),
+          "A password file in mosquitto's format; see [Users](#users).");
+  static final ConfigKey<Path> AUTH_ACL_FILE =
+      key(
+          "auth.acl_file",
+          file(),
+          Path.of(""),
+          "An ACL file in mosquitto's format, for the users of the password file and for anonymous"
+              + " clients.");
 
   static final ConfigKey<LogLevel> LOG_LEVEL =
       key(
@@ -442,8 +464,7 @@ final class ConfigKeys {
           "tls.keys",
           files(),
           List.of(),
-          "PEM files with the private keys (PKCS#8, not encrypted), in the order of the"
-              + " certificates.");
+          "PEM files with the private keys (not encrypted), in the order of the certificates.");
   static final ConfigKey<Path> TLS_CLIENT_CA =
       key(
           "tls.client_ca",
@@ -487,6 +508,18 @@ final class ConfigKeys {
           "How many messages may wait for an MQTT session, or for a shared subscription that MQTT"
               + " clients have created. Beyond that, the oldest are dropped, at QoS 1 and 2 too. 0"
               + " means no limit; see [MQTT](mqtt.md#what-it-keeps).");
+  static final ConfigKey<Boolean> MQTT_QUEUE_QOS0_MESSAGES =
+      key(
+          "mqtt.queue_qos0_messages",
+          truth(),
+          false,
+          "Whether messages wait for the QoS 0 subscriptions of a session whose client is away.");
+  static final ConfigKey<Integer> MQTT_MAX_KEEP_ALIVE_MS =
+      key(
+          "mqtt.max_keep_alive_ms",
+          integer(0, 65_535_000),
+          0,
+          "The longest keep alive that an MQTT 5 client gets. 0 means as long as it asks for.");
 
   static final ConfigKey<String> CLUSTER_NODE =
       key(

@@ -101,7 +101,10 @@ final class ConfigLayer {
   private static String problemWith(RawEntry entry) {
     if (ConfigKeys.tables().contains(entry.path())) {
       return "%s is a table, write [%s] and its keys below; got %s"
-          .formatted(entry.path(), entry.path(), entry.value().describe());
+          .formatted(
+              entry.path(),
+              entry.path(),
+              entry.value() instanceof RawValue.Text ? "a text" : entry.value().describe());
     }
     return unknown(entry.path());
   }
@@ -134,15 +137,19 @@ final class ConfigLayer {
     key.type()
         .ofFile()
         .apply(raw)
-        .ifPresentOrElse(
-            value -> put(key, value, origin), () -> refuse(key, origin, raw.describe()));
+        .ifPresentOrElse(value -> put(key, value, origin), () -> refuse(key, origin, raw));
   }
 
   private void takeVariable(ConfigKey<?> key, String name, Map<String, String> environment) {
     String text = name.isEmpty() ? "" : environment.getOrDefault(name, "");
     if (!text.isEmpty() && !OwnVariables.isServiceLink(name, text)) {
-      takeText(key, "environment " + name, text);
+      takeText(key, "environment " + name, key.type().secret() ? text : bare(text));
     }
+  }
+
+  /** Without the line end and the quotes that Docker keeps from a file of variables. */
+  private static String bare(String text) {
+    return text.strip().replaceFirst("^([\"'])(.*)\\1$", "$2");
   }
 
   private <T> void takeText(ConfigKey<T> key, String origin, String text) {
@@ -151,18 +158,22 @@ final class ConfigLayer {
           .ofText()
           .apply(Units.inUnitOf(key.name(), text))
           .ifPresentOrElse(
-              value -> put(key, value, origin),
-              () -> refuse(key, origin, new RawValue.Text(text).describe()));
+              value -> put(key, value, origin), () -> refuse(key, origin, new RawValue.Text(text)));
     } catch (WrongEntriesException e) {
       e.problems()
           .forEach(each -> problems.add("%s: %s: %s".formatted(origin, key.path(), each.what())));
     }
   }
 
-  private void refuse(ConfigKey<?> key, String origin, String got) {
-    String shown = key.type().secret() ? "something else" : got;
+  private void refuse(ConfigKey<?> key, String origin, RawValue got) {
+    String shown = key.type().secret() ? "something else" : got.describe();
+    String cause =
+        got instanceof RawValue.Text(var text) && !key.type().secret()
+            ? Units.problem(key.name(), text).map(why -> "; " + Printable.of(why)).orElse("")
+            : "";
     problems.add(
-        "%s: %s: expected %s, got %s".formatted(origin, key.path(), key.type().expected(), shown));
+        "%s: %s: expected %s, got %s%s"
+            .formatted(origin, key.path(), key.type().expected(), shown, cause));
   }
 
   private <T> void put(ConfigKey<T> key, T value, String origin) {

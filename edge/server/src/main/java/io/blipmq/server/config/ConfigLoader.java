@@ -73,6 +73,7 @@ final class ConfigLoader {
             get(METRICS_MAX_SUBSCRIPTIONS),
             get(METRICS_MAX_TOPICS));
     ApiKeys keys = keys();
+    UserList users = userSources().read(problems);
     Optional<ClusterConfig> cluster = cluster(gateway);
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);
@@ -84,6 +85,7 @@ final class ConfigLoader {
         cluster,
         broker(),
         keys,
+        users,
         new ServerConfig.Console(
             get(CONSOLE_ENABLED), get(CONSOLE_READ_ONLY), get(CONSOLE_PAYLOADS)),
         new ServerConfig.Connectors(get(CONNECTORS_WEBHOOKS), get(CONNECTORS_BRIDGES)),
@@ -116,10 +118,12 @@ final class ConfigLoader {
             get(CACHE_MESSAGES)),
         http(),
         new MqttConfig(
-            get(MQTT_MAX_SESSIONS),
-            Duration.ofMillis(get(MQTT_MAX_SESSION_EXPIRY_MS)),
-            get(MQTT_MAX_QUEUED_MESSAGES),
-            get(CLUSTER_NODE).isEmpty() ? Duration.ZERO : millis(CLUSTER_WILL_GRACE_MS)),
+                get(MQTT_MAX_SESSIONS),
+                Duration.ofMillis(get(MQTT_MAX_SESSION_EXPIRY_MS)),
+                get(MQTT_MAX_QUEUED_MESSAGES),
+                get(CLUSTER_NODE).isEmpty() ? Duration.ZERO : millis(CLUSTER_WILL_GRACE_MS))
+            .withQueueQos0(get(MQTT_QUEUE_QOS0_MESSAGES))
+            .withMaxKeepAlive(millis(MQTT_MAX_KEEP_ALIVE_MS)),
         tls());
   }
 
@@ -142,12 +146,20 @@ final class ConfigLoader {
               + " has no way to show an API key, and there are keys in [auth]; set"
               + " anonymous = true if everyone who reaches it may publish and read");
     }
+    if (text.ignoresUnknownLogins() && !text.anonymous()) {
+      problem(
+          LISTENERS,
+          text.bind()
+              + ": ignore_unknown_logins treats such clients as anonymous; set anonymous = true"
+              + " too");
+    }
     InetSocketAddress address =
         resolve(LISTENERS, text.bind().host(), text.bind().port().orElse(0), keys);
     Listener listener =
         text.only().isPresent() ? Listener.fixed(address, text.protocol()) : Listener.auto(address);
     return (text.tls() ? listener.withEncryption(Listener.Encryption.TLS) : listener)
-        .withAnonymous(text.anonymous());
+        .withAnonymous(text.anonymous())
+        .withIgnoresUnknownLogins(text.ignoresUnknownLogins());
   }
 
   private HttpConfig http() {
@@ -166,7 +178,7 @@ final class ConfigLoader {
   private Optional<TlsConfig> tls() {
     List<Path> certificates = get(TLS_CERTIFICATES);
     List<Path> keys = get(TLS_KEYS);
-    Optional<Path> ca = Optional.of(get(TLS_CLIENT_CA)).filter(path -> !path.toString().isEmpty());
+    Optional<Path> ca = path(TLS_CLIENT_CA);
     return certificates.isEmpty() && keys.isEmpty() && ca.isEmpty()
         ? Optional.empty()
         : Optional.of(new TlsConfig(certificates, keys, ca));
@@ -313,7 +325,7 @@ final class ConfigLoader {
   }
 
   private ApiKeys keys() {
-    List<String> full = get(ALLOWED_API_KEYS);
+    List<String> full = get(ALLOWED_API_KEYS).stream().map(ApiKeys::stripped).toList();
     for (KeyEntry entry : get(AUTH_KEYS)) {
       if (full.contains(entry.key())) {
         problem(
@@ -323,11 +335,27 @@ final class ConfigLoader {
                 + " out there or here");
       }
     }
-    return new ApiKeys(full, get(AUTH_KEYS));
+    if (userSources().aclFile().isPresent()
+        && get(AUTH_KEYS).stream().anyMatch(KeyEntry::anonymous)) {
+      problem(
+          AUTH_ACL_FILE,
+          "it says what anonymous clients may do, and so does an entry of auth.keys; remove that"
+              + " entry");
+    }
+    return new ApiKeys(full, get(AUTH_KEYS), userSources().demandLogin());
+  }
+
+  private UserList.Sources userSources() {
+    return new UserList.Sources(get(AUTH_USERS), path(AUTH_PASSWORD_FILE), path(AUTH_ACL_FILE));
+  }
+
+  private Optional<Path> path(ConfigKey<Path> key) {
+    return Optional.of(get(key)).filter(path -> !path.toString().isEmpty());
   }
 
   private boolean demandsKeys() {
     return !get(ALLOWED_API_KEYS).isEmpty()
+        || userSources().demandLogin()
         || get(AUTH_KEYS).stream().anyMatch(entry -> !entry.anonymous());
   }
 

@@ -166,11 +166,16 @@ final class EntryFields {
     return get(field)
         .flatMap(raw -> {
           if (raw instanceof RawValue.Text(var text)) {
-            return Optional.of(text);
+            return Optional.of(withoutLineEnd(text));
           }
           problem(field + ": expected a text");
           return Optional.empty();
         });
+  }
+
+  /** A YAML block, or a secret from a file, ends with one. */
+  private static String withoutLineEnd(String text) {
+    return text.replaceFirst("\\r?\\n$", "");
   }
 
   String requiredText(String field) {
@@ -186,7 +191,7 @@ final class EntryFields {
     List<String> texts = new ArrayList<>();
     for (RawValue value : get(field).map(EntryFields::items).orElse(List.of())) {
       if (value instanceof RawValue.Text(var text)) {
-        texts.add(text);
+        texts.add(withoutLineEnd(text));
       } else {
         problem(field + ": expected a list of texts");
       }
@@ -220,15 +225,11 @@ final class EntryFields {
   }
 
   boolean truth(String field) {
-    return switch (get(field).orElse(new RawValue.Truth(false))) {
-      case RawValue.Truth(var value) -> value;
-      case RawValue.Text(var text) when text.equals("true") || text.equals("false") ->
-          text.equals("true");
-      default -> {
-        problem(field + ": expected true or false");
-        yield false;
-      }
-    };
+    Optional<Boolean> truth = get(field).orElse(new RawValue.Truth(false)).truth();
+    if (truth.isEmpty()) {
+      problem(field + ": expected true or false");
+    }
+    return truth.orElse(false);
   }
 
   int integer(String field, int least, int most, int otherwise) {
@@ -245,7 +246,15 @@ final class EntryFields {
         };
     if (value.compareTo(BigInteger.valueOf(least)) < 0
         || value.compareTo(BigInteger.valueOf(most)) > 0) {
-      problem(field + ": expected an integer from " + least + " to " + most);
+      problem(
+          field
+              + ": expected an integer from "
+              + least
+              + " to "
+              + most
+              + (raw.get() instanceof RawValue.Text(var text)
+                  ? Units.problem(field, text).map(why -> "; " + why).orElse("")
+                  : ""));
       return otherwise;
     }
     return value.intValueExact();

@@ -61,10 +61,10 @@ record KeyEntry(String key, Principal principal) {
           "expected key, a text of 1 to 1024 bytes (or anonymous = true, for those who show none)");
       return "";
     }
-    if (fields.repeats("key", key)) {
+    if (fields.repeats("key", ApiKeys.stripped(key))) {
       fields.problem("an entry before it has the same key; expected another one");
     }
-    return key;
+    return ApiKeys.stripped(key);
   }
 
   private static String noKey(EntryFields fields) {

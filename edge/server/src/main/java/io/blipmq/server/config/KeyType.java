@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -45,11 +46,18 @@ record KeyType<T>(
                     || value.compareTo(BigInteger.valueOf(most)) > 0
                 ? Optional.empty()
                 : Optional.of(value.longValueExact());
+    Function<String, Optional<Long>> ofText =
+        text ->
+            text.matches("-?[0-9]{1,19}") ? bounded.apply(new BigInteger(text)) : Optional.empty();
     return new KeyType<>(
         "an integer from " + least + " to " + most,
-        raw -> raw instanceof RawValue.Whole(var value) ? bounded.apply(value) : Optional.empty(),
-        text ->
-            text.matches("-?[0-9]{1,19}") ? bounded.apply(new BigInteger(text)) : Optional.empty(),
+        raw ->
+            switch (raw) {
+              case RawValue.Whole(var value) -> bounded.apply(value);
+              case RawValue.Text(var text) -> ofText.apply(text.strip());
+              default -> Optional.empty();
+            },
+        ofText,
         String::valueOf,
         false);
   }
@@ -57,25 +65,23 @@ record KeyType<T>(
   static KeyType<Boolean> truth() {
     return new KeyType<>(
         "true or false",
-        raw -> raw instanceof RawValue.Truth(var value) ? Optional.of(value) : Optional.empty(),
-        text ->
-            switch (text) {
-              case "true" -> Optional.of(true);
-              case "false" -> Optional.of(false);
-              default -> Optional.empty();
-            },
+        RawValue::truth,
+        text -> new RawValue.Text(text).truth(),
         String::valueOf,
         false);
   }
 
-  /** One of an enum's constants, written in small letters. */
+  /** One of an enum's constants, in any case, and with hyphens or underscores. */
   static <E extends Enum<E>> KeyType<E> oneOf(Class<E> type) {
     List<E> all = List.of(type.getEnumConstants());
     String expected =
         all.stream().map(e -> '"' + lower(e) + '"').collect(Collectors.joining(" or "));
     return text(
         expected,
-        text -> all.stream().filter(e -> lower(e).equals(text)).findFirst(),
+        text ->
+            all.stream()
+                .filter(e -> e.name().equalsIgnoreCase(text.strip().replace('-', '_')))
+                .findFirst(),
         KeyType::lower);
   }
 
@@ -115,8 +121,8 @@ record KeyType<T>(
                 + ListenerText.protocols().stream()
                     .map(name -> '"' + name + '"')
                     .collect(Collectors.joining(" or "))
-                + "), tls and anonymous (true or false), or a list of texts as"
-                + " \"mqtt+tls://0.0.0.0:8883\"",
+                + "), tls, anonymous and ignore_unknown_logins (true or false), or a list of texts"
+                + " as \"mqtt+tls://0.0.0.0:8883\"",
             ListenerText::parse);
     return new KeyType<>(
         texts.expected,
@@ -154,7 +160,9 @@ record KeyType<T>(
   private static <T> KeyType<List<T>> list(String expected, Function<String, Optional<T>> parse) {
     return new KeyType<>(
         expected + " (in the environment, separated by commas)",
-        raw -> texts(raw).flatMap(texts -> all(texts.stream().map(parse).toList())),
+        raw ->
+            (raw instanceof RawValue.Text(var one) ? Optional.of(split(one)) : texts(raw))
+                .flatMap(texts -> all(texts.stream().map(parse).toList())),
         text -> all(split(text).stream().map(parse).toList()),
         list ->
             list.stream()
@@ -173,7 +181,10 @@ record KeyType<T>(
   static KeyType<List<String>> origins() {
     return list(
         "a list of origins as \"https://app.example\" or \"*\"",
-        text -> matching(text, "\\*|[a-z][a-z0-9+.-]*://[^/?#\\s]+"));
+        text ->
+            matching(
+                text.toLowerCase(Locale.ROOT).replaceFirst("/$", ""),
+                "\\*|[a-z][a-z0-9+.-]*://[^/?#\\s]+"));
   }
 
   /** Names of machines; {@code *} is any of them. */
@@ -208,7 +219,7 @@ record KeyType<T>(
   }
 
   private static String lower(Enum<?> constant) {
-    return constant.name().toLowerCase(java.util.Locale.ROOT);
+    return constant.name().toLowerCase(Locale.ROOT);
   }
 
   private static Optional<Path> path(String text) {
@@ -223,7 +234,7 @@ record KeyType<T>(
 
   private static Optional<FsyncPolicy> policy(String text) {
     try {
-      return Optional.of(FsyncPolicy.parse(text));
+      return Optional.of(FsyncPolicy.parse(text.strip().toLowerCase(Locale.ROOT)));
     } catch (BlipException.InvalidRequest e) {
       return Optional.empty();
     }

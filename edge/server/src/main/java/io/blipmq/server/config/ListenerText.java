@@ -3,6 +3,7 @@ package io.blipmq.server.config;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.connection.Protocol;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -15,13 +16,18 @@ import java.util.stream.Stream;
  * @param protocol the one that is spoken there, or {@code auto} for all
  * @param tls whether connections are encrypted
  * @param anonymous whether nobody needs an API key there
+ * @param ignoresUnknownLogins whether an unknown login counts as none there; needs {@code
+ *     anonymous}
  */
-record ListenerText(HostPort bind, String protocol, boolean tls, boolean anonymous) {
+record ListenerText(
+    HostPort bind, String protocol, boolean tls, boolean anonymous, boolean ignoresUnknownLogins) {
   private static final String ALL = "auto";
   private static final List<Protocol> PROTOCOLS = Gateway.protocols();
   private static final String TLS = "+tls";
   private static final String ANONYMOUS = "?anonymous";
-  private static final Set<String> MEMBERS = Set.of("bind_addr", "protocol", "tls", "anonymous");
+  private static final String IGNORE = "ignore_unknown_logins";
+  private static final Set<String> MEMBERS =
+      Set.of("bind_addr", "protocol", "tls", "anonymous", IGNORE);
 
   /** What can stand for a protocol. */
   static List<String> protocols() {
@@ -42,12 +48,15 @@ record ListenerText(HostPort bind, String protocol, boolean tls, boolean anonymo
     String scheme = text.substring(0, slashes);
     String rest = text.substring(slashes + "://".length());
     boolean tls = scheme.endsWith(TLS);
+    boolean ignores = rest.endsWith("&" + IGNORE);
+    rest = ignores ? rest.substring(0, rest.length() - IGNORE.length() - 1) : rest;
     boolean anonymous = rest.endsWith(ANONYMOUS);
     return of(
         anonymous ? rest.substring(0, rest.length() - ANONYMOUS.length()) : rest,
         tls ? scheme.substring(0, scheme.length() - TLS.length()) : scheme,
         tls,
-        anonymous);
+        anonymous,
+        ignores);
   }
 
   /** Reads a table. */
@@ -55,26 +64,34 @@ record ListenerText(HostPort bind, String protocol, boolean tls, boolean anonymo
     RawValue no = new RawValue.Truth(false);
     RawValue bind = table.getOrDefault("bind_addr", no);
     RawValue protocol = table.getOrDefault("protocol", new RawValue.Text(ALL));
-    RawValue tls = table.getOrDefault("tls", no);
-    RawValue anonymous = table.getOrDefault("anonymous", no);
+    Optional<Boolean> tls = table.getOrDefault("tls", no).truth();
+    Optional<Boolean> anonymous = table.getOrDefault("anonymous", no).truth();
+    Optional<Boolean> ignores = table.getOrDefault(IGNORE, no).truth();
     return MEMBERS.containsAll(table.keySet())
             && bind instanceof RawValue.Text(var address)
             && protocol instanceof RawValue.Text(var name)
-            && tls instanceof RawValue.Truth(var encrypted)
-            && anonymous instanceof RawValue.Truth(var open)
-        ? of(address, name, encrypted, open)
+            && tls.isPresent()
+            && anonymous.isPresent()
+            && ignores.isPresent()
+        ? of(address, name, tls.get(), anonymous.get(), ignores.get())
         : Optional.empty();
   }
 
   private static Optional<ListenerText> of(
-      String address, String protocol, boolean tls, boolean anonymous) {
+      String address, String name, boolean tls, boolean anonymous, boolean ignores) {
+    String protocol = name.toLowerCase(Locale.ROOT);
     return HostPort.parse(address)
         .filter(bind -> bind.port().isPresent() && protocols().contains(protocol))
-        .map(bind -> new ListenerText(bind, protocol, tls, anonymous));
+        .map(bind -> new ListenerText(bind, protocol, tls, anonymous, ignores));
   }
 
   @Override
   public String toString() {
-    return protocol + (tls ? TLS : "") + "://" + bind + (anonymous ? ANONYMOUS : "");
+    return protocol
+        + (tls ? TLS : "")
+        + "://"
+        + bind
+        + (anonymous ? ANONYMOUS : "")
+        + (ignoresUnknownLogins ? "&" + IGNORE : "");
   }
 }

@@ -1,28 +1,13 @@
 package io.blipmq.server.config;
 
-/** Text from outside, made safe to print: one line, not too long, no control characters. */
+/** Shortens text from outside for a message, and makes it safe to print. */
 final class Printable {
-  private static final int MOST = 200;
+  private static final int MAX_CHARS = 200;
 
   private Printable() {}
 
   static String of(String text) {
-    String shown = text.length() <= MOST ? text : text.substring(0, MOST) + "…";
-    StringBuilder safe = new StringBuilder(shown.length());
-    shown.codePoints().forEach(c -> safe.appendCodePoint(isPlain(c) ? c : '?'));
-    return safe.toString();
-  }
-
-  private static boolean isPlain(int codePoint) {
-    return switch (Character.getType(codePoint)) {
-      case Character.CONTROL,
-          Character.FORMAT,
-          Character.SURROGATE,
-          Character.LINE_SEPARATOR,
-          Character.PARAGRAPH_SEPARATOR,
-          Character.UNASSIGNED ->
-          false;
-      default -> true;
-    };
+    return io.blipmq.api.internal.Printable.of(
+        text.length() <= MAX_CHARS ? text : text.substring(0, MAX_CHARS) + "…");
   }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.server.config;
 
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,7 +41,7 @@ final class RawEntries {
   /** Reads to the end. An empty file has no entries. */
   List<RawEntry> read(JsonParser parser) throws NotATable {
     JsonToken first = parser.nextToken();
-    if (first == null) {
+    if (first == null || (isEmpty(parser) && parser.nextToken() == null)) {
       return List.of();
     }
     if (first != JsonToken.START_OBJECT) {
@@ -58,12 +59,19 @@ final class RawEntries {
       String path = table.isEmpty() ? parser.currentName() : table + "." + parser.currentName();
       int line = line(path, parser);
       boolean isTable = parser.nextToken() == JsonToken.START_OBJECT;
-      if (isTable && table.isEmpty() && ConfigKeys.tables().contains(path)) {
+      boolean namesTable = table.isEmpty() && ConfigKeys.tables().contains(path);
+      if (isTable && namesTable) {
         readTable(path, parser);
-      } else {
+      } else if (!namesTable || !isEmpty(parser)) {
         entries.add(new RawEntry(path, line, value(path, parser)));
       }
     }
+  }
+
+  /** Whether it is what YAML makes of a table whose keys are all commented out. */
+  private static boolean isEmpty(JsonParser parser) {
+    return parser.currentToken() == JsonToken.VALUE_NULL
+        || (parser.currentToken() == JsonToken.VALUE_STRING && parser.getString().isEmpty());
   }
 
   /** The value at the parser's token, which is left at the value's last token. */
@@ -74,7 +82,7 @@ final class RawEntries {
       case VALUE_TRUE -> new RawValue.Truth(true);
       case VALUE_FALSE -> new RawValue.Truth(false);
       case START_ARRAY -> items(path, parser);
-      case VALUE_NUMBER_FLOAT -> new RawValue.Other("a fraction");
+      case VALUE_NUMBER_FLOAT -> number(parser.getDoubleValue());
       case VALUE_NULL -> new RawValue.Other("nothing");
       case START_OBJECT -> {
         parser.skipChildren();
@@ -82,6 +90,13 @@ final class RawEntries {
       }
       default -> new RawValue.Other("something else");
     };
+  }
+
+  /** Templating tools write large integers as {@code 1.048576e+06}. */
+  private static RawValue number(double value) {
+    return value == Math.rint(value) && Math.abs(value) <= 0x1p53
+        ? new RawValue.Whole(BigInteger.valueOf((long) value))
+        : new RawValue.Other("a fraction");
   }
 
   private RawValue items(String path, JsonParser parser) {

@@ -2,7 +2,9 @@ package io.blipmq.server.config;
 
 import java.math.BigInteger;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /** A value as a configuration file holds it, before a {@link KeyType} has judged it. */
 sealed interface RawValue {
@@ -11,6 +13,22 @@ sealed interface RawValue {
 
   /** What it is, for an error message. */
   String describe();
+
+  /** True or false, in any of the usual spellings; empty if it is neither. */
+  default Optional<Boolean> truth() {
+    String word =
+        switch (this) {
+          case Truth(var value) -> String.valueOf(value);
+          case Whole(var value) -> value.toString();
+          case Text(var value) -> value.strip().toLowerCase(Locale.ROOT);
+          default -> "";
+        };
+    return switch (word) {
+      case "true", "yes", "on", "1" -> Optional.of(true);
+      case "false", "no", "off", "0" -> Optional.of(false);
+      default -> Optional.empty();
+    };
+  }
 
   /** A text. */
   record Text(String value) implements RawValue {

@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param journal empty for none
  * @param cluster how this node takes part in one; empty for a single node
  * @param keys who may come in
+ * @param users who may come in with a password
  * @param console the web console
  * @param connectors what moves messages to other systems
  * @param shutdownTimeout for deliveries in flight to settle
@@ -33,6 +34,7 @@ public record ServerConfig(
     Optional<ClusterConfig> cluster,
     BrokerConfig broker,
     ApiKeys keys,
+    UserList users,
     Console console,
     Connectors connectors,
     Duration shutdownTimeout,

@@ -250,9 +250,7 @@ public final class StatusPages {
     if (cluster.isPresent() && state == ServerState.FOLLOWING) {
       return notReady(cluster.get().leader());
     }
-    return cluster.isPresent() && state == ServerState.RUNNING
-        ? ready()
-        : readiness(state, journal, cluster);
+    return state == ServerState.RUNNING ? ready() : readiness(state, journal, cluster);
   }
 
   private static Response ready() {

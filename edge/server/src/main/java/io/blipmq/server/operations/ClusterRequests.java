@@ -1,6 +1,7 @@
 package io.blipmq.server.operations;
 
 import static io.blipmq.gateway.http.Endpoint.managing;
+import static io.blipmq.gateway.http.Endpoint.watching;
 import static io.blipmq.gateway.http.Routes.Route.get;
 import static io.blipmq.gateway.http.Routes.Route.with;
 import static io.blipmq.gateway.http.Routes.Route.without;
@@ -52,7 +53,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
 
   /** The one that every node answers for itself. */
   public Route show() {
-    return get(PATH, managing(this::show));
+    return get(PATH, watching(this::show));
   }
 
   private void show(Exchange exchange) {

@@ -1,6 +1,7 @@
 package io.blipmq.server.operations;
 
 import static io.blipmq.gateway.http.Endpoint.managing;
+import static io.blipmq.gateway.http.Endpoint.watching;
 import static io.blipmq.gateway.http.Routes.Route.get;
 
 import io.blipmq.api.BrokerStats;
@@ -71,10 +72,10 @@ public final class DaemonRequests {
   public List<Route> routes() {
     List<Route> own =
         List.of(
-            get(ROOT + "/broker", managing(this::broker)),
+            get(ROOT + "/broker", watching(this::broker)),
             get(ROOT + "/settings", managing(this::settings)),
-            get(ROOT + "/connectors", managing(this::listConnectors)),
-            get(ROOT + "/journal", managing(this::journal)));
+            get(ROOT + "/connectors", watching(this::listConnectors)),
+            get(ROOT + "/journal", watching(this::journal)));
     return Stream.of(own, new KeyRequests(keys).routes(), cluster.routes())
         .flatMap(List::stream)
         .toList();

@@ -9,6 +9,7 @@ import io.blipmq.core.table.Table;
 import io.blipmq.gateway.connection.Authenticator;
 import io.blipmq.gateway.connection.Permissions;
 import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.Users;
 import io.blipmq.server.config.ApiKeys;
 import io.blipmq.wire.JsonWriter;
 import java.security.SecureRandom;
@@ -44,13 +45,15 @@ public final class Keys implements Authenticator {
   private static final int MOST = 1_000;
 
   private final ApiKeys configured;
+  private final Users users;
   private final SecureRandom random = new SecureRandom();
   private final Map<ApiKeys.Digest, Principal> added = new ConcurrentHashMap<>();
   private final List<Consumer<Principal>> revocations = new CopyOnWriteArrayList<>();
   private volatile @Nullable Table table;
 
-  public Keys(ApiKeys configured) {
+  public Keys(ApiKeys configured, Users users) {
     this.configured = configured;
+    this.users = users;
   }
 
   /** Takes over what the broker has, before its clients may come. */
@@ -80,18 +83,23 @@ public final class Keys implements Authenticator {
     return required()
         ? configured
             .find(apiKey)
-            .or(() -> Optional.ofNullable(added.get(ApiKeys.Digest.of(apiKey))))
+            .or(() -> Optional.ofNullable(added.get(ApiKeys.Digest.of(ApiKeys.stripped(apiKey)))))
         : Optional.of(anonymous());
   }
 
   @Override
   public Principal anonymous() {
-    return configured.anonymous();
+    return users.named(Principal.ANYONE.name(), "").orElseGet(configured::anonymous);
+  }
+
+  @Override
+  public Users users() {
+    return users;
   }
 
   @Override
   public Optional<Principal> named(String name) {
-    return configured.named(name).or(() -> find(name));
+    return users.named(name, "").or(() -> configured.named(name)).or(() -> find(name));
   }
 
   private Optional<Principal> find(String name) {

@@ -66,7 +66,7 @@ final class ConfigErrorsTest {
         "port = 70000 | an integer from 0 to 65535, got the number 70000",
         "port = -1 | got the number -1",
         "port = 99999999999999999999999 | got the number 99999999999999999999999",
-        "port = \"7878\" | an integer from 0 to 65535, got the text \"7878\"",
+        "port = \"78x8\" | an integer from 0 to 65535, got the text \"78x8\"",
         "port = 1.5 | got a fraction",
         "port = [1] | got a list",
         "port = {a = 1} | got a table",
@@ -82,8 +82,8 @@ final class ConfigErrorsTest {
         "fsync_policy = \"interval_ms:0\" | (T from 1 to 3600000)",
         "fsync_policy = \"every_n:0\" | got the text \"every_n:0\"",
         "wal_path = \" \" | the path of a folder",
-        "queues.overflow_policy = \"Fail\" | \"drop_oldest\" or",
-        "queues.auto_create_topics = \"yes\" | true or false, got the text \"yes\"",
+        "queues.overflow_policy = \"Fails\" | \"drop_oldest\" or",
+        "queues.auto_create_topics = \"maybe\" | true or false, got the text \"maybe\"",
         "queues.memory_limit_bytes = 17 | expected 0 or an integer from 1048576, got the number 17",
         "wal.max_bytes = 536870911 | expected max_bytes to be 0 or no less than 536870912, 8"
             + " segments",
@@ -99,7 +99,7 @@ final class ConfigErrorsTest {
 
   @Test
   void collectsEverythingThatIsWrong() throws Exception {
-    Path file = write("a.toml", "port = -1\nmax_retrys = 3\n[wal]\nenabled = 1");
+    Path file = write("a.toml", "port = -1\nmax_retrys = 3\n[wal]\nenabled = 2");
     Map<String, String> environment =
         Map.of("METRICS_PORT", "x", "BLIPMQ_QUEUES_TOPIC_CAPACTY", "1");
 
@@ -108,7 +108,7 @@ final class ConfigErrorsTest {
         .anyMatch(p -> p.contains("a.toml:1: server.port: expected"))
         .anyMatch(p -> p.contains("a.toml:2: unknown key \"max_retrys\""))
         .anyMatch(
-            p -> p.contains("a.toml:4: wal.enabled: expected true or false, got the number 1"))
+            p -> p.contains("a.toml:4: wal.enabled: expected true or false, got the number 2"))
         .anyMatch(p -> p.contains("environment METRICS_PORT: metrics.port: expected an integer"))
         .anyMatch(p ->
             p.contains("environment BLIPMQ_QUEUES_TOPIC_CAPACTY: no such key")
@@ -190,7 +190,7 @@ final class ConfigErrorsTest {
     assertThat(problems(bytes, Map.of(), Map.of()))
         .singleElement()
         .asString()
-        .contains("bytes.toml:2: not UTF-8");
+        .contains("bytes.toml:2: not valid UTF-8");
   }
 
   @ParameterizedTest

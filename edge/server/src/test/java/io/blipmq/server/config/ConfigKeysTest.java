@@ -37,6 +37,11 @@ final class ConfigKeysTest {
           Map.entry("delivery.dead_letters", "\"discard\""),
           Map.entry("auth.allowed_api_keys", "[\"k\"]"),
           Map.entry("auth.keys", "[\"name=n;key=other\"]"),
+          Map.entry(
+              "auth.users", "[\"name=n;password_hash=" + Passwords.ANNA.split(":", 2)[1] + "\"]"),
+          Map.entry("auth.password_file", "\"src/test/resources/only-a-comment.txt\""),
+          Map.entry("auth.acl_file", "\"src/test/resources/only-a-comment.txt\""),
+          Map.entry("mqtt.queue_qos0_messages", "true"),
           Map.entry("http.allowed_origins", "[\"https://app.example\"]"),
           Map.entry("http.allowed_hosts", "[\"broker.example\"]"),
           Map.entry("http.max_body_bytes", "2097152"),

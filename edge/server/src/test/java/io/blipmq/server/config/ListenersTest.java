@@ -105,7 +105,7 @@ final class ListenersTest {
         "[[listener]]\nprotocol = \"mqtt\"",
         "[[listener]]\nbind_addr = \"127.0.0.1\"",
         "[[listener]]\nbind_addr = \"127.0.0.1:1\"\nprotocol = \"amqp\"",
-        "[[listener]]\nbind_addr = \"127.0.0.1:1\"\ntls = \"yes\"",
+        "[[listener]]\nbind_addr = \"127.0.0.1:1\"\ntls = \"maybe\"",
         "[[listener]]\nbind_addr = \"127.0.0.1:1\"\nprotocl = \"mqtt\"",
         "[[listener]]\nbind_addr = [\"127.0.0.1:1\"]",
         "listener = [\"mqtt:1883\"]",

@@ -14,6 +14,7 @@ final class Origins {
         config.cluster(),
         config.broker(),
         config.keys(),
+        config.users(),
         config.console(),
         config.connectors(),
         config.shutdownTimeout(),

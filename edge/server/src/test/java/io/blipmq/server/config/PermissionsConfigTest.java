@@ -146,7 +146,8 @@ final class PermissionsConfigTest {
         "name = 'b'; key = 'k'; subscribe = ['a#']| 4: auth.key: entry 2 (b): subscribe: pattern"
             + " a#",
         "name = 'b'; key = 'k'; subscribe = [['a']]| 4: auth.key: entry 2 (b): subscribe: expected",
-        "name = 'b'; key = 'k'; manage = 'yes'| 4: auth.key: entry 2 (b): manage: expected true or",
+        "name = 'b'; key = 'k'; manage = 'maybe'| 4: auth.key: entry 2 (b): manage: expected true"
+            + " or",
         "name = 'b'; key = 'k'; publis = ['a']| 4: auth.key: entry 2 (b): unknown key, not shown;"
             + " the nearest known one is publish",
       })
@@ -162,7 +163,7 @@ final class PermissionsConfigTest {
 
   @Test
   void saysAllThatIsWrongAtOnce() throws Exception {
-    assertThat(problems("[[auth.key]]\nkey = 5\n\n[[auth.key]]\nname = 7\nmanage = 1", Map.of()))
+    assertThat(problems("[[auth.key]]\nkey = 5\n\n[[auth.key]]\nname = 7\nmanage = 2", Map.of()))
         .extracting(text -> text.substring(text.indexOf("bad.toml:")).split(": ", 3)[0])
         .containsExactly("bad.toml:1", "bad.toml:1", "bad.toml:4", "bad.toml:4", "bad.toml:4");
     assertThat(problems("", Map.of("BLIPMQ_AUTH_KEYS", "name=a;key,name=a;key=s3cret;publish=a#")))

@@ -27,7 +27,7 @@ final class LineLayoutTest {
   @Test
   void isOneLineWhateverTheMessageHolds() {
     assertThat(new LineLayout().doLayout(event("event=x name={}", "a\nb\r\u001b[31mc")))
-        .endsWith("event=x name=a?b??[31mc\n");
+        .endsWith("event=x name=a\\nb\\u000d\\u001b[31mc\n");
   }
 
   @Test

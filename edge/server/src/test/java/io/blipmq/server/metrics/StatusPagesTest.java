@@ -249,6 +249,9 @@ final class StatusPagesTest {
   @Test
   void isAliveButNotReadyWithoutItsJournal() {
     stats.health = new MessageLog.Health(false, "disk \"full\"");
+    assertThat(StatusPages.leadership(ServerState.RUNNING, stats.health, SINGLE).status().code())
+        .as("consumers must get in to make room")
+        .isEqualTo(200);
     Response alive = StatusPages.health(ServerState.RUNNING, stats.health, List.of(), SINGLE);
     Response notReady = StatusPages.readiness(ServerState.RUNNING, stats.health, SINGLE);
 

@@ -1,0 +1,81 @@
+package io.blipmq.server.config;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.SavedText;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads the daemon's text files, however they were saved. Every problem names the file. */
+final class TextFile {
+  private static final int MAX_LIST_BYTES = 16 << 20;
+  private static final int MAX_PROBLEMS = 50;
+  private static final Pattern BAD_LINE = Pattern.compile("line (\\d+) is (.*)");
+
+  private TextFile() {}
+
+  /**
+   * The text, with a line feed for every line end.
+   *
+   * @param kind what the file should be, such as "a TOML or YAML file"
+   */
+  static String read(Path file, int maxBytes, String kind) throws ConfigException {
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(maxBytes + 1);
+      if (bytes.length > maxBytes) {
+        throw problem(file + ": larger than " + maxBytes + " bytes; is it " + kind + "?");
+      }
+      return SavedText.decode(bytes);
+    } catch (SavedText.NotTextException e) {
+      Matcher line = BAD_LINE.matcher(String.valueOf(e.getMessage()));
+      throw problem(
+          line.matches()
+              ? file + ":" + line.group(1) + ": " + line.group(2)
+              : file + ": " + e.getMessage());
+    } catch (NoSuchFileException e) {
+      throw problem(file + ": there is no such file; give the path of " + kind);
+    } catch (AccessDeniedException e) {
+      throw problem(file + ": no permission to read it; change its owner or mode");
+    } catch (IOException e) {
+      String why = Files.isDirectory(file) ? "it is a folder" : String.valueOf(e.getMessage());
+      throw problem(file + ": cannot be read: " + Printable.of(why));
+    }
+  }
+
+  /**
+   * Passes on each line that is neither empty nor a comment, without the space around it. What the
+   * reader throws as {@link BlipException.InvalidRequest} becomes a problem of that line.
+   */
+  static void forEachLine(Path file, List<String> problems, Consumer<String> reader) {
+    List<String> lines;
+    try {
+      lines = read(file, MAX_LIST_BYTES, "a file in mosquitto's format").lines().toList();
+    } catch (ConfigException e) {
+      problems.addAll(e.problems());
+      return;
+    }
+    int limit = problems.size() + MAX_PROBLEMS;
+    for (int i = 0; i < lines.size() && problems.size() < limit; i++) {
+      // Files that were joined have a byte order mark in the middle.
+      String line = lines.get(i).replace("\uFEFF", "").strip();
+      try {
+        if (!line.isEmpty() && !line.startsWith("#")) {
+          reader.accept(line);
+        }
+      } catch (BlipException.InvalidRequest e) {
+        problems.add(file + ":" + (i + 1) + ": " + Printable.of(String.valueOf(e.getMessage())));
+      }
+    }
+  }
+
+  private static ConfigException problem(String text) {
+    return new ConfigException(List.of(text));
+  }
+}

@@ -1,0 +1,96 @@
+package io.blipmq.server.config;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.gateway.connection.Permissions;
+import io.blipmq.gateway.connection.Principal;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A user with a password. Immutable; equal to another one with the same hash and rules. */
+public record User(String name, PasswordHash hash, Rules rules) {
+  /** Keeps users apart from API keys, whose names have no colon. */
+  public static final String PREFIX = "user:";
+
+  static final String EXPECTED =
+      "[[auth.user]] tables with name, password_hash, publish and subscribe (lists of patterns as"
+          + " \"home/%u/#\"), or a list of texts as"
+          + " \"name=anna;password_hash=HASH;publish=home/%u/#\" (in the environment, separated by"
+          + " commas)";
+
+  /** The permissions of a user or of anonymous clients, before their names are filled in. */
+  public static final class Rules {
+    private final List<AccessRule> rules;
+    private final boolean accessList;
+
+    /** With mosquitto's way to subscribe if {@code accessList}, otherwise with that of API keys. */
+    Rules(List<AccessRule> rules, boolean accessList) {
+      this.rules = List.copyOf(rules);
+      this.accessList = accessList;
+    }
+
+    /** The permissions of one client; an empty name matches nothing. */
+    public Permissions resolve(String user, String clientId) {
+      Permissions granted =
+          Permissions.of(
+              patterns(AccessRule.Kind.WRITE, user, clientId),
+              patterns(AccessRule.Kind.READ, user, clientId),
+              false);
+      return accessList
+          ? granted.asAccessList(patterns(AccessRule.Kind.DENY, user, clientId))
+          : granted;
+    }
+
+    private List<String> patterns(AccessRule.Kind kind, String user, String clientId) {
+      return rules.stream()
+          .filter(rule -> rule.kind() == kind)
+          .flatMap(rule -> rule.resolve(user, clientId).stream())
+          .toList();
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Rules that
+          && rules.equals(that.rules)
+          && accessList == that.accessList;
+    }
+
+    @Override
+    public int hashCode() {
+      return rules.hashCode();
+    }
+  }
+
+  /** Reads an entry of the configuration. */
+  static User of(EntryFields fields) {
+    String name = fields.requiredText("name");
+    PasswordHash.checkUserName(name);
+    if (fields.repeats("name", name)) {
+      fields.problem("an entry before it has the same name; expected another one");
+    }
+    if (fields.get("password").isPresent()) {
+      throw new BlipException.InvalidRequest(
+          "expected password_hash instead of password; make a hash with: blipmq passwd USER");
+    }
+    List<AccessRule> rules = new ArrayList<>();
+    fields
+        .patterns("publish")
+        .forEach(each -> rules.add(new AccessRule(AccessRule.Kind.WRITE, each, true)));
+    fields
+        .patterns("subscribe")
+        .forEach(each -> rules.add(new AccessRule(AccessRule.Kind.READ, each, true)));
+    // The whole line that the command prints is fine too.
+    String hash = fields.requiredText("password_hash");
+    String own = hash.startsWith(name + ":") ? hash.substring(name.length() + 1) : hash;
+    return new User(name, PasswordHash.parse(own), new Rules(rules, false));
+  }
+
+  /** Who the user is on a connection with that client ID. */
+  public Principal principal(String clientId) {
+    return new Principal(PREFIX + name, rules.resolve(name, clientId));
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

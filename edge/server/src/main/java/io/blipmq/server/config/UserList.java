@@ -1,0 +1,77 @@
+package io.blipmq.server.config;
+
+import io.blipmq.api.BlipException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The users of the configuration and of mosquitto's files. Immutable.
+ *
+ * @param anonymous what clients without a login may do; empty without an ACL file
+ */
+public record UserList(Sources sources, Map<String, User> users, Optional<User.Rules> anonymous) {
+  /** As in mosquitto without an ACL file: every topic, and the figures of the broker. */
+  private static final User.Rules UNRESTRICTED =
+      new User.Rules(
+          List.of(
+              new AccessRule(AccessRule.Kind.WRITE, "#", false),
+              new AccessRule(AccessRule.Kind.READ, "#", false),
+              new AccessRule(AccessRule.Kind.READ, "$SYS/broker/#", false)),
+          true);
+
+  /** Where users come from. */
+  public record Sources(List<User> entries, Optional<Path> passwordFile, Optional<Path> aclFile) {
+    /** Whether clients must log in. An empty password file does not open the broker. */
+    boolean demandLogin() {
+      return !entries.isEmpty() || passwordFile.isPresent();
+    }
+
+    /**
+     * Reads the files as they are now.
+     *
+     * @throws ConfigException with every line that is wrong
+     */
+    public UserList read() throws ConfigException {
+      List<String> problems = new ArrayList<>();
+      UserList list = read(problems);
+      if (!problems.isEmpty()) {
+        throw new ConfigException(problems);
+      }
+      return list;
+    }
+
+    UserList read(List<String> problems) {
+      Optional<AclFile> acl =
+          aclFile.map(file -> AclFile.read(file, passwordFile.isPresent(), problems));
+      Map<String, User> users = new HashMap<>();
+      entries.forEach(user -> users.put(user.name(), user));
+      passwordFile.ifPresent(
+          file -> TextFile.forEachLine(file, problems, line -> add(line, acl, users)));
+      return new UserList(this, Map.copyOf(users), acl.map(AclFile::ofAnonymous));
+    }
+
+    private static void add(String line, Optional<AclFile> acl, Map<String, User> users) {
+      int colon = line.indexOf(':');
+      if (colon < 0) {
+        throw new BlipException.InvalidRequest(
+            "expected a user name, a colon and a hash, as printed by: blipmq passwd USER");
+      }
+      String name = line.substring(0, colon).strip();
+      PasswordHash.checkUserName(name);
+      PasswordHash hash = PasswordHash.parse(line.substring(colon + 1).strip());
+      User.Rules rules = acl.map(file -> file.of(name)).orElse(UNRESTRICTED);
+      if (users.putIfAbsent(name, new User(name, hash, rules)) != null) {
+        throw new BlipException.InvalidRequest("the user " + name + " is defined twice; keep one");
+      }
+    }
+  }
+
+  @Override
+  public String toString() {
+    return users.size() + " users of " + sources;
+  }
+}

@@ -1,0 +1,195 @@
+package io.blipmq.server.operations;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.gateway.connection.Permissions;
+import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.Users;
+import io.blipmq.server.config.ApiKeys;
+import io.blipmq.server.config.ConfigException;
+import io.blipmq.server.config.User;
+import io.blipmq.server.config.UserList;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the passwords of users. Any thread.
+ *
+ * <p>Hashing is slow by design, so it runs on threads of its own, and users take turns: a flood of
+ * wrong passwords for one user delays another user's login by a single hash. The last right
+ * password of a user is remembered as a salted digest, so that a fleet with one login pays once.
+ */
+public final class PasswordUsers implements Users {
+  private static final int MAX_WAITING_PER_USER = 1_000;
+  private static final long IDLE_SECONDS = 10;
+
+  private final Executor hashing;
+  private volatile UserList list;
+  private volatile Consumer<Principal> disconnect = principal -> {};
+
+  // Guarded by this. A user has a queue while a task for that user is waiting or running.
+  private final Map<String, Queue<Attempt>> waiting = new HashMap<>();
+  private final Map<User, ApiKeys.Digest> verified = new HashMap<>();
+  private @Nullable String salt;
+
+  private record Attempt(
+      String password, String clientId, CompletableFuture<Optional<Principal>> result) {}
+
+  /** Hashes on up to half of the processors; the threads end when they are idle. */
+  public PasswordUsers(UserList list) {
+    this(list, threads());
+  }
+
+  PasswordUsers(UserList list, Executor hashing) {
+    this.list = list;
+    this.hashing = hashing;
+  }
+
+  private static Executor threads() {
+    int count = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            count,
+            count,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name("blipmq-passwords-", 1).factory());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  /** How many users there are. */
+  public int count() {
+    return list.users().size();
+  }
+
+  @Override
+  public boolean has(String userName) {
+    return list.users().containsKey(userName);
+  }
+
+  @Override
+  public Optional<Principal> named(String principalName, String clientId) {
+    if (principalName.startsWith(User.PREFIX)) {
+      return Optional.ofNullable(list.users().get(principalName.substring(User.PREFIX.length())))
+          .map(user -> user.principal(clientId));
+    }
+    return list.anonymous()
+        .filter(rules -> principalName.equals(Principal.ANYONE.name()))
+        .map(rules -> new Principal(principalName, rules.resolve("", clientId)));
+  }
+
+  @Override
+  public synchronized CompletableFuture<Optional<Principal>> check(
+      String userName, String password, String clientId) {
+    Attempt attempt = new Attempt(password, clientId, new CompletableFuture<>());
+    if (answerWithoutHashing(userName, attempt)) {
+      return attempt.result();
+    }
+    boolean idle = !waiting.containsKey(userName);
+    Queue<Attempt> queue = waiting.computeIfAbsent(userName, ignored -> new ArrayDeque<>());
+    queue.removeIf(earlier -> earlier.result().isDone());
+    if (queue.size() >= MAX_WAITING_PER_USER) {
+      return CompletableFuture.failedFuture(
+          new BlipException.QueueFull("too many logins of this user are waiting; try again"));
+    }
+    queue.add(attempt);
+    if (idle) {
+      hashing.execute(() -> checkNext(userName));
+    }
+    return attempt.result();
+  }
+
+  /** Returns whether the attempt is over. Under the lock. */
+  private boolean answerWithoutHashing(String userName, Attempt attempt) {
+    User user = list.users().get(userName);
+    if (user == null) {
+      attempt.result().complete(Optional.empty());
+    } else if (Objects.equals(digest(attempt), verified.get(user))) {
+      attempt.result().complete(Optional.of(user.principal(attempt.clientId())));
+    }
+    return attempt.result().isDone();
+  }
+
+  private ApiKeys.Digest digest(Attempt attempt) {
+    if (salt == null) {
+      salt = UUID.randomUUID().toString();
+    }
+    return ApiKeys.Digest.of(salt + attempt.password());
+  }
+
+  /** Hashes one password of a user, and then goes to the back of the line. */
+  private void checkNext(String userName) {
+    Attempt attempt = next(userName);
+    if (attempt == null) {
+      return;
+    }
+    try {
+      User user = list.users().get(userName);
+      boolean right = user != null && user.hash().matches(attempt.password());
+      finish(userName, attempt, right ? user : null);
+    } catch (RuntimeException e) {
+      attempt.result().completeExceptionally(e);
+    }
+    hashing.execute(() -> checkNext(userName));
+  }
+
+  private synchronized @Nullable Attempt next(String userName) {
+    Queue<Attempt> queue = waiting.getOrDefault(userName, new ArrayDeque<>());
+    for (Attempt attempt = queue.poll(); attempt != null; attempt = queue.poll()) {
+      if (!answerWithoutHashing(userName, attempt)) {
+        return attempt;
+      }
+    }
+    waiting.remove(userName);
+    return null;
+  }
+
+  /** Answers by the list as it is now, which a reload may have replaced meanwhile. */
+  private synchronized void finish(String userName, Attempt attempt, @Nullable User proven) {
+    User now = list.users().get(userName);
+    if (proven != null && now != null && now.hash().equals(proven.hash())) {
+      verified.put(now, digest(attempt));
+    }
+    if (!answerWithoutHashing(userName, attempt)) {
+      attempt.result().complete(Optional.empty());
+    }
+  }
+
+  /** Sets what closes the connections of a user whose password or permissions have changed. */
+  public void whenChanged(Consumer<Principal> listener) {
+    disconnect = listener;
+  }
+
+  /**
+   * Reads the password and ACL files again.
+   *
+   * @throws ConfigException if one of them is wrong; then nothing changes
+   */
+  public void reload() throws ConfigException {
+    UserList before = list;
+    UserList after = before.sources().read();
+    synchronized (this) {
+      list = after;
+      verified.keySet().removeIf(user -> !user.equals(after.users().get(user.name())));
+    }
+    before.users().values().stream()
+        .filter(user -> !user.equals(after.users().get(user.name())))
+        .forEach(user -> disconnect.accept(user.principal("")));
+    if (!before.anonymous().equals(after.anonymous())) {
+      disconnect.accept(new Principal(Principal.ANYONE.name(), Permissions.NONE));
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package io.blipmq.server.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blipmq.gateway.connection.Permissions;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Users from the configuration and from mosquitto's files. */
+final class UserListTest {
+  private static final String PASSWORDS =
+      "# users\n" + Passwords.ANNA + "\n\n" + Passwords.OLD_USER;
+  private static final String ACL =
+      """
+      topic read public/#
+      user anna
+      topic home/#
+      topic deny home/safe/#
+      \ttopic  write living room/lamp
+      topic read literal/%u
+      user old user
+      topic read #
+      pattern readwrite %c/#
+      pattern write by/user-%u/+
+      """;
+
+  @TempDir Path folder;
+
+  private UserList load(String passwords, String acl, String charset) throws Exception {
+    Path passwordFile =
+        Files.writeString(folder.resolve("passwd"), passwords, Charset.forName(charset));
+    Path aclFile = Files.writeString(folder.resolve("acl"), acl, Charset.forName(charset));
+    Map<String, String> options =
+        Map.of("auth.password_file", passwordFile.toString(), "auth.acl_file", aclFile.toString());
+    return ServerConfig.load(Optional.empty(), Map.of(), options).users();
+  }
+
+  private static User user(UserList list, String name) {
+    return Objects.requireNonNull(list.users().get(name));
+  }
+
+  @Test
+  void checksThePasswordsOfMosquitto() throws Exception {
+    UserList list = load(PASSWORDS, ACL, "UTF-8");
+    assertThat(user(list, "anna").hash().matches("pässwort")).isTrue();
+    assertThat(user(list, "anna").hash().matches("passwort")).isFalse();
+    assertThat(user(list, "anna").hash().matches("")).isFalse();
+    assertThat(user(list, "old user").hash().matches("s3cret")).isTrue();
+    assertThat(user(list, "old user").hash().matches("s3cret ")).isFalse();
+  }
+
+  @Test
+  void readsItsOwnHashesInTheConfiguration() throws Exception {
+    String entry = "name=ben;password_hash=" + PasswordHash.line("ben", "1234") + ";publish=%u/%c";
+    ServerConfig config =
+        ServerConfig.load(Optional.empty(), Map.of("BLIPMQ_AUTH_USERS", entry), Map.of());
+    User ben = user(config.users(), "ben");
+    assertThat(ben.hash().matches("1234")).isTrue();
+    assertThat(ben.principal("lamp").permissions().publish()).containsExactly("ben/lamp");
+    assertThat(ben.principal("lamp").permissions().maySubscribeFiltered("#")).isFalse();
+    assertThat(config.keys().required()).isTrue();
+    assertThat(config.toString()).doesNotContain("$7$");
+  }
+
+  @Test
+  void followsTheRulesOfAnAclFile() throws Exception {
+    UserList list = load(PASSWORDS, ACL, "UTF-8");
+    Permissions anna = user(list, "anna").principal("phone").permissions();
+    assertThat(anna.publish())
+        .containsExactly("home/#", "living room/lamp", "phone/#", "by/user-anna/+");
+    assertThat(anna.subscribe()).containsExactly("home/#", "literal/%u", "phone/#");
+    assertThat(anna.mayRead("home/door")).isTrue();
+    assertThat(anna.mayRead("home/safe")).isFalse();
+    assertThat(anna.mayPublish("home/safe/code")).isFalse();
+    assertThat(anna.maySubscribe("home/door/#")).isTrue();
+    assertThat(anna.maySubscribe("home/+/code")).isFalse();
+    assertThat(anna.maySubscribeFiltered("#")).isTrue();
+
+    Permissions anonymous = list.anonymous().orElseThrow().resolve("", "plug");
+    assertThat(anonymous.publish()).containsExactly("plug/#");
+    assertThat(anonymous.subscribe()).containsExactly("public/#", "plug/#");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"+", "#", "a/b", "a+", "", "$SYS", "$dlq", "a\0"})
+  void aClientCannotWidenItsPermissionsByItsId(String clientId) throws Exception {
+    Permissions anonymous =
+        load(PASSWORDS, ACL, "UTF-8").anonymous().orElseThrow().resolve("", clientId);
+    assertThat(anonymous.publish()).isEmpty();
+    assertThat(anonymous.subscribe()).containsExactly("public/#");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void readsTheFilesAsWindowsSavesThem(String charset) throws Exception {
+    UserList plain = load(PASSWORDS, ACL, "UTF-8");
+    assertThat(
+            load(
+                "\uFEFF" + PASSWORDS.replace("\n", " \r\n"),
+                "\uFEFF" + ACL.replace("\n", "\r\n"),
+                charset))
+        .isEqualTo(plain);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ben:hunter2, '', passwd:5: the password is not hashed",
+    "hunter2, '', passwd:5: expected a user name",
+    "ben:$7$101$hunter2, '', passwd:5: the password hash is damaged",
+    "ben:$argon2id$v=19$hunter2, '', passwd:5: only password hashes that begin with $6$ or $7$",
+    "'', topic subscribe a/b, acl:11: expected read",
+    "'', topic read a/#/b, acl:11: pattern a/#/b",
+    "'', topic, acl:11: expected a topic",
+    "'', group admins, acl:11: expected a line that begins with",
+    "'', topic read $share/g/a, acl:11: permissions are not given by shared subscription",
+  })
+  void refusesALineThatItCannotHonour(String password, String rule, String message) {
+    assertThatThrownBy(() -> load(PASSWORDS + "\n" + password, ACL + rule, "UTF-8"))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining(message)
+        .hasMessageNotContaining("hunter2");
+  }
+
+  @Test
+  void anEmptyPasswordFileLetsNobodyIn() throws Exception {
+    Path empty = Files.writeString(folder.resolve("passwd"), "");
+    Map<String, String> options = Map.of("auth.password_file", empty.toString());
+    assertThat(ServerConfig.load(Optional.empty(), Map.of(), options).keys().required()).isTrue();
+  }
+}

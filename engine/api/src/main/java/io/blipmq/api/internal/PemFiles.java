@@ -1,0 +1,220 @@
+package io.blipmq.api.internal;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Reads certificates and private keys as usual tools write them: keys in PKCS#8, PKCS#1 or SEC1,
+ * alone or in one file with certificates, in any text encoding and with text around the blocks, or
+ * as binary DER. Every exception names the file and the remedy, and never quotes a key. Stateless.
+ */
+public final class PemFiles {
+  private static final int MAX_BYTES = 8 << 20;
+  private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,40})-----");
+  private static final Set<String> CERTIFICATES =
+      Set.of("CERTIFICATE", "X509 CERTIFICATE", "TRUSTED CERTIFICATE", "PKCS7");
+  private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
+  private static final String FROM_PKCS12 =
+      "; convert a .p12 or .pfx file with: openssl pkcs12 -nodes -in FILE -out NEW";
+
+  private PemFiles() {}
+
+  /** A private key with its certificate, which the certificates of its issuers follow in order. */
+  public record Identity(PrivateKey key, List<X509Certificate> chain) {
+    @Override
+    public String toString() {
+      return chain.getFirst().getSubjectX500Principal().getName();
+    }
+  }
+
+  /** The text between a BEGIN line and its END line. */
+  private record Block(String label, String body) {
+    byte[] decode(Path file) throws IOException {
+      try {
+        // A copy from JSON has its line ends written out.
+        return Base64.getDecoder().decode(body.replaceAll("\\\\[nr]|[\\s\\u00a0]", ""));
+      } catch (IllegalArgumentException e) {
+        throw new IOException(file + ": the " + label + " block is not Base64; copy it again", e);
+      }
+    }
+  }
+
+  /** The certificates of a file in its order, at least one. */
+  public static List<X509Certificate> certificates(Path file) throws IOException {
+    byte[] bytes = read(file);
+    List<Block> blocks = blocks(file, bytes);
+    Set<X509Certificate> found = new LinkedHashSet<>();
+    try {
+      if (blocks.isEmpty() && KeyEncodings.isDer(bytes)) {
+        found.addAll(parse(bytes));
+      }
+      for (Block block : blocks) {
+        if (CERTIFICATES.contains(block.label())) {
+          found.addAll(parse(block.decode(file)));
+        }
+      }
+    } catch (CertificateException e) {
+      if (!blocks.isEmpty()) {
+        throw new IOException(
+            file + ": holds a certificate that can't be read: " + e.getMessage(), e);
+      }
+    }
+    if (found.isEmpty()) {
+      throw new IOException(
+          file
+              + ": holds no certificate; give a PEM file with BEGIN CERTIFICATE"
+              + (KeyEncodings.isDer(bytes) ? FROM_PKCS12 : ""));
+    }
+    return List.copyOf(found);
+  }
+
+  private static List<X509Certificate> parse(byte[] der) throws CertificateException {
+    return CertificateFactory.getInstance("X.509")
+        .generateCertificates(new ByteArrayInputStream(KeyEncodings.first(der)))
+        .stream()
+        .map(X509Certificate.class::cast)
+        .toList();
+  }
+
+  /** The first private key of a file. */
+  public static PrivateKey privateKey(Path file) throws IOException {
+    byte[] bytes = read(file);
+    Optional<Block> found =
+        blocks(file, bytes).stream()
+            .filter(each -> each.label().endsWith("PRIVATE KEY"))
+            .findFirst();
+    if (found.isEmpty()) {
+      return key(bytes)
+          .orElseThrow(() ->
+              new IOException(
+                  file
+                      + ": holds no private key; give a PEM file with BEGIN PRIVATE KEY"
+                      + (KeyEncodings.isDer(bytes) ? FROM_PKCS12 : "")));
+    }
+    Block block = found.get();
+    if (block.label().startsWith("ENCRYPTED") || block.body().contains(",ENCRYPTED")) {
+      throw new IOException(
+          file + ": the private key is encrypted; decrypt it: openssl pkey -in KEY -out NEW");
+    }
+    if (block.label().startsWith("OPENSSH")) {
+      throw new IOException(file + ": this is a key for SSH; give the key of the certificate");
+    }
+    return key(block.decode(file))
+        .orElseThrow(() ->
+            new IOException(
+                file
+                    + ": the private key is damaged, or none of "
+                    + String.join(", ", ALGORITHMS)
+                    + " (with a named curve)"));
+  }
+
+  private static Optional<PrivateKey> key(byte[] der) {
+    for (String algorithm : ALGORITHMS) {
+      try {
+        PKCS8EncodedKeySpec spec = new PKCS8EncodedKeySpec(KeyEncodings.toPkcs8(der));
+        return Optional.of(KeyFactory.getInstance(algorithm).generatePrivate(spec));
+      } catch (GeneralSecurityException e) {
+        // Of another algorithm, or of none.
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Reads a key and its certificates, which may be in any order and in the same file. */
+  public static Identity identity(Path certificateFile, Path keyFile) throws IOException {
+    List<X509Certificate> rest = new ArrayList<>(certificates(certificateFile));
+    PrivateKey key = privateKey(keyFile);
+    List<X509Certificate> chain = new ArrayList<>();
+    Optional<X509Certificate> next = rest.stream().filter(each -> isKeyOf(each, key)).findFirst();
+    while (next.isPresent()) {
+      X509Certificate last = next.get();
+      chain.add(last);
+      rest.remove(last);
+      next =
+          rest.stream()
+              .filter(each -> each.getSubjectX500Principal().equals(last.getIssuerX500Principal()))
+              .findFirst();
+    }
+    if (chain.isEmpty()) {
+      throw new IOException(keyFile + ": is not the key of the certificate in " + certificateFile);
+    }
+    return new Identity(key, List.copyOf(chain));
+  }
+
+  private static boolean isKeyOf(X509Certificate certificate, PrivateKey key) {
+    try {
+      Signature signature =
+          Signature.getInstance(
+              switch (key.getAlgorithm()) {
+                case "RSA" -> "SHA256withRSA";
+                case "EC" -> "SHA256withECDSA";
+                default -> "EdDSA";
+              });
+      byte[] sample = {1, 2, 3};
+      signature.initSign(key);
+      signature.update(sample);
+      byte[] signed = signature.sign();
+      signature.initVerify(certificate.getPublicKey());
+      signature.update(sample);
+      return signature.verify(signed);
+    } catch (GeneralSecurityException ofAnotherAlgorithm) {
+      return false;
+    }
+  }
+
+  private static List<Block> blocks(Path file, byte[] bytes) throws IOException {
+    // Only the ASCII between the markers counts; the text around it may be in any code page.
+    String text = new String(bytes, SavedText.charset(bytes));
+    List<Block> blocks = new ArrayList<>();
+    Matcher begin = BEGIN.matcher(text);
+    int from = 0;
+    while (begin.find(from)) {
+      from = text.indexOf("-----END " + begin.group(1) + "-----", begin.end());
+      if (from < 0) {
+        throw new IOException(
+            file + ": BEGIN " + begin.group(1) + " has no END line; the file is cut off");
+      }
+      blocks.add(new Block(begin.group(1), text.substring(begin.end(), from)));
+    }
+    return blocks;
+  }
+
+  private static byte[] read(Path file) throws IOException {
+    byte[] bytes;
+    try (InputStream in = Files.newInputStream(file)) {
+      bytes = in.readNBytes(MAX_BYTES + 1);
+    } catch (NoSuchFileException e) {
+      throw new IOException(file + ": there is no such file; give the path of a PEM file", e);
+    } catch (AccessDeniedException e) {
+      throw new IOException(file + ": no permission to read it; change its owner or mode", e);
+    } catch (IOException e) {
+      throw new IOException(
+          file + ": " + (Files.isDirectory(file) ? "is a folder" : "can't be read: " + e), e);
+    }
+    if (bytes.length > MAX_BYTES) {
+      throw new IOException(file + ": larger than " + MAX_BYTES + " bytes; is it a PEM file?");
+    }
+    return bytes;
+  }
+}
