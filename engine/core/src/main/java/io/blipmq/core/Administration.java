@@ -7,8 +7,11 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.Topics;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DormantTopic;
+import io.blipmq.core.topic.TopicEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +27,7 @@ record Administration(Broker broker) implements Topics {
     broker.locked(() -> {
       BrokerTopic existing = broker.topics().find(name);
       if (existing == null) {
-        return broker.make(name, options);
+        return broker.make(name, options, TopicOrigin.DECLARED);
       }
       if (!existing.options().equals(options)) {
         throw new BlipException.Conflict(
@@ -33,6 +36,9 @@ record Administration(Broker broker) implements Topics {
                 + " exists with other options: "
                 + differences(existing.options(), options)
                 + "; alter it, or delete it first");
+      }
+      if (existing.origin() != TopicOrigin.DECLARED) {
+        broker.topics().alter(existing, options);
       }
       return existing;
     });
@@ -63,24 +69,23 @@ record Administration(Broker broker) implements Topics {
     ended.forEach(subscription -> subscription.end(reason));
   }
 
+  /** Leaves out dormant topics, which have no subscriptions, and of which there may be many. */
   @Override
   public List<TopicStats> list() {
-    return list("", "", Integer.MAX_VALUE);
+    return entries("", "").filter(BrokerTopic.class::isInstance).map(this::stats).toList();
   }
 
   List<TopicStats> list(String prefix, String after, int most) {
-    Stream<BrokerTopic> behind = topics(prefix).filter(topic -> topic.name().compareTo(after) > 0);
-    return first(behind, Comparator.comparing(BrokerTopic::name), most).map(this::stats).toList();
+    return entries(prefix, after).limit(most).map(this::stats).toList();
   }
 
   List<TopicStats> busiest(String prefix, int most) {
-    record Busy(BrokerTopic topic, double rate) {}
+    record Busy(TopicEntry topic, double rate) {}
     Comparator<Busy> order =
         Comparator.comparingDouble(Busy::rate)
             .reversed()
             .thenComparing(busy -> busy.topic().name());
-    return first(
-            topics(prefix).map(topic -> new Busy(topic, topic.messagesPerSecond())), order, most)
+    return first(entries(prefix, "").map(topic -> new Busy(topic, rate(topic))), order, most)
         .map(busy -> stats(busy.topic()))
         .toList();
   }
@@ -99,15 +104,21 @@ record Administration(Broker broker) implements Topics {
     return first.stream().sorted(order);
   }
 
-  private Stream<BrokerTopic> topics(String prefix) {
-    return broker.topics().all().stream()
-        .filter(topic -> topic.name().startsWith(prefix))
+  private static double rate(TopicEntry entry) {
+    return entry instanceof BrokerTopic topic ? topic.messagesPerSecond() : 0;
+  }
+
+  private Stream<TopicEntry> entries(String prefix, String after) {
+    return broker
+        .topics()
+        .entries(prefix, after)
         .filter(topic -> prefix.startsWith("$") || !topic.name().startsWith(TopicRegistry.SYSTEM));
   }
 
   @Override
   public TopicStats describe(String name) {
-    return stats(broker.topics().require(name));
+    TopicEntry entry = broker.topics().entry(name);
+    return stats(entry != null ? entry : broker.topics().require(name));
   }
 
   @Override
@@ -162,7 +173,14 @@ record Administration(Broker broker) implements Topics {
     return cancelled.size();
   }
 
-  private TopicStats stats(BrokerTopic topic) {
+  private TopicStats stats(TopicEntry entry) {
+    return switch (entry) {
+      case BrokerTopic topic -> withSubscriptions(topic);
+      case DormantTopic dormant -> dormant.stats();
+    };
+  }
+
+  private TopicStats withSubscriptions(BrokerTopic topic) {
     List<SubscriptionStats> readers = new ArrayList<>();
     for (Subscription subscription : broker.subscriptions().reading(topic.name())) {
       readers.add(subscription.stats(topic));

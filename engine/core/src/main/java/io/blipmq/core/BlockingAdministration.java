@@ -63,7 +63,7 @@ record BlockingAdministration(Broker broker) implements Topics {
 
   @Override
   public List<TopicStats> list() {
-    return broker.admin().list();
+    return broker.topics("", "", Integer.MAX_VALUE);
   }
 
   @Override

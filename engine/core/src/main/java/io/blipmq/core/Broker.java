@@ -16,6 +16,7 @@ import io.blipmq.core.explain.EngineView;
 import io.blipmq.core.explain.Explainer;
 import io.blipmq.core.explain.ScheduleCheck;
 import io.blipmq.core.port.Environment;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
@@ -84,6 +85,7 @@ public final class Broker implements AutoCloseable {
   private final Recovered recovered;
   private final Tables tables;
   private final Scheduler scheduler;
+  private final TopicExpiry expiry;
   private final Optional<RetryingLog> state;
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean shuttingDown;
@@ -116,7 +118,7 @@ public final class Broker implements AutoCloseable {
         new Retention(config.historyMessages(), Math.min(share, MOST_HISTORY_BYTES), Duration.ZERO);
     this.topics =
         new TopicRegistry(
-            services,
+            this,
             state,
             new TopicRules(
                 services,
@@ -127,22 +129,23 @@ public final class Broker implements AutoCloseable {
                 new Retention(config.maxDeadLetters(), log.isPresent() ? 0 : share, Duration.ZERO),
                 config.defaultTtl().toMillis(),
                 sizeLimit(),
-                () -> shuttingDown));
+                this::isShuttingDown,
+                name -> locked(() -> firstUse(name, mayCreate(name)))));
     this.tables = new Tables(services);
-    this.subscriptions =
-        new SubscriptionRegistry(
-            topics, services, state, this::sendDeadLetter, tables.table(AttemptStore.TABLE));
+this.subscriptions = new SubscriptionRegistry(topics, services, state, this::sendDeadLetter, tables.table(AttemptStore.TABLE));
     this.needs = new EngineNeeds(topics, subscriptions, services.pins());
     this.explainer =
         new Explainer(
             new EngineView(
                 topics.all(),
+                topics::count,
                 subscriptions.all(),
                 topics::require,
                 subscriptions::reading,
                 services,
                 needs));
-
+    
+    this.expiry = new TopicExpiry(this, config, state);
     this.scheduler = new Scheduler(services, tables, this::topic);
     var kept = new Recovery.KeptState(producers, dedup, tables, scheduler);
     this.checkpoint = new Checkpoint(this, kept);
@@ -152,6 +155,7 @@ public final class Broker implements AutoCloseable {
 
   private void start() {
     explainer.add(new ScheduleCheck(scheduler, services));
+    expiry.start();
     if (recovered.records() > 0) {
       maintenance.start();
     }
@@ -231,14 +235,19 @@ public final class Broker implements AutoCloseable {
     }
     return locked(() -> {
       BrokerTopic topic = topics.find(name);
-      return topic != null ? topic : make(name, TopicOptions.defaults());
+      return topic != null ? topic : make(name, TopicOptions.defaults(), TopicOrigin.IMPLICIT);
     });
   }
 
-  BrokerTopic make(String name, TopicOptions options) {
+  /** Whether a publish creates the topic; only the broker itself publishes to its own. */
+  boolean mayCreate(String name) {
+    return config.createTopics() || name.startsWith("$");
+  }
+
+  BrokerTopic make(String name, TopicOptions options, TopicOrigin origin) {
     refuseIfClosed();
     maintenance.start();
-    return topics.create(name, options, subscriptions.reading(name));
+    return expiry.withRoom(() -> topics.create(name, options, origin));
   }
 
   // ---- subscribing
@@ -276,14 +285,22 @@ public final class Broker implements AutoCloseable {
       refuseWrongPriority(pattern, options);
       refuseWrongPartitions(pattern, options);
       Subscription subscription =
-          existing.orElseGet(() -> {
-            makeTopic(pattern, group.isPresent(), options);
-            return subscriptions.create(pattern, group, options, settings);
-          });
+          existing.orElseGet(() ->
+              expiry.withRoom(() -> {
+                makeTopic(pattern, group.isPresent(), options);
+                wake(pattern);
+                return subscriptions.create(pattern, group, options, settings);
+              }));
       ConsumerState consumer = subscription.attach(options, settings, ready);
-      subscriptions.alter(subscription, GroupSettings.of(options));
-      return consumer;
+subscriptions.alter(subscription, GroupSettings.of(options));
+return consumer;
     });
+  }
+
+  /** Wakes the dormant topics that a new subscription will read. */
+  private void wake(String pattern) {
+    topics.checkWake(pattern);
+    topics.wake(pattern);
   }
 
   /** Whether a new subscription with these options could make publishers wait or fail. */
@@ -353,10 +370,14 @@ public final class Broker implements AutoCloseable {
    */
   public void addFilter(ConsumerState consumer, String filter) {
     TopicName.checkPattern(filter);
-    locked(() -> {
-      subscriptions.addFilter(consumer.subscription(), filter);
-      return filter;
-    });
+    locked(() ->
+        expiry.withRoom(() -> {
+          if (TopicExpiry.mayReadHistory(consumer.subscription())) {
+            wake(filter);
+          }
+          subscriptions.addFilter(consumer.subscription(), filter);
+          return filter;
+        }));
   }
 
   /**
@@ -426,7 +447,7 @@ public final class Broker implements AutoCloseable {
 
   /** Whether there is a topic of that name. */
   public boolean hasTopic(String name) {
-    return topics.find(name) != null;
+    return topics.entry(name) != null;
   }
 
   /** Whether there is a named subscription of that name to a topic or pattern. */
@@ -565,6 +586,15 @@ public final class Broker implements AutoCloseable {
     return needs.holders(segments);
   }
 
+  /** Says so while new topics, groups and sessions are refused for lack of memory. No lock. */
+  public Optional<String> stateProblem() {
+    return services.budget().isStateFull()
+        ? Optional.of(
+            "the memory for topics, groups and sessions is full, so new ones are refused; see"
+                + " blipmq explain")
+        : Optional.empty();
+  }
+
   /** Whether the log takes appends; fine without one. */
   public MessageLog.Health logHealth() {
     return services.log().map(MessageLog::health).orElse(MessageLog.Health.OK);
@@ -672,6 +702,14 @@ public final class Broker implements AutoCloseable {
 
   SubscriptionRegistry subscriptions() {
     return subscriptions;
+  }
+
+  TopicExpiry expiry() {
+    return expiry;
+  }
+
+  boolean isShuttingDown() {
+    return shuttingDown;
   }
 
   DelayedMessages delayed() {

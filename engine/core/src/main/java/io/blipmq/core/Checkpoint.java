@@ -10,6 +10,7 @@ import io.blipmq.core.table.Tables;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.ProducerDeduplication;
+import io.blipmq.core.topic.TopicEntry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,12 +99,14 @@ final class Checkpoint extends Timeout {
     long next = number + 1;
     number = next;
     LogRecord begin =
-        broker.locked(() ->
-            new LogRecord.CheckpointBegin(
-                next,
-                broker.topics().lastId(),
-                broker.subscriptions().lastId(),
-                broker.delayed().last()));
+        broker.locked(() -> {
+          broker.expiry().checkpointBegun();
+          return new LogRecord.CheckpointBegin(
+              next,
+              broker.topics().lastId(),
+              broker.subscriptions().lastId(),
+              broker.delayed().last());
+        });
     append(log, begin, Durability.MEMORY, this::soon);
   }
 
@@ -188,9 +191,11 @@ final class Checkpoint extends Timeout {
 
   private List<Consumer<Consumer<LogRecord>>> topicParts() {
     List<Consumer<Consumer<LogRecord>>> parts = new ArrayList<>();
-    for (BrokerTopic topic : broker.topics().all()) {
-      parts.add(log -> locked(() -> broker.topics().checkpoint(topic, log)));
-    }
+    broker
+        .topics()
+        .entries("", "")
+        .mapToInt(TopicEntry::id)
+        .forEach(id -> parts.add(log -> locked(() -> broker.topics().checkpoint(id, log))));
     return parts;
   }
 
@@ -199,6 +204,7 @@ final class Checkpoint extends Timeout {
     for (Predicate<Consumer<LogRecord>> delayed : broker.delayed().checkpoint()) {
       parts.add(log -> write(delayed, log));
     }
+    parts.add(log -> locked(() -> broker.topics().floors().checkpoint(log)));
     parts.addAll(producers.checkpoint());
     parts.add(log -> writeSlice(broker.dedup().checkpoint(), log));
     for (Tables.Slices slices : tables.checkpoint()) {

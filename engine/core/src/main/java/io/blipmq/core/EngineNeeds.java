@@ -3,14 +3,19 @@ package io.blipmq.core;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DormantTopic;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.TopicEntry;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells the log which of its segments the topics and subscriptions still need, and publishers who
@@ -28,12 +33,33 @@ record EngineNeeds(
 
   @Override
   public Need need(int topic, int partition, long first, long last) {
-    return topics.partition(topic, partition).map(one -> one.need(first, last)).orElse(Need.NONE);
+    TopicEntry entry = topics.entry(topic);
+    Need need =
+        entry instanceof DormantTopic dormant
+            ? dormant.need(last)
+            : partition(entry, partition).map(one -> one.need(first, last)).orElse(Need.NONE);
+    // A topic that has just become dormant needs nothing in its old form.
+    boolean changed = need == Need.NONE && !Objects.equals(topics.entry(topic), entry);
+    return changed ? need(topic, partition, first, last) : need;
+  }
+
+  private static Optional<Partition> partition(@Nullable TopicEntry entry, int index) {
+    return entry instanceof BrokerTopic topic && index >= 0 && index < topic.partitions().size()
+        ? Optional.of(topic.partitions().get(index))
+        : Optional.empty();
+  }
+
+  private Optional<BrokerTopic> awake(int id) {
+    return topics.entry(id) instanceof BrokerTopic topic ? Optional.of(topic) : Optional.empty();
   }
 
   @Override
   public void evict(int topic, int partition, long last) {
-    topics.partition(topic, partition).ifPresent(one -> one.evict(last + 1));
+    TopicEntry entry = topics.entry(topic);
+    if (entry instanceof DormantTopic dormant) {
+      topics.expiry().evict(dormant, last + 1);
+    }
+    partition(entry, partition).ifPresent(one -> one.evict(last + 1));
   }
 
   @Override
@@ -46,7 +72,7 @@ record EngineNeeds(
     return bytesByTopic(found).entrySet().stream()
         .sorted(Map.Entry.<Integer, Long>comparingByValue().reversed())
         .limit(MOST_TOPICS)
-        .flatMap(entry -> topics.byId(entry.getKey()).map(t -> of(t, entry.getValue())).stream())
+        .flatMap(entry -> awake(entry.getKey()).map(t -> of(t, entry.getValue())).stream())
         .max(Comparator.comparingLong(Holder::bytes))
         .map(held -> "%s holds %d bytes of it".formatted(held.name(), held.bytes()))
         .orElse("");
@@ -59,8 +85,7 @@ record EngineNeeds(
       if (!segments.contains(pin.segment())) {
         continue;
       }
-      topics
-          .byId(pin.topic())
+      awake(pin.topic())
           .ifPresent(topic -> {
             List<SegmentHolder> groups =
                 subscriptions.reading(topic.name()).stream()

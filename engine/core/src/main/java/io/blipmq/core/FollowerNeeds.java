@@ -14,7 +14,7 @@ import java.util.List;
 record FollowerNeeds(EngineNeeds needs, int lastTopic) implements LogNeeds {
   @Override
   public Need need(int topic, int partition, long first, long last) {
-    boolean unseen = topic > lastTopic && needs.topics().byId(topic).isEmpty();
+    boolean unseen = topic > lastTopic && needs.topics().entry(topic) == null;
     return unseen ? Need.REQUIRED : needs.need(topic, partition, first, last);
   }
 

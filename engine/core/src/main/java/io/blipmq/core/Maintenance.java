@@ -55,9 +55,10 @@ final class Maintenance extends Timeout {
       attempt(broker.dedup()::expire);
       MemoryPressure pressure = broker.services().budget().pressure();
       rounds.next(broker.topics(), topic -> attempt(() -> tend(topic, pressure)));
+      attempt(broker.expiry()::round);
       attempt(this::noteActivity);
       attempt(() -> broker.services().log().ifPresent(log -> log.reclaim(broker.needs())));
-      attempt(() -> broker.checkpoint().begin(false));
+      attempt(() -> broker.checkpoint().begin(broker.locked(broker.expiry()::isCheckpointDue)));
     } finally {
       schedule();
     }

@@ -17,6 +17,7 @@ import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ProducerDeduplication;
+import io.blipmq.core.topic.TopicEntry;
 import java.util.List;
 import java.util.Optional;
 
@@ -84,16 +85,24 @@ final class Recovery implements MessageLog.Reader {
       case LogRecord.TopicCreated created -> create(created);
       case LogRecord.TopicAltered altered ->
           topics.byId(altered.topic()).ifPresent(topic -> topic.alter(altered.options()));
-      case LogRecord.TopicDeleted deleted -> topics.byId(deleted.topic()).ifPresent(this::delete);
+      case LogRecord.TopicDeleted deleted -> delete(deleted);
       case LogRecord.TopicPurged purged ->
           topics.byId(purged.topic()).ifPresent(topic -> topic.recover(purged));
       case LogRecord.SubscriptionPaused paused ->
           subscriptions.byId(paused.subscription()).ifPresent(one -> one.pause(paused.paused()));
       case LogRecord.DelayCancelled cancelled -> delayed.forget(cancelled.delayed());
-      case LogRecord.SubscriptionOpened opened -> subscriptions.recover(opened, settings);
+      case LogRecord.SubscriptionOpened opened -> {
+        topics.wake(opened.pattern());
+        subscriptions.recover(opened, settings);
+      }
       case LogRecord.SubscriptionAltered altered -> subscriptions.recover(altered);
-      case LogRecord.FilterAdded added -> subscriptions.recover(added);
+case LogRecord.FilterAdded added -> {
+        topics.wake(added.filter());
+        subscriptions.recover(added);
+      }
       case LogRecord.FilterRemoved removed -> subscriptions.recover(removed);
+      case LogRecord.TablePut put when put.table().equals(OffsetFloors.TABLE) ->
+          topics.floors().recover(put);
       case LogRecord.TablePut put -> tables.recover(put);
       case LogRecord.TableRemoved removed -> {
         tables.recover(removed);
@@ -168,6 +177,9 @@ final class Recovery implements MessageLog.Reader {
     producers.recover(publish.producer(), publish.sequence());
     dedup.recover(publish);
     scheduler.recover(publish);
+    if (publish.dedupMillis() != 0) {
+      topics.byId(publish.topic()).ifPresent(topic -> topic.gotDedupId(publish.dedupMillis()));
+    }
     messages += publish.messages().size();
     topics
         .partition(publish.topic(), publish.partition())
@@ -199,23 +211,36 @@ final class Recovery implements MessageLog.Reader {
 
   private void begin(LogRecord.CheckpointBegin begin) {
     lastCheckpoint = begin.number();
+    topics.expiry().checkpointBegun();
     topics.recoverLast(begin.lastTopic());
     subscriptions.recoverLast(begin.lastSubscription());
     delayed.recoverLast(begin.lastDelayed());
   }
 
   private void create(LogRecord.TopicCreated created) {
-    if (topics.byId(created.topic()).isPresent()) {
+    if (topics.entry(created.topic()) != null) {
       return;
     }
+    topics.expiry().makeRoom();
     BrokerTopic topic = topics.recover(created);
     for (Subscription subscription : subscriptions.reading(topic.name())) {
       subscription.addTopic(topic, new StartPosition.Earliest());
     }
   }
 
+  private void delete(LogRecord.TopicDeleted deleted) {
+    TopicEntry entry = topics.entry(deleted.topic());
+    if (entry != null) {
+      topics.floors().raise(entry.name(), deleted.nextOffset());
+      topics.expiry().removed();
+      topics.remove(entry);
+    }
+    if (entry instanceof BrokerTopic topic) {
+      delete(topic);
+    }
+  }
+
   private void delete(BrokerTopic topic) {
-    topics.remove(topic);
     for (Subscription subscription : subscriptions.of(topic.name())) {
       close(subscription);
     }

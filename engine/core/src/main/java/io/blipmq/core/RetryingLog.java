@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 final class RetryingLog extends Timeout implements MessageLog {
   private static final Logger LOG = Logger.of(RetryingLog.class);
   private static final long RETRY_NANOS = 1_000_000_000;
+  private static final int MAX_UNRECORDED = 50_000;
 
   private final MessageLog log;
   private final TimerWheel timers;
@@ -156,6 +157,11 @@ final class RetryingLog extends Timeout implements MessageLog {
     if (reason != null) {
       throw reason;
     }
+  }
+
+  /** Whether it takes changes, and few enough wait for it that optional ones may be added. */
+  synchronized boolean keepsUp() {
+    return owed == null && unrecorded.size() < MAX_UNRECORDED;
   }
 
   /** Refuses everything from now on. */

@@ -4,6 +4,8 @@
  * <pre>
  *   EmbeddedBroker, gateway ──▶ Broker ──▶ TopicRegistry        name ▶ topic.BrokerTopic
  *                                 │   └──▶ SubscriptionRegistry name ▶ subscription.Subscription
+ *                                 ├──▶ TopicExpiry: implicit topics go by themselves
+ *                                 ├──▶ schedule.Scheduler: recurring jobs
  *                                 ├──▶ Recovery   ◀── port.MessageLog (replay)
  *                                 ├──▶ Checkpoint ──▶ RetryingLog ──▶ port.MessageLog
  *                                 ├──▶ Maintenance: retention, memory, EngineNeeds ─▶ the log's space

@@ -17,6 +17,7 @@ import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.Partition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -69,7 +70,7 @@ class FollowerPropertyTest {
       Engine fromCheckpoint = Engine.on(small, log.crashAfterCheckpoint(), time);
       // Chunks may end elsewhere.
       long used = usedBytes(fromBeginning) + 100_000;
-      assertThat(usedBytes(follower)).isLessThanOrEqualTo(used);
+      assertThat(usedBytes(follower)).isLessThanOrEqualTo(used + backlogInTheLog(fromBeginning));
       assertThat(usedBytes(fromCheckpoint)).isLessThanOrEqualTo(used);
       List<String> expected = state(fromBeginning);
       assertSame("a follower", state(follower), expected);
@@ -96,6 +97,32 @@ class FollowerPropertyTest {
     private static long usedBytes(Engine engine) {
       engine.broker.topics().all().forEach(topic -> topic.tend(MemoryPressure.NONE));
       return engine.broker.budget().usedBytes();
+    }
+
+    /**
+     * Bytes that a group has still to settle, and that an engine has left to the log. A follower
+     * learns of the group earlier, and may have kept them in memory for it.
+     */
+    private long backlogInTheLog(Engine engine) {
+      long bytes = 0;
+      for (LogRecord record : log.records()) {
+        if (record instanceof LogRecord.Publish publish
+            && engine
+                .broker
+                .topics()
+                .partition(publish.topic(), publish.partition())
+                .filter(partition -> isBacklogInTheLog(engine, partition, publish.firstOffset()))
+                .isPresent()) {
+          bytes += publish.messages().stream().mapToLong(Message::memoryBytes).sum();
+        }
+      }
+      return bytes;
+    }
+
+    private static boolean isBacklogInTheLog(Engine engine, Partition partition, long offset) {
+      return offset < partition.firstInMemory()
+          && engine.broker.subscriptions().reading(partition.topic().name()).stream()
+              .anyMatch(group -> group.committed(partition) <= offset);
     }
 
     /** The life of the leader, as the follower's log shows it. */

@@ -41,13 +41,18 @@ class MemoryTest {
     throw new AssertionError("never refused; in use are " + used() + " bytes");
   }
 
+  /** Creates a topic that does not go by itself. */
+  private void declare(String topic) {
+    engine.broker.admin().create(topic, TopicOptions.defaults());
+  }
+
   private void group(String pattern, String name, String filter) {
     engine.reader(pattern, SubscribeOptions.group(name).withFilter(filter)).close();
   }
 
   @Test
   void namesOfTopicsCount() {
-    int topics = untilFull(i -> engine.broker.topic(LONG + i));
+    int topics = untilFull(i -> declare(LONG + i));
     assertThat(topics * 2_000L).isBetween((long) LIMIT / 4, (long) LIMIT / 2);
   }
 
@@ -67,7 +72,7 @@ class MemoryTest {
   @Test
   void whatAGroupHasForEachTopicOfItsPatternCounts() {
     for (int i = 0; i < 500; i++) {
-      engine.broker.topic("t/" + i);
+      declare("t/" + i);
     }
     assertThat(untilFull(i -> group("t/+", "g" + i, ""))).isLessThan(LIMIT / 500 / 1_000);
   }
@@ -77,7 +82,7 @@ class MemoryTest {
     for (int i = 0; i < 100; i++) {
       group("#", "g" + i, "");
     }
-    assertThat(untilFull(i -> engine.broker.topic("t" + i))).isLessThan(LIMIT / 100 / 1_000);
+    assertThat(untilFull(i -> declare("t" + i))).isLessThan(LIMIT / 100 / 1_000);
   }
 
   @Test
@@ -117,8 +122,8 @@ class MemoryTest {
 
   @Test
   void messagesFindRoomBesideEverythingElse() {
-    engine.broker.topic("t");
-    untilFull(i -> engine.broker.topic(LONG + i));
+    declare("t");
+    untilFull(i -> declare(LONG + i));
     untilFull(i -> group("t", "g" + i, ""));
     assertThat(engine.publish("t", LONG.repeat(100)).refusal).isNull();
   }
@@ -132,7 +137,7 @@ class MemoryTest {
       sent.add(i + LONG);
     }
     reader.close();
-    untilFull(i -> engine.broker.topic(LONG + i));
+    untilFull(i -> declare(LONG + i));
     untilFull(i -> group("t", "g" + i, ""));
 
     Engine again = engine.restart();

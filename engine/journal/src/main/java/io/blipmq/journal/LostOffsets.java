@@ -75,10 +75,10 @@ public final class LostOffsets {
           see(release.topic(), release.partition(), release.offset(), release.offset() + 1);
       case LogRecord.PartitionState state ->
           see(state.topic(), state.partition(), state.nextOffset(), state.nextOffset());
+      case LogRecord.TopicCreated created -> begin(created);
       // The others have no offsets.
       case LogRecord.Delay ignored -> {}
       case LogRecord.Settle ignored -> {}
-      case LogRecord.TopicCreated ignored -> {}
       case LogRecord.TopicAltered ignored -> {}
       case LogRecord.TopicDeleted ignored -> {}
       case LogRecord.TopicPurged ignored -> {}
@@ -97,6 +97,16 @@ public final class LostOffsets {
       case LogRecord.TableRemoved ignored -> {}
       case LogRecord.ProducerState ignored -> {}
       case LogRecord.DedupIds ignored -> {}
+    }
+  }
+
+  /** The offsets before a topic's first one never were. */
+  private void begin(LogRecord.TopicCreated created) {
+    for (int i = 0; created.firstOffset() > 0 && i < created.options().partitions(); i++) {
+      int at = place(IndexDescriptor.key(created.topic(), i));
+      if (next[at] == KNOWN) {
+        next[at] += created.firstOffset();
+      }
     }
   }
 

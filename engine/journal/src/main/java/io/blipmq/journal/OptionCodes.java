@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.WhenFull;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
 import java.util.Optional;
 
 /** The numbers that records have for the choices of a topic's options. */
@@ -45,6 +46,23 @@ final class OptionCodes {
       case 3 -> Optional.of(OverflowPolicy.BLOCK);
       case 4 -> Optional.of(OverflowPolicy.FAIL);
       default -> throw new MalformedRecordException("overflow policy is " + code);
+    };
+  }
+
+  static byte of(TopicOrigin origin) {
+    return switch (origin) {
+      case UNKNOWN -> 0;
+      case DECLARED -> 1;
+      case IMPLICIT -> 2;
+    };
+  }
+
+  static TopicOrigin origin(byte code) throws MalformedRecordException {
+    return switch (code) {
+      case 0 -> TopicOrigin.UNKNOWN;
+      case 1 -> TopicOrigin.DECLARED;
+      case 2 -> TopicOrigin.IMPLICIT;
+      default -> throw new MalformedRecordException("a topic's origin is " + code);
     };
   }
 }

@@ -74,10 +74,16 @@ final class RecordDecoder {
               numbers(payload));
       case RecordDescriptor.TOPIC_CREATED ->
           new LogRecord.TopicCreated(
-              payload.getInt(), StoredMessageDecoder.text(payload), options(version, payload));
+              payload.getInt(),
+              StoredMessageDecoder.text(payload),
+              options(version, payload),
+              version < 3 ? LogRecord.TopicOrigin.UNKNOWN : OptionCodes.origin(payload.get()),
+              version < 3 ? 0 : payload.getLong(),
+              version < 3 ? 0 : payload.getLong());
       case RecordDescriptor.TOPIC_ALTERED ->
           new LogRecord.TopicAltered(payload.getInt(), options(version, payload));
-      case RecordDescriptor.TOPIC_DELETED -> new LogRecord.TopicDeleted(payload.getInt());
+      case RecordDescriptor.TOPIC_DELETED ->
+          new LogRecord.TopicDeleted(payload.getInt(), version < 2 ? 0 : payload.getLong());
       case RecordDescriptor.TOPIC_PURGED ->
           new LogRecord.TopicPurged(payload.getInt(), numbers(payload));
       case RecordDescriptor.SUBSCRIPTION_PAUSED ->

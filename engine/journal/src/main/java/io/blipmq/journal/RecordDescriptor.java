@@ -96,7 +96,8 @@ final class RecordDescriptor {
   static byte version(byte type) {
     return switch (type) {
       case PUBLISH -> 4;
-      case DELAY, TOPIC_CREATED, TOPIC_ALTERED -> 2;
+      case TOPIC_CREATED -> 3;
+      case DELAY, TOPIC_ALTERED, TOPIC_DELETED -> 2;
       default -> 1;
     };
   }

@@ -34,9 +34,13 @@ final class RecordEncoder {
           case LogRecord.Settle settle ->
               3 * Integer.BYTES + Long.BYTES + listBytes(settle.ranges());
           case LogRecord.TopicCreated created ->
-              Integer.BYTES + TextEncoder.bytes(created.name()) + optionBytes(created.options());
+              Integer.BYTES
+                  + TextEncoder.bytes(created.name())
+                  + optionBytes(created.options())
+                  + 1
+                  + 2 * Long.BYTES;
           case LogRecord.TopicAltered altered -> Integer.BYTES + optionBytes(altered.options());
-          case LogRecord.TopicDeleted ignored -> Integer.BYTES;
+          case LogRecord.TopicDeleted ignored -> Integer.BYTES + Long.BYTES;
           case LogRecord.TopicPurged purged -> Integer.BYTES + listBytes(purged.before());
           case LogRecord.SubscriptionPaused ignored -> Integer.BYTES + 1;
           case LogRecord.SubscriptionAltered altered ->
@@ -100,13 +104,19 @@ final class RecordEncoder {
         begin(RecordDescriptor.TOPIC_CREATED, target).putInt(created.topic());
         TextEncoder.encode(created.name(), target);
         encode(created.options(), target);
+        target
+            .put(OptionCodes.of(created.origin()))
+            .putLong(created.firstOffset())
+            .putLong(created.dedupMillis());
       }
       case LogRecord.TopicAltered altered -> {
         begin(RecordDescriptor.TOPIC_ALTERED, target).putInt(altered.topic());
         encode(altered.options(), target);
       }
       case LogRecord.TopicDeleted deleted ->
-          begin(RecordDescriptor.TOPIC_DELETED, target).putInt(deleted.topic());
+          begin(RecordDescriptor.TOPIC_DELETED, target)
+              .putInt(deleted.topic())
+              .putLong(deleted.nextOffset());
       case LogRecord.TopicPurged purged -> {
         begin(RecordDescriptor.TOPIC_PURGED, target).putInt(purged.topic());
         encode(purged.before(), target);

@@ -44,7 +44,7 @@ final class FormatRecords {
                 .withDefaultTtl(Duration.ofHours(1))
                 .withCapacity(77)
                 .withOverflow(OverflowPolicy.DROP_NEW)));
-    records.add(new LogRecord.TopicCreated(2, "größe", TopicOptions.defaults()));
+    records.add(implicit(2, "größe"));
     records.add(new LogRecord.SubscriptionOpened(1, "orders/#", "billing", "kind = 'a'"));
     records.add(new LogRecord.SubscriptionOpened(2, "größe", "other", ""));
     records.add(new LogRecord.Publish(1, 0, 0, 0, 0, List.of(plain("first"))));
@@ -83,7 +83,7 @@ final class FormatRecords {
           new LogRecord.Publish(1, 0, 3 + i, 0, 0, List.of(plain(i + " " + "x".repeat(400)))));
     }
     records.add(new LogRecord.SubscriptionClosed(2));
-    records.add(new LogRecord.TopicDeleted(2));
+    records.add(new LogRecord.TopicDeleted(2, 7));
     return records;
   }
 
@@ -115,5 +115,15 @@ final class FormatRecords {
         new LogRecord.Publish(1, 0, 17, 0, 0, List.of(plain("ordered")), 0, 1L << 60),
         new LogRecord.Publish(
             1, 0, 18, 0, 0, List.of(plain("both")), 1_700_000_000_002L, (1L << 60) + 1));
+  }
+
+  private static LogRecord implicit(int topic, String name) {
+    return new LogRecord.TopicCreated(
+        topic,
+        name,
+        TopicOptions.defaults(),
+        LogRecord.TopicOrigin.IMPLICIT,
+        5,
+        1_700_000_000_000L);
   }
 }

@@ -259,6 +259,11 @@ final class OldFormatTest {
                   settle.ranges());
       case LogRecord.TablePut put ->
           "TablePut %s/%s: %s".formatted(put.table(), put.key(), text(put.value()));
+      case LogRecord.TopicCreated created when created.origin() == LogRecord.TopicOrigin.UNKNOWN ->
+          "TopicCreated[topic=%d, name=%s, options=%s]"
+              .formatted(created.topic(), created.name(), created.options());
+      case LogRecord.TopicDeleted deleted when deleted.nextOffset() == 0 ->
+          "TopicDeleted[topic=%d]".formatted(deleted.topic());
       default -> record.toString();
     };
   }

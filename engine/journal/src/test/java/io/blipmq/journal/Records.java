@@ -46,9 +46,16 @@ final class Records {
               random.nextBoolean(),
               random.nextLong(),
               numbers(random));
-      case 3 -> new LogRecord.TopicCreated(random.nextInt(), text(random), options(random));
+      case 3 ->
+          new LogRecord.TopicCreated(
+              random.nextInt(),
+              text(random),
+              options(random),
+              List.of(LogRecord.TopicOrigin.values()).get(random.nextInt(3)),
+              random.nextLong(),
+              random.nextLong());
       case 4 -> new LogRecord.TopicAltered(random.nextInt(), options(random));
-      case 5 -> new LogRecord.TopicDeleted(random.nextInt());
+      case 5 -> new LogRecord.TopicDeleted(random.nextInt(), random.nextLong());
       case 6 ->
           new LogRecord.SubscriptionOpened(
               random.nextInt(), text(random), text(random), text(random));

@@ -6,18 +6,21 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import java.util.Collection;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 
 /**
  * What checks see of the engine.
  *
- * @param topics all that there are now
- * @param subscriptions likewise
+ * @param topics all that there are now, except dormant ones
+ * @param topicCount how many there are, dormant ones included
+ * @param subscriptions all that there are now
  * @param topic a topic by its name; throws if there is none
  * @param readers the subscriptions that read a topic, by its name
  * @param needs says who holds most of the log
  */
 public record EngineView(
     Collection<BrokerTopic> topics,
+    IntSupplier topicCount,
     Collection<Subscription> subscriptions,
     Function<String, BrokerTopic> topic,
     Function<String, ? extends Collection<Subscription>> readers,

@@ -34,7 +34,8 @@ public final class Explainer {
                 new GroupCheck(engine),
                 new PublisherCheck(engine),
                 new MissedMessageCheck(engine),
-                new DeadLetterCheck(engine)));
+                new DeadLetterCheck(engine),
+                new AbsentSessionCheck(engine)));
   }
 
   /** Adds a check of something that the engine does not know, such as connections. */
@@ -123,6 +124,13 @@ public final class Explainer {
    */
   public Report segment(String file) {
     return Report.of("segment", segments.apply(file));
+  }
+
+  /**
+   * MQTT sessions that hold segments of the journal while their clients are away, heaviest first.
+   */
+  public List<AbsentSession> absentSessions() {
+    return new AbsentSessionCheck(engine).sessions();
   }
 
   /** Who uses the memory. */

@@ -3,7 +3,7 @@ package io.blipmq.core.explain;
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.function.Consumer;
 
-/** Whether there is memory for more messages. */
+/** Whether there is memory for more messages, and for more state. */
 record MemoryCheck(EngineView engine) implements Check {
   private static final String REMEDY =
       "Consume what waits, delete groups that nobody needs, or raise memory_limit_bytes.";
@@ -15,6 +15,7 @@ record MemoryCheck(EngineView engine) implements Check {
 
   @Override
   public void run(Consumer<Finding> found) {
+    new StateCheck(engine).run(found);
     MemoryBudget budget = engine.services().budget();
     long used = budget.usedBytes();
     long limit = budget.limitBytes();

@@ -111,14 +111,50 @@ public sealed interface LogRecord {
     }
   }
 
-  /** A topic was made. */
-  record TopicCreated(int topic, String name, TopicOptions options) implements LogRecord {}
+  /** How a topic came to be, which decides whether it goes by itself. */
+  enum TopicOrigin {
+    /** The record is from a release that did not say. */
+    UNKNOWN,
+    /** Somebody has created it, or set its options. */
+    DECLARED,
+    /** Its first use has created it. */
+    IMPLICIT
+  }
+
+  /**
+   * A topic was made.
+   *
+   * @param firstOffset where its partitions begin
+   * @param dedupMillis when it last got a deduplication id, in milliseconds since 1970; 0 for never
+   */
+  record TopicCreated(
+      int topic,
+      String name,
+      TopicOptions options,
+      TopicOrigin origin,
+      long firstOffset,
+      long dedupMillis)
+      implements LogRecord {
+    /** One as the earlier releases wrote it. */
+    public TopicCreated(int topic, String name, TopicOptions options) {
+      this(topic, name, options, TopicOrigin.UNKNOWN, 0, 0);
+    }
+  }
 
   /** A topic's options changed. */
   record TopicAltered(int topic, TopicOptions options) implements LogRecord {}
 
-  /** A topic is gone, with its messages and what subscriptions knew of it. */
-  record TopicDeleted(int topic) implements LogRecord {}
+  /**
+   * A topic is gone, with its messages and what subscriptions knew of it.
+   *
+   * @param nextOffset where a later topic of its name begins, if it went by itself; else 0
+   */
+  record TopicDeleted(int topic, long nextOffset) implements LogRecord {
+    /** Somebody has deleted it. */
+    public TopicDeleted(int topic) {
+      this(topic, 0);
+    }
+  }
 
   /**
    * Messages of a topic are gone for everybody, whoever had still to read them.

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The tables of a broker by name. Any thread. */
 public final class Tables {
+  /** The table of retained messages, by topic. A topic that has one does not go by itself. */
+  public static final String RETAINED = "mqtt/retained";
+
   private final EngineServices services;
   private final Map<String, Table> tables = new ConcurrentHashMap<>();
 

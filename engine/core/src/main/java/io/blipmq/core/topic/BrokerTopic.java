@@ -2,9 +2,7 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.DropStats;
-import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
-import io.blipmq.api.QoS;
 import io.blipmq.api.Rates;
 import io.blipmq.api.Retention;
 import io.blipmq.api.Routing;
@@ -12,6 +10,7 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,31 +20,42 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A topic: its partitions, its options, and the way in for publishers. Any thread. A handle may be
- * kept; once the topic has been deleted, publishing to it is refused with topic not found.
+ * kept; once somebody has deleted the topic, publishing to it is refused with topic not found. If
+ * it has gone by itself, messages go to the next topic of its name.
  */
-public final class BrokerTopic {
+public final class BrokerTopic implements TopicEntry {
   /** What the names of topics with dead letters begin with. */
   public static final String DEAD_LETTERS = "$dlq/";
 
   private final int id;
   private final String name;
+  private final long firstOffset;
   private final TopicRules rules;
   private final EngineServices services;
   private final List<Partition> partitions;
   private final AtomicInteger roundRobin = new AtomicInteger();
   private final PublisherCount publishers;
+  private final DelayedCount delayed = new DelayedCount();
   private volatile @Nullable TrafficCounters trafficCounters;
   private volatile TopicOptions options;
   private volatile long defaultTtlMillis;
   private volatile boolean deleted;
 
+  private volatile TopicOrigin origin;
+
+  /** When it last got a deduplication id, in milliseconds since 1970; 0 for never. */
+  private volatile long dedupMillis;
+
   /** A topic without messages. */
-  public BrokerTopic(int id, String name, TopicOptions options, TopicRules rules) {
-    this.id = id;
-    this.name = name;
+  public BrokerTopic(LogRecord.TopicCreated created, TopicRules rules) {
+    this.id = created.topic();
+    this.name = created.name();
+    this.firstOffset = created.firstOffset();
+    this.origin = created.origin();
+    this.dedupMillis = created.dedupMillis();
     this.rules = rules;
     this.services = rules.services();
-    this.options = options;
+    this.options = created.options();
     this.defaultTtlMillis = ttlMillis(options);
     this.publishers = new PublisherCount(id);
     this.partitions = new ArrayList<>(options.partitions());
@@ -54,13 +64,29 @@ public final class BrokerTopic {
     }
   }
 
-  /** The number that the journal knows it by. */
+  @Override
   public int id() {
     return id;
   }
 
+  @Override
   public String name() {
     return name;
+  }
+
+  /** Whether it may go by itself. */
+  public TopicOrigin origin() {
+    return origin;
+  }
+
+  /** The offset that it began at. */
+  long firstOffset() {
+    return firstOffset;
+  }
+
+  /** The record that creates it again, for a checkpoint. */
+  public LogRecord.TopicCreated created() {
+    return new LogRecord.TopicCreated(id, name, options, origin, firstOffset, dedupMillis);
   }
 
   public TopicOptions options() {
@@ -166,29 +192,43 @@ public final class BrokerTopic {
   /** Publishes messages as a unit, in a partition that {@link #partition} has named. */
   public void publish(Partition partition, Publication publication, PublishListener listener) {
     Publication open = publication.fromPublisher();
-    if (refuseTooLarge(open.messages(), listener)) {
+    // Dead letters were accepted once, and the broker has added headers since.
+    if (!hasDeadLetters() && Admission.refuseTooLarge(rules.sizeLimit(), open, listener)) {
       return;
     }
-    PublishListener admitted = admit(open, listener);
-    if (admitted == null) {
-      return;
-    }
-    if (rules.dedup().appliesTo(this, open)) {
-      rules.dedup().publish(partition, open, admitted);
-    } else {
-      store(partition, open, admitted);
+    PublishListener admitted = Admission.admit(rules, open, listener);
+    if (admitted != null) {
+      deduplicate(partition, open, admitted);
     }
   }
 
-  /** Dead letters are exempt: they were accepted once, and the broker has added headers since. */
-  private boolean refuseTooLarge(List<Message> messages, PublishListener listener) {
-    for (int i = 0; i < messages.size(); i++) {
-      if (!rules.sizeLimit().allows(messages.get(i)) && !hasDeadLetters()) {
-        listener.refused(ErrorCode.TOO_LARGE, rules.sizeLimit().refusal(messages.get(i)));
-        return true;
-      }
+  private void deduplicate(Partition partition, Publication publication, PublishListener listener) {
+    if (!rules.dedup().appliesTo(this, publication)) {
+      store(partition, publication, listener);
+    } else if (origin == TopicOrigin.DECLARED
+        || partition.unlessClosed(() -> gotDedupId(services.millis()))) {
+      rules.dedup().publish(partition, publication, listener);
+    } else {
+      forward(publication, listener);
     }
-    return false;
+  }
+
+  /** Notes that it has a deduplication id from that time on, in milliseconds since 1970. */
+  public void gotDedupId(long millis) {
+    dedupMillis = Math.max(dedupMillis, millis);
+  }
+
+  /** Hands a publication that came too late for this topic to the next one of its name. */
+  void forward(Publication publication, PublishListener listener) {
+    Partition partition;
+    try {
+      BrokerTopic next = rules.successor().apply(name);
+      partition = next.partition(publication.messages().get(0), publication.routing());
+    } catch (BlipException e) {
+      listener.refused(e.code(), String.valueOf(e.getMessage()));
+      return;
+    }
+    partition.topic().deduplicate(partition, publication, listener);
   }
 
   /**
@@ -197,40 +237,29 @@ public final class BrokerTopic {
    */
   public void publishOwn(Publication publication, PublishListener listener) {
     Partition partition = partition(publication.messages().get(0), publication.routing());
-    PublishListener admitted = admit(publication, listener);
+    PublishListener admitted = Admission.admit(rules, publication, listener);
     if (admitted != null) {
       store(partition, publication, admitted);
     }
   }
 
-  /** Returns the listener to go on with; null if the publication is refused, or was sent before. */
-  private @Nullable PublishListener admit(Publication publication, PublishListener listener) {
-    List<Message> messages = publication.messages();
-    Message.published(messages);
-    for (int i = 0; i < messages.size(); i++) {
-      if (messages.get(i).referenceOrNull() != null
-          && services.journaled()
-          && messages.get(i).qos() == QoS.AT_LEAST_ONCE) {
-        listener.refused(
-            ErrorCode.INVALID_REQUEST,
-            "the message holds an object (Codec.reference()), which a journal cannot keep; publish"
-                + " it at QoS 0, or with a codec that makes bytes");
-        return null;
-      }
+  void store(Partition partition, Publication publication, PublishListener listener) {
+    if (!publication.messages().get(0).isDelayed()) {
+      partition.appender().publish(publication, listener);
+    } else if (partition.unlessClosed(delayed::begin)) {
+      rules.delayed().publish(partition, publication, delayed.ending(listener));
+    } else {
+      forward(publication, listener);
     }
-    if (rules.shuttingDown().getAsBoolean()) {
-      listener.refused(ErrorCode.SHUTTING_DOWN, "the broker is shutting down; connect again later");
-      return null;
-    }
-    return rules.producers().admit(publication, listener);
   }
 
-  void store(Partition partition, Publication publication, PublishListener listener) {
-    if (publication.messages().get(0).isDelayed()) {
-      rules.delayed().publish(partition, publication, listener);
-    } else {
-      partition.appender().publish(publication, listener);
-    }
+  DelayedCount delayedCount() {
+    return delayed;
+  }
+
+  /** Whether a delayed message or a deduplication id keeps it from going by itself. */
+  boolean isHeld() {
+    return !delayed.isNone() || (dedupMillis != 0 && rules.dedup().isLive(dedupMillis));
   }
 
   /**
@@ -344,6 +373,7 @@ public final class BrokerTopic {
               + changed.partitions());
     }
     options = changed;
+    origin = TopicOrigin.DECLARED;
     defaultTtlMillis = ttlMillis(changed);
     partitions.forEach(Partition::retentionChanged);
   }
@@ -411,9 +441,9 @@ public final class BrokerTopic {
     return made;
   }
 
-  /** To be called now and then, so that rates are of the last seconds. */
+  /** To be called now and then, so that rates are of the last seconds. One message has none. */
   public void note() {
-    if (trafficCounters != null || published() > 0) {
+    if (trafficCounters != null || published() > 1) {
       tally().note(this::published, services.nanos());
     }
   }
@@ -438,7 +468,7 @@ public final class BrokerTopic {
 
   /** How many of its messages are not visible yet. */
   public long delayed() {
-    return rules.delayed().count(this);
+    return delayed.waiting();
   }
 
   /** Messages published since the broker started, refused ones too. */
@@ -458,7 +488,7 @@ public final class BrokerTopic {
         options,
         partitions.stream().map(Partition::stats).toList(),
         publishers.count(),
-        rules.delayed().count(this),
+        delayed(),
         counted == null ? DropStats.NONE : counted.drops(),
         counted == null ? Rates.NONE : counted.rates(published(), services.nanos()),
         subscriptions);

@@ -128,6 +128,17 @@ public final class Chunk {
     return null;
   }
 
+  /** The last message that is there. */
+  @Nullable Message last() {
+    for (long at = end - 1; at >= base; at--) {
+      Message message = message(at);
+      if (message != null) {
+        return message;
+      }
+    }
+    return null;
+  }
+
   /** The first offset in this chunk. */
   public long base() {
     return base;

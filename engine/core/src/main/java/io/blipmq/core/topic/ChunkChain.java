@@ -21,7 +21,7 @@ final class ChunkChain {
   private static final long CHUNK_BYTES = 256 << 10;
 
   /** The only chunk that is held here: what comes before it is its readers' to keep. */
-  private Chunk tail = new Chunk(0, FIRST_CHUNK, 0, 0, 0);
+  private Chunk tail;
 
   private long next;
   private long bytes;
@@ -34,6 +34,12 @@ final class ChunkChain {
 
   private long emptiedBytes;
   private volatile boolean rolled;
+
+  /** An empty chain that begins at an offset. */
+  ChunkChain(long firstOffset) {
+    tail = new Chunk(firstOffset, FIRST_CHUNK, 0, 0, 0);
+    next = firstOffset;
+  }
 
   private static VarHandle handle(String field) {
     try {

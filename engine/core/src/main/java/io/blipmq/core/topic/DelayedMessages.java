@@ -141,6 +141,9 @@ public final class DelayedMessages {
     lastId.accumulateAndGet(record.delayed(), Math::max);
     Delayed delayed = new Delayed(record.delayed(), topic, record.partition(), record.message());
     delayed.dueMillis = record.dueMillis();
+    if (!record.isAgain() && DedupId.isInAny(List.of(record.message()))) {
+      topic.gotDedupId(receivedMillis(record));
+    }
     long ageMillis = Math.max(0, services.millis() - record.message().createdMillis());
     delayed.sinceNanos -= ageMillis * 1_000_000;
     if (add(delayed)) {
@@ -151,14 +154,18 @@ public final class DelayedMessages {
   private boolean add(Delayed delayed) {
     boolean isNew = waiting.put(delayed.id, delayed) == null;
     services.budget().take(isNew ? DELAYED_BYTES : 0);
+    delayed.topic.delayedCount().add(isNew ? 1 : 0);
     return isNew;
   }
 
   /** False if it is gone already. */
   private boolean remove(long id) {
-    boolean wasThere = waiting.remove(id) != null;
-    services.budget().release(wasThere ? DELAYED_BYTES : 0);
-    return wasThere;
+    Delayed removed = waiting.remove(id);
+    if (removed != null) {
+      services.budget().release(DELAYED_BYTES);
+      removed.topic.delayedCount().add(-1);
+    }
+    return removed != null;
   }
 
   /** Numbers up to that one are taken. */
@@ -202,17 +209,15 @@ public final class DelayedMessages {
 
   /** Forgets those of a topic that has been deleted. */
   public void topicDeleted(BrokerTopic topic) {
+    if (topic.delayed() == 0) {
+      return;
+    }
     for (Delayed delayed : List.copyOf(waiting.values())) {
       if (delayed.topic == topic && remove(delayed.id)) {
         services.timers().cancel(delayed);
         services.budget().release(delayed.message.memoryBytes());
       }
     }
-  }
-
-  /** How many of a topic's messages are not visible yet. */
-  public long count(BrokerTopic topic) {
-    return waiting.values().stream().filter(delayed -> delayed.topic == topic).count();
   }
 
   /** One that waits for its time. */

@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import java.util.List;
 import java.util.Objects;
@@ -44,11 +45,17 @@ final class History {
   /** The offset behind the last chunk with something for the log that has left memory. */
   private long logEnd;
 
+  /** When the last message before {@code logEnd} was created, or a later time. */
+  private long logEndMillis;
+
   History(Chunk head, Retention retention, boolean exact, boolean logged) {
     this.head = head;
     this.retention = retention;
     this.exact = exact;
     this.logged = logged;
+    this.firstKept = head.base;
+    this.evicted = head.base;
+    this.logEnd = head.base;
   }
 
   /** The oldest offset that a new subscription can start at. */
@@ -80,11 +87,14 @@ final class History {
   }
 
   /** Takes over what a checkpoint says; memory begins at that chunk. */
-  void restore(Chunk first, long kept, List<Long> marks) {
+  void restore(Chunk first, long kept, List<Long> marks, long nowMillis) {
     head = first;
     headBytes = 0;
     logEnd = first.base;
     sparseIndex.restore(marks);
+    int last = sparseIndex.size() - 1;
+    boolean dated = last >= 0 && sparseIndex.offset(last) == first.base - 1;
+    logEndMillis = dated ? sparseIndex.createdMillis(last) : nowMillis;
     firstKept = 0;
     if (exact) {
       moveTo(Math.max(0, kept));
@@ -98,18 +108,27 @@ final class History {
     return exact ? firstKept : evicted;
   }
 
-  /** Landmarks of everything that the log keeps, in memory too, as a checkpoint has them. */
-  List<Long> allLandmarks() {
+  /**
+   * Landmarks of everything that the log keeps, in memory too, as a checkpoint has them. Of the
+   * default, the last one is at the last offset, so that a start knows when all of it is too old.
+   */
+  List<Long> allLandmarks(long next) {
     if (!exact && !logged) {
       return List.of();
     }
     SparseIndex all = new SparseIndex();
     all.restore(sparseIndex.toList());
+    long newestMillis = logEndMillis;
     for (Chunk chunk = head; chunk != null; chunk = chunk.next) {
       Message first = isLogged(chunk) ? chunk.first(chunk.end) : null;
       if (first != null) {
         all.add(chunk.base, chunk.bytesBefore, first.createdMillis());
+        newestMillis = Objects.requireNonNull(chunk.last()).createdMillis();
       }
+    }
+    int last = all.size() - 1;
+    if (!exact && last >= 0 && all.offset(last) < next - 1) {
+      all.add(next - 1, all.bytesBefore(last), newestMillis);
     }
     return all.toList();
   }
@@ -177,6 +196,8 @@ final class History {
           sparseIndex.add(head.base, head.bytesBefore, first.createdMillis());
         }
         logEnd = head.end;
+        Message last = head.last();
+        logEndMillis = last == null ? logEndMillis : last.createdMillis();
       }
       long gone = sparseIndex.isEmpty() ? following.base : exact ? 0 : evicted;
       firstKept = Math.max(firstKept, Math.min(gone, following.base));
@@ -216,14 +237,17 @@ final class History {
     while (last + 1 < sparseIndex.size() && sparseIndex.createdMillis(last + 1) < millis) {
       last++;
     }
-    if (last + 1 < sparseIndex.size() || !isOlder(head, visible, millis)) {
+    Chunk chunk = withMessages(head);
+    if (last + 1 < sparseIndex.size() || !isOlder(chunk, visible, millis)) {
+      if (last + 1 == sparseIndex.size() && logEndMillis < millis) {
+        return Math.max(evicted, logEnd);
+      }
       return last == 0 ? evicted : Math.max(evicted, sparseIndex.offset(last));
     }
-    Chunk chunk = head;
-    Chunk following = head.next;
-    boolean found = isLogged(head);
-    while (following != null && isOlder(following, visible, millis)) {
-      chunk = following;
+    Chunk following = chunk.next;
+    boolean found = isLogged(chunk);
+    while (following != null && isOlder(withMessages(following), visible, millis)) {
+      chunk = withMessages(following);
       following = chunk.next;
       found |= isLogged(chunk);
     }
@@ -232,6 +256,46 @@ final class History {
       at++;
     }
     return found || !sparseIndex.isEmpty() ? Math.max(evicted, at) : evicted;
+  }
+
+  /** Passes over the empty chunks that a start leaves where messages of QoS 0 were. */
+  private static Chunk withMessages(Chunk from) {
+    Chunk chunk = from;
+    Chunk following = chunk.next;
+    while (following != null && chunk.first(chunk.end) == null) {
+      chunk = following;
+      following = chunk.next;
+    }
+    return chunk;
+  }
+
+  /**
+   * What is kept for late subscribers; of the default only. Whatever is in the log only counts as
+   * QoS 1 and as not expired.
+   */
+  TopicContents contents(ReadMarks read, long visible, long nowNanos) {
+    boolean kept = !sparseIndex.isEmpty() && evicted < logEnd;
+    if (kept && !read.contains(Math.max(evicted, sparseIndex.offset(0)), logEnd)) {
+      return TopicContents.UNREAD;
+    }
+    for (Chunk chunk = head; chunk != null; chunk = chunk.next) {
+      long end = Math.min(chunk.end, visible);
+      for (long at = Math.max(firstKept, chunk.base); at < end; at++) {
+        if (kept && (!chunk.loggable || read.contains(at, end))) {
+          break;
+        }
+        Message message = chunk.message(at);
+        if (message == null || (chunk.deadline(at) != 0 && chunk.deadline(at) <= nowNanos)) {
+          continue;
+        }
+        boolean confirmed = message.qos() == QoS.AT_LEAST_ONCE;
+        if (confirmed && at >= evicted && !read.contains(at, at + 1)) {
+          return TopicContents.UNREAD;
+        }
+        kept |= !confirmed || at >= evicted;
+      }
+    }
+    return kept ? TopicContents.HISTORY : TopicContents.NOTHING;
   }
 
   private static boolean isOlder(Chunk chunk, long visible, long millis) {

@@ -32,8 +32,12 @@ public final class IdDeduplication {
   /** What a duplicate takes while it waits for its original. */
   private static final long WAITING_BYTES = 256;
 
+  /** A topic notes the time a moment before the id's window begins. */
+  private static final long CLAIM_MILLIS = 1_000;
+
   private final EngineServices services;
   private final boolean enabled;
+  private final long windowMillis;
   private final DedupWindow window;
   private final Map<DedupId, CompletableFuture<Void>> pending = new HashMap<>();
   private long duplicates;
@@ -41,8 +45,14 @@ public final class IdDeduplication {
   /** Remembers ids for that long; not at all if it is zero. */
   public IdDeduplication(EngineServices services, Duration window) {
     this.services = services;
+    this.windowMillis = window.toMillis();
     this.enabled = window.toMillis() > 0;
     this.window = new DedupWindow(services, window.toMillis());
+  }
+
+  /** Whether an id that was stored at that time may still be known. */
+  boolean isLive(long sinceMillis) {
+    return enabled && services.millis() - sinceMillis <= windowMillis + CLAIM_MILLIS;
   }
 
   /** Whether a publication has to go through {@link #publish}. */

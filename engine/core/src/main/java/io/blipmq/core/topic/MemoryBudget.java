@@ -17,9 +17,12 @@ public final class MemoryBudget {
   /** What a text takes beside its characters. */
   private static final long TEXT_BYTES = 48;
 
+  private static final long LEAST_FREE_BYTES = 8 << 10;
+
   private final long limit;
   private final AtomicLong used = new AtomicLong();
   private final AtomicLong state = new AtomicLong();
+  private final AtomicLong stateRefusals = new AtomicLong();
 
   /** A budget of that many bytes. */
   public MemoryBudget(long limitBytes) {
@@ -80,12 +83,13 @@ public final class MemoryBudget {
    * @throws BlipException.QueueFull if the share for state or the whole limit is used up
    */
   public void checkState(long bytes, String what) {
-    if (state.get() + bytes > limit / 2) {
+    if (state.get() + bytes > stateLimitBytes()) {
+      stateRefusals.incrementAndGet();
       throw new BlipException.QueueFull(
           "no memory for %s: it takes %d bytes, and topics, subscriptions and sessions have %d of"
                   .formatted(what, bytes, state.get())
               + " the %d that they may have; delete some, or raise memory_limit_bytes"
-                  .formatted(limit / 2));
+                  .formatted(stateLimitBytes()));
     }
     check(bytes, what, limit + limit / 8);
   }
@@ -131,6 +135,26 @@ public final class MemoryBudget {
   /** What topics, subscriptions and sessions take that somebody has to delete. */
   public long stateBytes() {
     return state.get();
+  }
+
+  /** The most that state may take. */
+  public long stateLimitBytes() {
+    return limit / 2;
+  }
+
+  /** Whether state takes so much that topics should go before their time. */
+  public boolean isStateShort() {
+    return state.get() > stateLimitBytes() / 8 * 7;
+  }
+
+  /** Whether so little is left that a topic with a few readers may not fit. */
+  public boolean isStateFull() {
+    return stateLimitBytes() - state.get() < Math.max(stateLimitBytes() / 200, LEAST_FREE_BYTES);
+  }
+
+  /** How often {@link #checkState} has refused because the share for state was used up. */
+  public long stateRefusals() {
+    return stateRefusals.get();
   }
 
   public long limitBytes() {

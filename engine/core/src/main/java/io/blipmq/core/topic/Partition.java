@@ -46,7 +46,7 @@ public final class Partition {
   private final EngineServices engineServices;
   private final ReentrantLock lock = new ReentrantLock();
   private final WaitingReaders waitingReaders = new WaitingReaders();
-  private final ChunkChain chain = new ChunkChain();
+  private final ChunkChain chain;
   private final List<PartitionReader> followers = new ArrayList<>(1);
   private final History history;
   private final Backpressure backpressure;
@@ -73,6 +73,10 @@ public final class Partition {
   private boolean placed;
 
   private boolean deleted;
+
+  /** Whether its topic is going by itself, and takes no more messages. */
+  private boolean closed;
+
   private volatile long visible;
   private volatile boolean followed;
 
@@ -88,6 +92,11 @@ public final class Partition {
     this.topic = topic;
     this.index = index;
     this.engineServices = engineServices;
+    this.chain = new ChunkChain(topic.firstOffset());
+    this.visible = topic.firstOffset();
+    if (topic.hasDeadLetters()) {
+      readMarks.add(0, topic.firstOffset());
+    }
     this.history =
         new History(
             chain.tail(),
@@ -162,9 +171,9 @@ public final class Partition {
     return engineServices;
   }
 
-  /** Whether its topic is gone. Under the lock. */
+  /** Whether its topic is gone, or going. Under the lock. */
   boolean isDeleted() {
-    return deleted;
+    return deleted || closed;
   }
 
   /**
@@ -702,7 +711,7 @@ public final class Partition {
                 chain.next(),
                 firstLeft(),
                 chain.bytes(),
-                history.allLandmarks()));
+                history.allLandmarks(chain.next())));
         checkpointRead(log);
       }
     } finally {
@@ -727,6 +736,88 @@ public final class Partition {
   /** What a checkpoint says that is kept: not more than a record before it. */
   private long firstLeft() {
     return history.exact() ? history.firstLogged() : Math.max(history.firstLogged(), leaving);
+  }
+
+  // ---- going by itself, for the one partition of an implicit topic
+
+  /** The most important thing that it holds. */
+  public TopicContents contents() {
+    List<PartitionReader> all;
+    TopicContents contents;
+    lock.lock();
+    try {
+      if (isBusy()) {
+        return TopicContents.IN_USE;
+      }
+      all = List.copyOf(followers);
+      all.forEach(readMarks::add);
+      if (!topic.hasDeadLetters()) {
+        contents = history.contents(readMarks, visible, engineServices.nanos());
+      } else if (readMarks.contains(history.firstKept(), visible)) {
+        contents = TopicContents.HISTORY;
+      } else {
+        return TopicContents.IN_USE;
+      }
+    } finally {
+      lock.unlock();
+    }
+    return all.stream().allMatch(PartitionReader::isCaughtUp) ? contents : TopicContents.IN_USE;
+  }
+
+  private boolean isBusy() {
+    return visible < chain.next() || partitionAppender.publishersWait() || topic.isHeld();
+  }
+
+  /** Its compact form, if the log has all that matters of it. */
+  public Optional<DormantTopic> dormant() {
+    lock.lock();
+    try {
+      List<Long> marks = history.allLandmarks(visible);
+      if (marks.isEmpty() || lost != null || leaving > history.firstLogged()) {
+        return Optional.empty();
+      }
+      long first = Math.max(history.firstLogged(), marks.get(0));
+      long bytes = chain.bytes() - marks.get(1);
+      return visible - first > DormantTopic.MAX_MESSAGES
+          ? Optional.empty()
+          : Optional.of(
+              new DormantTopic(
+                  topic.id(), topic.name(), first, visible, bytes, marks.get(2), marks.getLast()));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Takes no more messages, unless it has got one since it ended at that offset. Under the registry
+   * lock.
+   */
+  public boolean close(long end) {
+    lock.lock();
+    try {
+      closed = visible == end && !isBusy();
+      return closed;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether it was closed. */
+  boolean isClosed() {
+    return !unlessClosed(() -> {});
+  }
+
+  /** Does something that keeps it from being closed; returns false if it is too late. */
+  boolean unlessClosed(Runnable hold) {
+    lock.lock();
+    try {
+      if (!closed) {
+        hold.run();
+      }
+      return !closed;
+    } finally {
+      lock.unlock();
+    }
   }
 
   // ---- the topic
@@ -805,7 +896,8 @@ public final class Partition {
         chain.restore(state.nextOffset(), state.bytes());
         memory.restored();
         visible = chain.next();
-        history.restore(chain.tail(), state.firstKept(), state.landmarks());
+        history.restore(
+            chain.tail(), state.firstKept(), state.landmarks(), engineServices.millis());
         readMarks.add(0, state.firstKept());
       } else {
         skipTo(state.nextOffset());

@@ -209,7 +209,11 @@ final class PartitionAppender {
       roomMade();
     } else {
       services.budget().release(cost);
-      refuse(outcome, listener);
+      if (outcome == DELETED && partition.isClosed()) {
+        topic.forward(publication, listener);
+      } else {
+        refuse(outcome, listener);
+      }
     }
   }
 

@@ -2,6 +2,7 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.Retention;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * What all topics of a broker have in common.
@@ -11,6 +12,7 @@ import java.util.function.BooleanSupplier;
  * @param defaultTtlMillis for messages whose topic has none either; 0 for none
  * @param sizeLimit how large a published message may be
  * @param shuttingDown whether publishes are refused
+ * @param successor returns the topic that takes over from a closed one of that name
  */
 public record TopicRules(
     EngineServices services,
@@ -21,4 +23,5 @@ public record TopicRules(
     Retention deadLetters,
     long defaultTtlMillis,
     SizeLimit sizeLimit,
-    BooleanSupplier shuttingDown) {}
+    BooleanSupplier shuttingDown,
+    Function<String, BrokerTopic> successor) {}

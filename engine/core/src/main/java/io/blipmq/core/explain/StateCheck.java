@@ -1,0 +1,37 @@
+package io.blipmq.core.explain;
+
+import io.blipmq.core.topic.MemoryBudget;
+import java.util.function.Consumer;
+
+/**
+ * Checks whether there is memory for more topics, groups and sessions. Topics that can go have made
+ * room long before it finds anything.
+ */
+record StateCheck(EngineView engine) {
+  private static final String REMEDY =
+      "Read or purge topics with unread QoS 1 messages, and delete the topics, groups, sessions and"
+          + " retained messages that nobody needs. Or lower wal.history_age_ms, or raise"
+          + " memory_limit_bytes.";
+
+  void run(Consumer<Finding> found) {
+    MemoryBudget budget = engine.services().budget();
+    if (budget.isStateFull()) {
+      String title = "Memory for state is full, and new topics, groups and sessions are refused";
+      found.accept(new Finding("state-full", Severity.ERROR, title, why(budget), REMEDY));
+    } else if (budget.stateBytes() > budget.stateLimitBytes() / 20 * 19) {
+      String title = "Memory for topics, groups and sessions is almost full";
+      found.accept(new Finding("state-short", Severity.WARNING, title, why(budget), REMEDY));
+    }
+  }
+
+  private String why(MemoryBudget budget) {
+    return ("%s, %s, and the sessions, retained messages and schedules take %s of the %s that they"
+            + " may. A topic stays while it has a group, a backlog, a retained message or an unread"
+            + " QoS 1 message, and once somebody has set its options.")
+        .formatted(
+            Amounts.count(engine.topicCount().getAsInt(), "topic"),
+            Amounts.count(engine.subscriptions().size(), "subscription"),
+            Amounts.bytes(budget.stateBytes()),
+            Amounts.bytes(budget.stateLimitBytes()));
+  }
+}

@@ -1,0 +1,48 @@
+package io.blipmq.core.topic;
+
+import io.blipmq.api.ErrorCode;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The checks that a publication passes before any topic stores it. Stateless. */
+final class Admission {
+  private Admission() {}
+
+  /** Refuses a publication that has a message above the limit; returns whether it has. */
+  static boolean refuseTooLarge(
+      SizeLimit limit, Publication publication, PublishListener listener) {
+    List<Message> messages = publication.messages();
+    for (int i = 0; i < messages.size(); i++) {
+      if (!limit.allows(messages.get(i))) {
+        listener.refused(ErrorCode.TOO_LARGE, limit.refusal(messages.get(i)));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the listener to go on with; null if the publication is refused, or was sent before. */
+  static @Nullable PublishListener admit(
+      TopicRules rules, Publication publication, PublishListener listener) {
+    List<Message> messages = publication.messages();
+    Message.published(messages);
+    for (int i = 0; i < messages.size(); i++) {
+      if (messages.get(i).referenceOrNull() != null
+          && rules.services().journaled()
+          && messages.get(i).qos() == QoS.AT_LEAST_ONCE) {
+        listener.refused(
+            ErrorCode.INVALID_REQUEST,
+            "the message holds an object (Codec.reference()), which a journal cannot keep; publish"
+                + " it at QoS 0, or with a codec that makes bytes");
+        return null;
+      }
+    }
+    if (rules.shuttingDown().getAsBoolean()) {
+      listener.refused(ErrorCode.SHUTTING_DOWN, "the broker is shutting down; connect again later");
+      return null;
+    }
+    return rules.producers().admit(publication, listener);
+  }
+}

@@ -1,0 +1,323 @@
+package io.blipmq.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicStats;
+import io.blipmq.core.explain.Finding;
+import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.table.Tables;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DormantTopic;
+import io.blipmq.core.topic.Publication;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Topics that were created by their first use go by themselves. */
+class TopicExpiryTest {
+  /** Has memory for about 470 topics. */
+  private BrokerConfig config = BrokerConfig.defaults(1 << 20);
+
+  private final ManualTime time = new ManualTime(1);
+  private MemoryLog log = new MemoryLog();
+  private Engine engine = Engine.on(config, log, time);
+  private int replies;
+
+  enum Restart {
+    NONE,
+    FROM_THE_BEGINNING,
+    FROM_A_CHECKPOINT
+  }
+
+  private void restart(Restart how) {
+    if (how == Restart.FROM_A_CHECKPOINT) {
+      engine.broker.checkpoint().begin(true);
+      while (engine.broker.checkpoint().isUnderWay()) {
+        engine.advance(Duration.ofMillis(5));
+      }
+    }
+    if (how != Restart.NONE) {
+      open(log.crashAfterCheckpoint());
+    }
+  }
+
+  private void open(MemoryLog stored) {
+    log = stored;
+    engine = Engine.on(config, log, time);
+  }
+
+  private Message.Builder message(QoS qos) {
+    return Message.builder("m").qos(qos).createdMillis(time.wall().toEpochMilli());
+  }
+
+  private long publish(String topic, QoS qos) {
+    return engine.publish(topic, message(qos).build()).confirmed().offset();
+  }
+
+  private void pass(Duration duration) {
+    engine.advance(Duration.ofSeconds(1));
+    engine.advance(duration);
+    engine.advance(Duration.ofSeconds(1));
+  }
+
+  private void useOnce(int topics, QoS qos) {
+    for (int i = 0; i < topics; i++) {
+      publish("reply/" + replies++, qos);
+    }
+  }
+
+  /** Makes memory for state short, for long enough that every topic has had its turn. */
+  private void crowd() {
+    useOnce(1_500, QoS.AT_MOST_ONCE);
+  }
+
+  private boolean has(String topic) {
+    return engine.broker.hasTopic(topic);
+  }
+
+  private Engine.Reader fromEarliest(String pattern) {
+    return engine.reader(pattern, SubscribeOptions.unnamed().from(new StartPosition.Earliest()));
+  }
+
+  private List<String> findings() {
+    return engine.broker.explainer().broker().findings().stream().map(Finding::code).toList();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aTopicGoesWithItsHistoryAndGivesItsMemoryBack(Restart how) {
+    publish("t", QoS.AT_MOST_ONCE);
+    publish("t", QoS.AT_LEAST_ONCE);
+    publish("t", QoS.AT_LEAST_ONCE);
+    pass(Duration.ofDays(6));
+    restart(how);
+    pass(Duration.ofHours(23));
+    assertThat(has("t")).isTrue();
+
+    pass(Duration.ofHours(4));
+
+    assertThat(has("t")).isFalse();
+    assertThat(engine.broker.stats().memoryBytes()).isZero();
+  }
+
+  @Test
+  void aTopicWhoseMessagesHaveExpiredGoesAfterAMinute() {
+    engine.publish("t", message(QoS.AT_LEAST_ONCE).ttlMillis(100).build());
+    pass(Duration.ofSeconds(50));
+    assertThat(has("t")).isTrue();
+    pass(Duration.ofSeconds(10));
+    assertThat(has("t")).isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void whatSomebodyNeedsStaysWhenMemoryIsShort(Restart how) {
+    IntStream.range(0, 100).forEach(job -> publish("jobs", QoS.AT_LEAST_ONCE));
+    engine.broker.admin().create("declared", TopicOptions.defaults());
+    List<String> once = List.of("altered", "created-later", "retained", "read", "grouped");
+    once.forEach(topic -> publish(topic, QoS.AT_MOST_ONCE));
+    engine.broker.admin().alter("altered", TopicOptions.defaults());
+    engine.broker.admin().create("created-later", TopicOptions.defaults());
+    engine.broker.table(Tables.RETAINED).put("retained", Message.of("on"), Table.NOBODY);
+    engine.reader("grouped", SubscribeOptions.group("g").withQos(QoS.AT_MOST_ONCE)).poll();
+    engine.publish("delayed", message(QoS.AT_LEAST_ONCE).delay(Duration.ofDays(1)).build());
+    Engine.Reader reader = engine.reader("id", SubscribeOptions.unnamed());
+    engine.publish("id", message(QoS.AT_LEAST_ONCE).dedupId("once").build());
+    reader.ackAll(reader.poll());
+    reader.close();
+    restart(how);
+    reader = fromEarliest("id");
+    reader.ackAll(reader.poll());
+    reader.close();
+
+    crowd();
+
+    assertThat(
+            List.of(
+                "jobs",
+                "declared",
+                "altered",
+                "created-later",
+                "retained",
+                "grouped",
+                "delayed",
+                "id"))
+        .allMatch(this::has);
+    assertThat(has("read")).isFalse();
+    assertThat(engine.reader("jobs", SubscribeOptions.group("first")).poll()).hasSize(100);
+    pass(Duration.ofMinutes(3));
+    crowd();
+    assertThat(has("id")).isFalse();
+  }
+
+  @Test
+  void withoutAJournalAnUnreadQos1MessageKeepsItsTopic() {
+    engine = Engine.inMemory(config);
+    publish("jobs", QoS.AT_LEAST_ONCE);
+    crowd();
+    pass(Duration.ofDays(30));
+
+    assertThat(engine.broker.admin().list()).extracting(TopicStats::name).containsExactly("jobs");
+  }
+
+  @Test
+  void aWildcardSubscriptionFindsRoomForItsCursors() {
+    crowd();
+    Engine.Reader all = engine.setReader("session", "#");
+    publish("new", QoS.AT_LEAST_ONCE);
+
+    assertThat(all.poll()).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aNameThatIsUsedAgainGoesOnBehindItsOffsets(Restart how) {
+    IntStream.range(0, 10).forEach(i -> publish("t", QoS.AT_MOST_ONCE));
+    pass(Duration.ofDays(8));
+    assertThat(has("t")).isFalse();
+    restart(how);
+
+    assertThat(publish("t", QoS.AT_LEAST_ONCE)).isEqualTo(10);
+    assertThat(publish("never-used", QoS.AT_LEAST_ONCE)).isZero();
+
+    restart(how);
+    var own = SubscribeOptions.unnamed().from(new StartPosition.Offset(10));
+    assertThat(engine.reader("t", own).poll()).extracting(Engine.Got::offset).containsExactly(10L);
+    assertThat(fromEarliest("t").poll()).extracting(Engine.Got::offset).containsExactly(10L);
+    assertThat(engine.broker.stats().drops()).isEqualTo(io.blipmq.api.DropStats.NONE);
+  }
+
+  @Test
+  void aPublisherWhoHoldsATopicThatHasGoneLosesNothing() {
+    publish("t", QoS.AT_MOST_ONCE);
+    BrokerTopic stale = engine.broker.topic("t");
+    pass(Duration.ofDays(8));
+    assertThat(stale.deleted()).isTrue();
+
+    for (Message.Builder message :
+        List.of(
+            message(QoS.AT_MOST_ONCE),
+            message(QoS.AT_LEAST_ONCE).dedupId("once"),
+            message(QoS.AT_LEAST_ONCE).dedupId("once"),
+            message(QoS.AT_LEAST_ONCE).delayMillis(10))) {
+      Engine.Answer answer = new Engine.Answer();
+      stale.publish(Publication.of(List.of(message.build())), answer);
+      engine.advance(Duration.ofMillis(20));
+      answer.confirmed();
+    }
+
+    engine.advance(Duration.ofMillis(20));
+    assertThat(fromEarliest("t").poll()).extracting(Engine.Got::offset).containsExactly(1L, 2L, 3L);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void unreadOneTimeTopicsAreCheapAndKeepTheirMessages(Restart how) {
+    useOnce(1_400, QoS.AT_LEAST_ONCE);
+    restart(how);
+
+    assertThat(engine.broker.budget().stateBytes()).isLessThan(config.memoryLimitBytes() / 2);
+    assertThat(engine.broker.stats().topics()).isEqualTo(1_400);
+    assertThat(engine.broker.blockingAdmin().list()).hasSize(1_400).allMatch(t -> t.depth() == 1);
+    for (int i = 0; i < 1_400; i += 7) {
+      Engine.Reader late = fromEarliest("reply/" + i);
+      late.poll(0);
+      assertThat(late.texts()).as("reply/" + i).containsExactly("m");
+      late.close();
+    }
+    pass(Duration.ofDays(8));
+    pass(Duration.ofMinutes(2));
+    assertThat(engine.broker.stats().topics()).isZero();
+    assertThat(engine.broker.stats().drops().unread()).isEqualTo(1_200);
+  }
+
+  private DormantTopic dormant(String topic) {
+    publish(topic, QoS.AT_LEAST_ONCE);
+    publish(topic, QoS.AT_LEAST_ONCE);
+    crowd();
+    return (DormantTopic) java.util.Objects.requireNonNull(engine.broker.topics().entry(topic));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aDormantTopicWakesForAGroupOnAPatternAndForAPublisher(Restart how) {
+    dormant("jobs/a");
+    dormant("other");
+    Engine.Reader live = engine.setReader("", "other/#");
+    assertThat(publish("other", QoS.AT_LEAST_ONCE)).isEqualTo(2);
+    assertThat(live.poll()).extracting(Engine.Got::offset).containsExactly(2L);
+    engine.reader("jobs/+", SubscribeOptions.group("g")).close();
+    crowd();
+    restart(how);
+
+    Engine.Reader worker = engine.reader("jobs/+", SubscribeOptions.group("g"));
+    worker.poll(0);
+    assertThat(worker.poll()).extracting(Engine.Got::offset).containsExactly(0L, 1L);
+  }
+
+  @Test
+  void theLogKeepsADormantTopicsMessagesUntilItIsShortOfSpace() {
+    int id = dormant("t").id();
+    LogNeeds needs = engine.broker.needs();
+    assertThat(needs.need(id, 0, 0, 1)).isEqualTo(LogNeeds.Need.UNREAD_HISTORY);
+
+    needs.evict(id, 0, 1);
+    pass(Duration.ZERO);
+
+    assertThat(needs.need(id, 0, 0, 1)).isEqualTo(LogNeeds.Need.NONE);
+    assertThat(publish("t", QoS.AT_LEAST_ONCE)).isGreaterThanOrEqualTo(2);
+  }
+
+  @Test
+  void explainAndHealthSayThatStateIsFull() {
+    assertThatThrownBy(() -> useOnce(5_000, QoS.AT_LEAST_ONCE))
+        .isInstanceOf(BlipException.QueueFull.class);
+    assertThat(findings()).containsExactly("state-full");
+    assertThat(engine.broker.stateProblem()).isPresent();
+
+    pass(Duration.ofDays(8));
+
+    assertThat(findings()).isEmpty();
+    assertThat(engine.broker.stateProblem()).isEmpty();
+  }
+
+  @Test
+  void topicsOfAnEarlierReleaseGoOnlyWhenStateIsFull() {
+    open(
+        new MemoryLog(
+            IntStream.rangeClosed(1, 450)
+                .<LogRecord>mapToObj(
+                    id -> new LogRecord.TopicCreated(id, "old/" + id, TopicOptions.defaults()))
+                .toList()));
+    pass(Duration.ofDays(30));
+    restart(Restart.FROM_A_CHECKPOINT);
+    pass(Duration.ofDays(30));
+    assertThat(engine.broker.stats().topics()).isEqualTo(450);
+
+    useOnce(300, QoS.AT_LEAST_ONCE);
+
+    assertThat(has("old/1")).isFalse();
+  }
+
+  @Test
+  void aTopicStaysIfAPublishWouldNotCreateItAgain() {
+    publish("t", QoS.AT_MOST_ONCE);
+    config = config.withCreateTopics(false);
+    restart(Restart.FROM_THE_BEGINNING);
+    pass(Duration.ofDays(30));
+
+    assertThat(has("t")).isTrue();
+  }
+}
