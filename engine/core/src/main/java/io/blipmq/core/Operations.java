@@ -98,10 +98,13 @@ public final class Operations {
     });
   }
 
+  /** Returns the group of that name of a topic or pattern. */
+  public Optional<Subscription> findGroup(String pattern, String group) {
+    return broker.subscriptions().named(pattern, group);
+  }
+
   private Subscription group(String pattern, String group) {
-    return broker
-        .subscriptions()
-        .named(pattern, group)
+    return findGroup(pattern, group)
         .orElseThrow(() ->
             new BlipException.SubscriptionNotFound(
                 "there is no group " + group + " of " + pattern + "; see the list of groups"));
