@@ -173,6 +173,26 @@ class TopicExpiryTest {
   }
 
   @Test
+  void aPatternKeepsOnlyTheTopicsThatItHasNotSettled() {
+    Engine.Reader all = engine.reader("#", SubscribeOptions.group("all"));
+    publish("in-flight", QoS.AT_LEAST_ONCE);
+    assertThat(all.poll()).hasSize(1);
+
+    for (int i = 0; i < 1_000; i++) {
+      useOnce(1, QoS.AT_LEAST_ONCE);
+      List<Engine.Got> got = all.poll();
+      assertThat(got).extracting(Engine.Got::topic).containsExactly("reply/" + i);
+      all.ackAll(got);
+    }
+
+    assertThat(has("reply/0")).isFalse();
+    restart(Restart.FROM_THE_BEGINNING);
+    assertThat(engine.reader("#", SubscribeOptions.group("all")).poll())
+        .extracting(Engine.Got::topic)
+        .containsExactly("in-flight");
+  }
+
+  @Test
   void aWildcardSubscriptionFindsRoomForItsCursors() {
     crowd();
     Engine.Reader all = engine.setReader("session", "#");
@@ -319,5 +339,23 @@ class TopicExpiryTest {
     pass(Duration.ofDays(30));
 
     assertThat(has("t")).isTrue();
+  }
+
+  @Test
+  void deadLettersStayUntilTheyAreDealtWithAndTheirTopicGoesLater() {
+    engine = Engine.inMemory(config);
+    Engine.Reader worker = engine.reader("t", SubscribeOptions.group("g").withMaxRetries(0));
+    publish("t", QoS.AT_LEAST_ONCE);
+    worker.nack(worker.poll().getFirst(), 0);
+    pass(Duration.ofDays(30));
+    crowd();
+
+    assertThat(
+            engine.broker.operations().deadLetters("t", "g").discard(DeadLetterQueue.Selection.ALL))
+        .isOne();
+
+    pass(Duration.ofDays(8));
+    assertThat(has("$dlq/t/g")).isFalse();
+    assertThat(engine.broker.stats().subscriptions()).isOne();
   }
 }
