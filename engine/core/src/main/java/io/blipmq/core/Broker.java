@@ -132,7 +132,9 @@ public final class Broker implements AutoCloseable {
                 this::isShuttingDown,
                 name -> locked(() -> firstUse(name, mayCreate(name)))));
     this.tables = new Tables(services);
-this.subscriptions = new SubscriptionRegistry(topics, services, state, this::sendDeadLetter, tables.table(AttemptStore.TABLE));
+    this.subscriptions =
+        new SubscriptionRegistry(
+            topics, services, state, this::sendDeadLetter, tables.table(AttemptStore.TABLE));
     this.needs = new EngineNeeds(topics, subscriptions, services.pins());
     this.explainer =
         new Explainer(
@@ -144,7 +146,7 @@ this.subscriptions = new SubscriptionRegistry(topics, services, state, this::sen
                 subscriptions::reading,
                 services,
                 needs));
-    
+
     this.expiry = new TopicExpiry(this, config, state);
     this.scheduler = new Scheduler(services, tables, this::topic);
     var kept = new Recovery.KeptState(producers, dedup, tables, scheduler);
@@ -292,8 +294,8 @@ this.subscriptions = new SubscriptionRegistry(topics, services, state, this::sen
                 return subscriptions.create(pattern, group, options, settings);
               }));
       ConsumerState consumer = subscription.attach(options, settings, ready);
-subscriptions.alter(subscription, GroupSettings.of(options));
-return consumer;
+      subscriptions.alter(subscription, GroupSettings.of(options));
+      return consumer;
     });
   }
 

@@ -96,7 +96,7 @@ final class Recovery implements MessageLog.Reader {
         subscriptions.recover(opened, settings);
       }
       case LogRecord.SubscriptionAltered altered -> subscriptions.recover(altered);
-case LogRecord.FilterAdded added -> {
+      case LogRecord.FilterAdded added -> {
         topics.wake(added.filter());
         subscriptions.recover(added);
       }

@@ -80,7 +80,7 @@ public final class GroupPromises {
     this.name = name;
     this.since = since;
     this.highestAttempts = promises.highestAttempts(pattern, name);
-this.beforeRestart.putAll(highestAttempts);
+    this.beforeRestart.putAll(highestAttempts);
   }
 
   /** The topic or pattern. */
