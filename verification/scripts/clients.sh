@@ -24,6 +24,7 @@ package npm npm
 PATH=$PATH:/usr/sbin package mosquitto mosquitto
 package mosquitto-clients mosquitto_rr
 PATH=$PATH:/usr/sbin package nats-server nats-server
+package redis-server redis-server
 package paho.mqtt.c-examples paho_c_sub
 package shellcheck shellcheck
 package python3 /usr/bin/python3
