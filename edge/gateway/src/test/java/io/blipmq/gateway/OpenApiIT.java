@@ -192,6 +192,11 @@ final class OpenApiIT {
     call("browse", "get", messages, http.get(T + "/messages?before=&text=X"));
     List<String> receipts = got.receipts();
     call(
+        "extend",
+        "post",
+        "/api/v1/topics/{topic}/extend",
+        http.settle(T + "/extend", receipts, ""));
+    call(
         "ack",
         "post",
         "/api/v1/topics/{topic}/ack",
@@ -237,6 +242,7 @@ final class OpenApiIT {
         http.post(g + "/dead-letters/resend?dry_run=true", "{\"letters\":[\"0:0\"]}"));
     call("resend", "post", group + "/resend", http.post(g + "/resend", ""));
     call("discard", "post", letters + "/discard", http.post(g + "/dead-letters/discard", ""));
+    call("settings", "get", group, http.get(g));
     call("pause", "post", group + "/pause", http.post(g + "/pause", ""));
     call("groups", "get", "/api/v1/groups", http.get("/api/v1/groups?limit=1"));
     call("resume", "post", group + "/resume", http.post(g + "/resume", ""));

@@ -265,6 +265,11 @@ final class ConsoleSystemTest {
         .press("reports")
         .see("Acknowledged")
         .checkAccess()
+        .press("Change")
+        .fill("Ack deadline", "90 seconds")
+        .checkAccess()
+        .press("Save")
+        .see("Ack deadline\n90s")
         .press("Move")
         .see("2 messages come again")
         .checkAccess()
@@ -286,12 +291,13 @@ final class ConsoleSystemTest {
     try (Consumer mailer = broker.topic("mail").subscribe(SubscribeOptions.group("mailer"))) {
       for (String text : List.of("first", "second", "third")) {
         broker.topic("mail").publish(text);
-        mailer.reject(mailer.receive(LONG).orElseThrow());
+        mailer.reject(mailer.receive(LONG).orElseThrow(), "no such address");
       }
       console()
           .go("dead-letters")
           .press("mailer")
           .see("third")
+          .see("The worker rejected it on attempt 1. no such address")
           .press("Edit a copy")
           .see("Every group of mail gets this copy")
           .checkAccess()

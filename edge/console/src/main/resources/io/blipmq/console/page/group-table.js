@@ -4,10 +4,13 @@ import * as api from './api.js';
 import { compact, duration, number } from './format.js';
 import { table } from './table.js';
 
+/** A worker over HTTP is a consumer only while it waits or works, so a short absence is normal. Explain waits as long. */
+const ABSENT_MILLIS = 60_000;
+
 /** @param {any} group */
 const state = group =>
   group.paused ? html`<span class="tag">paused</span>`
-  : group.consumers === 0 && group.lag > 0 ? html`<span class="tag warning">no consumer</span>`
+  : group.lag > 0 && group.without_consumer_ms >= ABSENT_MILLIS ? html`<span class="tag warning">no consumer</span>`
   : group.oldest_unsettled_ms > 60_000 ? html`<span class="tag warning">slow</span>` : '';
 
 /** Of one that reads a pattern, the topic tells which of its figures are meant. @param {any} group */

@@ -15,6 +15,7 @@ export function messageView(app, message, actions) {
   return html`<section class="card message" aria-label="Message">
     <div class="title"><h2>Offset ${message.offset}</h2><span class="muted">${time(message.created)}</span></div>
     <div class="body">
+      ${message.topic.startsWith('$dlq/') ? why(message.headers ?? {}) : ''}
       <dl class="facts">
         ${message.key === undefined ? '' : html`<dt>Key</dt><dd class="mono">${message.key}</dd>`}
         ${Object.entries(message.headers ?? {}).map(([name, value]) => html`<dt>${name}</dt><dd class="mono">${value}</dd>`)}
@@ -32,6 +33,21 @@ export function messageView(app, message, actions) {
       </div>
     </div>
   </section>`;
+}
+
+/** How the last attempt at a dead letter ended. @type {Record<string, string>} */
+const CAUSES = {
+  deadline: 'Its ack deadline passed',
+  failed: 'The worker failed',
+  rejected: 'The worker rejected it',
+  'worker-lost': 'Its worker died',
+};
+
+/** Says why a letter is dead. @param {Record<string, string>} headers */
+function why(headers) {
+  const cause = CAUSES[headers['blip-dead-cause'] ?? headers['blip-dead-reason']] ?? 'It used up its retries';
+  const attempts = headers['blip-dead-attempts'];
+  return html`<p class="notice warning"><span><b>${cause}${attempts ? ` on attempt ${attempts}` : ''}.</b> ${headers['blip-dead-detail'] ?? ''}</span></p>`;
 }
 
 /** Fills the form with it. @param {App} app @param {any} message */

@@ -4,8 +4,20 @@ import * as api from '../api.js';
 import { Chart } from '../chart.js';
 import { ask, confirm } from '../dialog.js';
 import { findings } from '../findings.js';
-import { compact, count, duration, number, time } from '../format.js';
+import { compact, count, duration, exact, number, time } from '../format.js';
 import { head } from '../frame.js';
+
+const EXPLAIN_MILLIS = 5_000;
+
+const SETTINGS = [
+  ['ack_deadline_ms', 'Ack deadline', 'time for one attempt'],
+  ['max_retries', 'Retries', 'before a dead letter'],
+  ['retry_backoff_ms', 'Retry backoff', 'doubles each time'],
+  ['max_lost_workers', 'Lost workers', 'before a dead letter'],
+];
+
+/** A setting as the API takes it. @param {any} group @param {string} member */
+const shown = (group, member) => (member.endsWith('_ms') ? exact(group[member]) : String(group[member]));
 
 /** @param {import('../app.js').app} app @param {string} pattern @param {string} name */
 export default function group(app, pattern, name) {
@@ -15,10 +27,12 @@ export default function group(app, pattern, name) {
   /** @type {any} */
   let now;
   let missing = false;
+  let explained = 0;
   /** @type {any} */
   let reasons;
 
   async function explain() {
+    explained = performance.now();
     reasons = await app.attempt(api.get('/explain', { topic: pattern, group: name }));
     app.draw();
   }
@@ -58,6 +72,9 @@ export default function group(app, pattern, name) {
         now = subscriptions.find((/** @type {any} */ each) => each.group === name && each.pattern === pattern);
         missing = !now;
         backlog.add([now?.lag ?? null]);
+        if (now && reasons && performance.now() - explained > EXPLAIN_MILLIS) {
+          explain();
+        }
       }
     },
     close: () => backlog.close(),
@@ -86,6 +103,11 @@ export default function group(app, pattern, name) {
         <div class="title"><h2>Waiting messages</h2><span class="space"></span>${backlog.legend()}</div>
         ${backlog.view()}
       </section>
+      ${now?.ack_deadline_ms ? html`<section class="card" aria-label="Settings">
+        <div class="title"><h2>Settings</h2><span class="space"></span>
+          ${app.may.change ? html`<button class="small" @click=${() => configure(app, path, now)}>Change</button>` : ''}</div>
+        <dl class="body facts">${SETTINGS.map(([member, title]) => html`<dt>${title}</dt><dd>${shown(now, member)}</dd>`)}</dl>
+      </section>` : ''}
       ${now ? html`<section class="card" aria-label="Since the broker has started">
         <div class="title"><h2>Totals</h2></div>
         <dl class="body facts">${[
@@ -98,6 +120,32 @@ export default function group(app, pattern, name) {
         ].map(([title, value]) => html`<dt>${title}</dt><dd>${value}</dd>`)}</dl>
       </section>` : ''}`,
   };
+}
+
+/**
+ * Changes settings. Those that are not edited are not sent, so they keep following the broker's defaults.
+ * @param {import('../app.js').app} app
+ * @param {string} path
+ * @param {any} group
+ */
+function configure(app, path, group) {
+  ask({
+    title: `Settings of ${group.group}`,
+    button: 'Save',
+    body: () => html`<div class="fields">${SETTINGS.map(([member, title, hint]) => html`<label>${title} <small>${hint}</small>
+        <input name=${member} type=${member.endsWith('_ms') ? 'text' : 'number'} min="0" value=${shown(group, member)} placeholder="default" autocomplete="off"
+          pattern=".*[A-Za-z].*" title=${member.endsWith('_ms') ? 'A duration with its unit, such as 30s or 5m' : ''}></label>`)}</div>
+      <p class="hint">They apply to all consumers at once. An empty field goes back to the broker’s default. A consumer that subscribes with its own values sets those again.</p>`,
+    submit: async data => {
+      const changes = SETTINGS.map(([member]) => [member, String(data.get(member)).trim()])
+        .filter(([member, text]) => text !== shown(group, member))
+        .map(([member, text]) => [member, text === '' ? null : member.endsWith('_ms') ? text : Number(text)]);
+      if (changes.length > 0) {
+        await api.change('PUT', path, Object.fromEntries(changes));
+        app.say(`${group.group} has its new settings.`);
+      }
+    },
+  });
 }
 
 /**

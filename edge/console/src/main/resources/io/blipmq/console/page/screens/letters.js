@@ -62,7 +62,7 @@ export default function letters(app, topic, group) {
       { title: '', cell: message => html`<input type="checkbox" aria-label=${`Choose ${place(message)}`} .checked=${marked.has(place(message))}
         @click=${(/** @type {Event} */ e) => e.stopPropagation()}
         @change=${() => { marked.delete(place(message)) || marked.add(place(message)); app.draw(); }}>` },
-      { title: 'Reason', cell: message => html`<span class="tag">${message.headers?.['blip-dead-reason']}</span>` },
+      { title: 'Reason', cell: message => html`<span class="tag">${message.headers?.['blip-dead-cause'] ?? message.headers?.['blip-dead-reason']}</span>` },
     ],
     actions: message => (app.may.change ? html`
       <button class="small" @click=${() => app.attempt(change('resend', { letters: [place(message)] }))}>Send back</button>

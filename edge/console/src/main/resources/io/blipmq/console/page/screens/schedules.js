@@ -96,7 +96,7 @@ const fields = row => html`<div class="fields">
   <label>Time zone
     <input name="zone" required autocomplete="off" spellcheck="false" value=${row?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone}></label>
   <label>Catch up <small>times missed within</small>
-    <input name="catch_up" placeholder="1h" autocomplete="off" value=${row ? exact(row.catch_up_ms) : ''}></label>
+    <input name="catch_up" placeholder="1h" pattern="0|.*[A-Za-z].*" title="A duration with its unit, such as 30m or 2h" autocomplete="off" value=${row ? exact(row.catch_up_ms) : ''}></label>
   <label>Topic<input name="topic" required autocomplete="off" spellcheck="false" value=${row?.topic ?? ''}></label>
   <label>Key<input name="key" autocomplete="off" value=${row?.message.key ?? ''}></label>
   <label class="wide">Payload ${row?.message.encoding === 'base64' ? html`<small>base64</small>` : ''}

@@ -14,6 +14,7 @@ import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.gateway.http.Routes;
 import io.blipmq.gateway.http.Routes.Route;
+import io.blipmq.gateway.http.api.SettleEndpoint.Verb;
 import io.blipmq.wire.StatsFields;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.HttpMethod;
@@ -76,8 +77,13 @@ public final class Api {
             with(HttpMethod.POST, TOPIC + "/messages", publishing(new PublishEndpoint())),
             get(TOPIC + "/messages", reading(messages::read)),
             without(HttpMethod.POST, TOPIC + "/receive", reading(messages::receive)),
-            with(HttpMethod.POST, TOPIC + "/ack", reading(new SettleEndpoint(leased, true))),
-            with(HttpMethod.POST, TOPIC + "/nack", reading(new SettleEndpoint(leased, false))),
+            with(HttpMethod.POST, TOPIC + "/ack", reading(new SettleEndpoint(leased, Verb.ACK))),
+            with(HttpMethod.POST, TOPIC + "/nack", reading(new SettleEndpoint(leased, Verb.NACK))),
+            with(
+                HttpMethod.POST,
+                TOPIC + "/extend",
+                reading(new SettleEndpoint(leased, Verb.EXTEND))),
+            get(GROUP, SubscriptionRequests::show),
             get(TOPIC + "/subscriptions", watching(SubscriptionRequests::list)));
     return new Routes(
         Stream.of(
@@ -95,7 +101,7 @@ public final class Api {
   /** The operations on a group that are served under both of its paths. */
   private static List<Route> group(String path) {
     return List.of(
-        with(HttpMethod.PUT, path, reading(SubscriptionRequests::create)),
+        with(HttpMethod.PUT, path, reading(SubscriptionRequests::put)),
         without(HttpMethod.DELETE, path, managing(SubscriptionRequests::delete)),
         with(HttpMethod.POST, path + "/seek", reading(SubscriptionRequests::seek)),
         without(HttpMethod.POST, path + "/resend", managing(SubscriptionRequests::resend)));

@@ -28,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  * connection's event loop.
  */
 final class FetchEndpoint extends Mailbox.Letter implements Releasable {
-  private static final DeliverySink NOTHING_MORE = (cursor, offset, attempt, qos, message) -> false;
-
   private final Exchange exchange;
   private final LeasedConsumers leased;
   private final Broker broker;
@@ -70,6 +68,8 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     ConsumerState attached =
         broker.subscribe(exchange.request().path("topic"), options, () -> exchange.post(this));
     consumer = attached;
+    String address = exchange.connection().address();
+    attached.peer(() -> address);
     exchange.hold(this);
     broker.afterRecorded(attached, exchange.whenRecorded(() -> take(wait)));
   }
@@ -130,7 +130,6 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
 
   /** The ack deadline has passed, or the group was moved: perhaps there is nothing left. */
   private void letGo() {
-    consumer().showRevoked(NOTHING_MORE);
     leased.endIfSettled(id, consumer(), broker);
   }
 

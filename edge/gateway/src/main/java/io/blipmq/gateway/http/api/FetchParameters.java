@@ -7,13 +7,14 @@ import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Values;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The parameters of a request for messages. Stateless. */
 final class FetchParameters {
   static final int MOST_MESSAGES = 1_000;
   private static final int DEFAULT_MESSAGES = 10;
   private static final Duration DEFAULT_WAIT = Duration.ofSeconds(1);
-  private static final long MOST_ACK_DEADLINE_MILLIS = 24L * 3_600_000;
+  static final long MOST_ACK_DEADLINE_MILLIS = 24L * 3_600_000;
 
   private static final List<String> FOLLOWING = List.of("from", "filter");
   private static final List<String> READING = List.of("from", "filter", "max", "wait");
@@ -22,6 +23,7 @@ final class FetchParameters {
           "group",
           "from",
           "filter",
+          "priority",
           "max",
           "wait",
           "ack_deadline_ms",
@@ -64,6 +66,9 @@ final class FetchParameters {
     if (query.text("filter").isPresent()) {
       options = options.withFilter(query.text("filter").get());
     }
+    if (query.text("priority").isPresent()) {
+      options = options.withPriority(topics(query.text("priority").get()));
+    }
     long deadline = query.number("ack_deadline_ms", 10, MOST_ACK_DEADLINE_MILLIS, 0);
     if (deadline > 0) {
       options = options.withAckDeadline(Duration.ofMillis(deadline));
@@ -74,6 +79,13 @@ final class FetchParameters {
     }
     long backoff = query.number("retry_backoff_ms", 1, 3_600_000, 0);
     return backoff > 0 ? options.withRetryBackoff(Duration.ofMillis(backoff)) : options;
+  }
+
+  /** Splits at commas; a comma within a name has a backslash in front. */
+  private static String[] topics(String list) {
+    return Stream.of(list.split("(?<!\\\\),", -1))
+        .map(name -> name.replace("\\,", ","))
+        .toArray(String[]::new);
   }
 
   static int max(Query query) {

@@ -61,10 +61,12 @@ final class GroupList {
               .toList();
       return Response.json(json -> {
         json.beginObject();
+        GroupJson groups = new GroupJson(broker, json);
         Consumer<Entry> element =
             entry -> {
               json.beginObject().name("topic").value(entry.topic());
-              json.subscription(entry.stats()).endObject();
+              groups.writeMembers(entry.stats());
+              json.endObject();
             };
         if (byLag) {
           Page.writeBounded(json, "groups", found, element);

@@ -177,7 +177,7 @@ final class LiveFigures {
           json,
           "subscriptions",
           TopicJson.subscriptions(topic).stream().limit(view.page().limit()).toList(),
-          each -> json.beginObject().subscription(each).endObject());
+          new GroupJson(broker, json)::write);
     } catch (BlipException.TopicNotFound e) {
       // It may come.
     }

@@ -1,6 +1,7 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
@@ -8,6 +9,7 @@ import io.blipmq.api.TopicStats;
 import io.blipmq.core.Broker;
 import io.blipmq.core.Operations;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Subscription;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
@@ -20,9 +22,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Subscriptions: shown, made, moved, deleted, and their dead letters sent back. Stateless. */
 final class SubscriptionRequests {
@@ -50,34 +52,69 @@ final class SubscriptionRequests {
                 "subscriptions",
                 found,
                 SubscriptionStats::name,
-                each -> json.beginObject().subscription(each).endObject());
+                new GroupJson(broker, json)::write);
             json.endObject();
           }));
     });
   }
 
-  /** Makes a group where there is none, so that what is published from now on waits for it. */
-  static void create(Exchange exchange) {
+  /** Shows the settings that are in force, to whoever may watch or read. */
+  static void show(Exchange exchange) {
+    String pattern = exchange.request().path("topic");
+    String group = exchange.request().path("group");
+    if (!exchange.access().principal().permissions().mayWatch()) {
+      exchange.access().subscribe(pattern);
+    }
+    exchange.request().query().allow(List.of());
+    GroupSettings settings = exchange.services().broker().admin().groupSettings(pattern, group);
+    exchange.answer(
+        Response.json(json -> {
+          json.beginObject().name("pattern").value(pattern).name("group").value(group);
+          GroupJson.writeSettings(json, settings);
+          json.endObject();
+        }));
+  }
+
+  /**
+   * Makes a group where there is none, so that what is published from now on waits for it, and
+   * changes the settings that the body has.
+   */
+  static void put(Exchange exchange) {
     Request request = exchange.request();
     request.query().allow(List.of());
     exchange.services().refuseIfGoingDown();
     Wish wish = new Wish();
     if (request.body().length > 0) {
-      wish.read(request.body(), "filter");
+      wish.readGroup(request.body());
     }
-    SubscribeOptions options =
-        SubscribeOptions.group(request.path("group")).withFilter(wish.filter);
-    if (wish.from != null) {
-      options = options.from(wish.from);
+    GroupSettings changes = GroupSettings.of(wish.settings);
+    String pattern = request.path("topic");
+    String group = request.path("group");
+    Broker broker = exchange.services().broker();
+    Optional<GroupSettings> before =
+        broker.operations().findGroup(pattern, group).map(Subscription::ownSettings);
+    // A first consumer sets the filter, which a mere change of settings must leave alone.
+    if (before.isEmpty() || wish.settings.isEmpty() || !wish.filter.isEmpty()) {
+      SubscribeOptions options = SubscribeOptions.group(group).withFilter(wish.filter);
+      ConsumerState consumer =
+          broker.subscribe(
+              pattern, wish.from == null ? options : options.from(wish.from), () -> {});
+      try {
+        broker.admin().alterGroup(pattern, group, changes);
+        broker.afterRecorded(consumer, exchange.doneWhenRecorded());
+      } finally {
+        broker.unsubscribe(consumer);
+      }
+    } else {
+      broker.admin().alterGroup(pattern, group, changes);
+      broker.afterRecorded(pattern, group, exchange.doneWhenRecorded());
     }
-    boolean there =
-        exchange.services().broker().hasGroup(request.path("topic"), request.path("group"));
-    brieflyAttached(
-        exchange,
-        options,
-        (consumer, answer) -> exchange.services().broker().afterRecorded(consumer, answer));
-    if (!there) {
-      changed(exchange, "group.created", Map.of());
+    Map<String, ?> detail =
+        wish.settings.isEmpty() ? Map.of() : Map.of("settings", changes.toMap().toString());
+    if (before.isEmpty()) {
+      changed(exchange, "group.created", detail);
+    } else if (!before.get().with(changes).equals(before.get())) {
+      changed(exchange, "group.altered", detail);
     }
   }
 
@@ -86,7 +123,7 @@ final class SubscriptionRequests {
     Request request = exchange.request();
     request.query().allow(List.of(TopicRequests.DRY_RUN));
     Wish wish = new Wish();
-    wish.read(request.body(), "positions");
+    wish.readSeek(request.body());
     StartPosition from = wish.from;
     if ((from == null) == wish.positions.isEmpty()) {
       throw new BlipException.InvalidRequest(
@@ -129,19 +166,6 @@ final class SubscriptionRequests {
     exchange.changed(action, exchange.request().path("topic"), all);
   }
 
-  private static void brieflyAttached(
-      Exchange exchange,
-      SubscribeOptions options,
-      BiConsumer<ConsumerState, ConsumerState.RecordedListener> action) {
-    Broker broker = exchange.services().broker();
-    ConsumerState consumer = broker.subscribe(exchange.request().path("topic"), options, () -> {});
-    try {
-      action.accept(consumer, exchange.doneWhenRecorded());
-    } finally {
-      broker.unsubscribe(consumer);
-    }
-  }
-
   static void delete(Exchange exchange) {
     exchange.request().query().allow(List.of());
     Request request = exchange.request();
@@ -166,9 +190,13 @@ final class SubscriptionRequests {
     String pattern = exchange.request().path("topic");
     String group = exchange.request().path("group");
     Broker broker = exchange.services().broker();
+    boolean was =
+        broker.operations().findGroup(pattern, group).filter(Subscription::isPaused).isPresent();
     broker.operations().pause(pattern, group, pause);
     broker.afterRecorded(pattern, group, exchange.doneWhenRecorded());
-    changed(exchange, pause ? "group.paused" : "group.resumed", Map.of());
+    if (was != pause) {
+      changed(exchange, pause ? "group.paused" : "group.resumed", Map.of());
+    }
   }
 
   static void resend(Exchange exchange) {
@@ -200,16 +228,38 @@ final class SubscriptionRequests {
     private List<Long> positions = List.of();
     private String filter = "";
 
-    /** Reads a body that may have that member beside a position. */
-    void read(byte[] body, String other) {
+    /** As {@link GroupSettings#toMap} has them. */
+    private final Map<String, String> settings = new HashMap<>();
+
+    void readGroup(byte[] body) {
+      Json.Member start = only("from", "filter");
       Json.object(
           "the body",
           body,
           0,
           body.length,
-          (name, json) ->
-              (name.equals("from") || name.equals(other))
-                  && Json.skipNull(this::member).read(name, json));
+          (name, json) -> setting(name, json) || start.read(name, json));
+    }
+
+    void readSeek(byte[] body) {
+      Json.object("the body", body, 0, body.length, only("from", "positions"));
+    }
+
+    private Json.Member only(String... names) {
+      return Json.skipNull((name, json) -> List.of(names).contains(name) && member(name, json));
+    }
+
+    /** Reads a setting; null stands for the broker's default. */
+    private boolean setting(String name, JsonParser json) {
+      boolean known = GroupSettings.defaults().toMap().containsKey(name);
+      if (known) {
+        settings.put(
+            name,
+            json.currentToken() == JsonToken.VALUE_NULL
+                ? ""
+                : Long.toString(Json.number(name, json, 0, MessageJson.MOST_MILLIS)));
+      }
+      return known;
     }
 
     private boolean member(String name, JsonParser json) {

@@ -8,7 +8,7 @@
  *   FetchEndpoint    GET  …/messages    shows what is there
  *               POST …/receive          a consumer of a group for one request; what it got at QoS 1
  *                                       stays with it in LeasedConsumers until it is settled
- *   SettleEndpoint   POST …/ack, …/nack finds it again by its receipts
+ *   SettleEndpoint   POST …/ack, …/nack, …/extend find it again by its receipts
  *   EventStream GET  …/messages         server-sent events, as long as the peer stays
  *   TopicRequests, SubscriptionRequests, ScheduleRequests
  *   BackupRequests ──▶ FileStream       a copy of the journal, file by file

@@ -78,8 +78,9 @@ final class BodyFuzzTest {
             () -> LineBatch.read(body, Integer.MAX_VALUE),
             () -> TopicJson.options(body, TopicOptions.defaults()),
             () -> ScheduleRequests.read("s", body),
-            () -> SettleEndpoint.read(body, true),
-            () -> SettleEndpoint.read(body, false));
+            () -> SettleEndpoint.read(body, SettleEndpoint.Verb.ACK),
+            () -> SettleEndpoint.read(body, SettleEndpoint.Verb.NACK),
+            () -> SettleEndpoint.read(body, SettleEndpoint.Verb.EXTEND));
     for (Runnable reader : readers) {
       try {
         reader.run();

@@ -1,0 +1,50 @@
+package io.blipmq.gateway.http.api;
+
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.SubscriptionStats;
+import io.blipmq.core.Broker;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.wire.JsonWriter;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Writes the groups of one response with their figures and settings. One thread. */
+final class GroupJson {
+  private final Broker broker;
+  private final JsonWriter json;
+
+  /** A group of a pattern is listed for each of its topics, and its progress looks at them all. */
+  private final Map<Subscription, Duration> alone = new HashMap<>();
+
+  GroupJson(Broker broker, JsonWriter json) {
+    this.broker = broker;
+    this.json = json;
+  }
+
+  /** Writes a subscription as an object. */
+  void write(SubscriptionStats stats) {
+    json.beginObject();
+    writeMembers(stats);
+    json.endObject();
+  }
+
+  /** Writes the members of a subscription. One without a name has only its figures. */
+  void writeMembers(SubscriptionStats stats) {
+    json.subscription(stats);
+    broker
+        .operations()
+        .findGroup(stats.pattern(), stats.name())
+        .ifPresent(group -> {
+          writeSettings(json, group.settingsInForce());
+          if (stats.consumers() == 0) {
+            json.name("without_consumer_ms")
+                .value(alone.computeIfAbsent(group, one -> one.progress().alone()).toMillis());
+          }
+        });
+  }
+
+  static void writeSettings(JsonWriter json, GroupSettings settings) {
+    settings.toMap().forEach((name, value) -> json.name(name).value(Long.parseLong(value)));
+  }
+}
