@@ -1,0 +1,159 @@
+package io.blipmq.compatibility;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Durability;
+import io.blipmq.api.Message;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.PublishOptions;
+import io.blipmq.api.QoS;
+import io.blipmq.api.Retention;
+import io.blipmq.api.Routing;
+import io.blipmq.api.Settlement;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.Topic;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.Topics;
+import io.blipmq.api.WhenFull;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.Callable;
+
+/**
+ * Makes a Java client send every kind of native frame to an empty broker. Each step waits for all
+ * that the step before has caused, so that the broker's answers are the same in every replay.
+ */
+final class ClientScenario {
+  /** Long ago, so that a recording does not behave differently as it ages. */
+  private static final Instant CREATED = Instant.parse("2020-01-01T00:00:00Z");
+
+  private static final Duration LONG = Duration.ofMinutes(10);
+  private static final StartPosition EARLIEST = new StartPosition.Earliest();
+
+  private ClientScenario() {}
+
+  /** Takes the address of the broker and an API key. */
+  public static void main(String... arguments) throws Exception {
+    try (BlipMQ client = BlipMQ.connect(ConnectOptions.to(arguments[0]).withApiKey(arguments[1]))) {
+      TopicOptions kept =
+          TopicOptions.defaults().withRetention(Retention.ofMessages(100), WhenFull.FAIL);
+      client.topics().create("orders", kept);
+      client.topics().create("wide", kept.withPartitions(2));
+      client
+          .topics()
+          .alter(
+              "wide", kept.withPartitions(2).withCapacity(50).withOverflow(OverflowPolicy.BLOCK));
+      settle(client.topic("orders"));
+      route(client);
+      administer(client);
+    }
+  }
+
+  private static void settle(Topic orders) throws InterruptedException {
+    SubscribeOptions options =
+        SubscribeOptions.group("billing")
+            .from(EARLIEST)
+            .withAckDeadline(LONG)
+            .withMaxRetries(5)
+            .withRetryBackoff(Duration.ofMillis(1));
+    try (var billing = orders.subscribe(options)) {
+      orders.publish(
+          message("first").key("k").header("h", "v").ttl(Duration.ofDays(36_500)).build());
+      billing.settle(Settlement.Retry.withBackoff(List.of(billing.receive()))).join();
+      billing
+          .settle(Settlement.Retry.after(List.of(billing.receive()), Duration.ofMillis(1)))
+          .join();
+      billing.settle(new Settlement.Accept(List.of(expect("first", billing.receive())))).join();
+      orders.publishBatch(List.of(message("second").build(), message("third").build())).join();
+      expect("second", billing.receive());
+      billing.settle(new Settlement.AcceptThrough(expect("third", billing.receive()))).join();
+      orders.tryPublish(message("fourth").build());
+      expect("fourth", billing.receive());
+      billing.commit(4).join();
+      billing.seek(new StartPosition.Offset(3)).join();
+      billing.settle(new Settlement.Reject(List.of(expect("fourth", billing.receive())))).join();
+      billing.positions();
+    }
+  }
+
+  private static void route(BlipMQ client) throws InterruptedException {
+    SubscribeOptions options =
+        SubscribeOptions.unnamed()
+            .from(new StartPosition.Time(CREATED))
+            .withQos(QoS.AT_MOST_ONCE)
+            .withCapacity(10)
+            .withOverflow(OverflowPolicy.DROP_NEW)
+            .withPrefetch(2)
+            .withFilter("key == 'eu'")
+            .withPartitions(1);
+    Topic second =
+        client.topic(
+            "wide",
+            PublishOptions.defaults()
+                .withRouting(new Routing.ToPartition(1))
+                .withDurability(Durability.SYNCED));
+    try (var reader = client.subscribe("wide", options)) {
+      second.publish(message("not wanted").key("us").build());
+      for (String text : List.of("one", "two", "three")) {
+        second.publish(message(text).key("eu").build());
+        expect(text, reader.receive());
+      }
+    }
+    client.topic("wide").publish(message("by key").key("customer-7").qos(QoS.AT_MOST_ONCE).build());
+    client.topic("wide").publish(message("later").key("k").delay(LONG).build());
+  }
+
+  private static void administer(BlipMQ client) throws Exception {
+    Topics topics = client.topics();
+    client.stats();
+    topics.list();
+    topics.describe("orders");
+    topics.resendDeadLetters("orders", "billing");
+    call(topics, "cancelDelayed", "wide", "k");
+    if (!call(topics, "deleteGroup", "orders", "billing")) {
+      call(topics, "deleteSubscription", "orders", "billing");
+    }
+    try (var reader =
+        client.subscribe("wide", SubscribeOptions.unnamed().from(new StartPosition.Latest()))) {
+      topics.delete("wide");
+      refused(reader::receive);
+    }
+    refused(() -> topics.describe("wide"));
+  }
+
+  /** Calls a method that not every release has, and returns whether this one has it. */
+  private static boolean call(Topics topics, String name, String topic, String other)
+      throws ReflectiveOperationException {
+    for (Method method : Topics.class.getMethods()) {
+      if (method.getName().equals(name) && method.getParameterCount() == 2) {
+        method.invoke(topics, topic, other);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static void refused(Callable<?> request) throws Exception {
+    try {
+      throw new AssertionError("expected a refusal, got " + request.call());
+    } catch (BlipException expected) {
+      // The frame with the refusal is what counts.
+    }
+  }
+
+  private static Message.Builder message(String text) {
+    return Message.builder(text).createdMillis(CREATED.toEpochMilli());
+  }
+
+  private static Delivery expect(String text, Delivery delivery) {
+    if (!delivery.text().equals(text)) {
+      throw new AssertionError("expected " + text + ", got " + delivery.text());
+    }
+    return delivery;
+  }
+}

@@ -1,0 +1,214 @@
+package io.blipmq.compatibility;
+
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+
+/**
+ * Records and replays a connection of the native protocol. A subject is a frame of the client, and
+ * its facts are the broker's frames up to the next one.
+ *
+ * <p>Released clients refuse a frame with an unknown type or with a byte too many, so the broker's
+ * frames must stay the same byte for byte. Only texts for people, the figures of statistics, and
+ * the grouping of deliveries into frames may differ. The layouts are those of docs/protocol.md;
+ * today's codec is not used, because it would change with the broker.
+ */
+final class Frames {
+  private static final int NACK = 0x06;
+  private static final int PING = 0x07;
+  private static final int PONG = 0x08;
+  private static final int WELCOME = 0x20;
+  private static final int DELIVER = 0x27;
+  private static final int STATS_REPLY = 0x32;
+  private static final int CLOSED = 0x34;
+  private static final int PATIENCE_MILLIS = 30_000;
+  private static final String FIGURE = " has ";
+  private static final HexFormat HEX = HexFormat.of();
+
+  private Frames() {}
+
+  /** Runs {@link ClientScenario} through a proxy to the broker on that port. */
+  static List<Facts> record(int port) throws Exception {
+    List<Facts> frames = new ArrayList<>();
+    Consumer<byte[]> sent = frame -> frames.add(new Facts(text(frame), Set.of()));
+    Consumer<byte[]> answered = frame -> frames.getLast().lines().addAll(facts(frame));
+    try (ExecutorService threads = Executors.newCachedThreadPool();
+        var proxy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Callable<Void> scenario =
+          () -> {
+            ClientScenario.main("127.0.0.1:" + proxy.getLocalPort(), Broker.API_KEY);
+            return null;
+          };
+      Future<Void> running = threads.submit(scenario);
+      try (Socket client = proxy.accept();
+          var broker = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        Future<Integer> up = threads.submit(() -> forward(client, broker, frames, sent));
+        Future<Integer> down = threads.submit(() -> forward(broker, client, frames, answered));
+        running.get();
+        up.get();
+        broker.shutdownOutput();
+        down.get();
+      }
+    }
+    return frames;
+  }
+
+  private static int forward(Socket from, Socket to, Object lock, Consumer<byte[]> log)
+      throws IOException {
+    for (int count = 0; ; count++) {
+      try {
+        byte[] frame = read(from);
+        if (frame[0] != PING && frame[0] != PONG) {
+          synchronized (lock) {
+            log.accept(frame);
+          }
+        }
+        write(to, frame);
+      } catch (EOFException | SocketException closed) {
+        return count;
+      }
+    }
+  }
+
+  /** Sends the recorded frames to the broker on that port, and lists what it answers otherwise. */
+  static List<String> replay(List<Facts> recording, int port) throws IOException {
+    List<String> received = new ArrayList<>();
+    try (var broker = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      broker.setSoTimeout(PATIENCE_MILLIS);
+      for (Facts step : recording) {
+        write(broker, HEX.parseHex(step.subject().replace(" ", "")));
+        try {
+          while (!received.containsAll(step.lines())) {
+            received.addAll(facts(read(broker)));
+          }
+        } catch (IOException silent) {
+          List<String> lost = new ArrayList<>(step.lostIn(Set.copyOf(received)));
+          received.removeAll(step.lines());
+          lost.add(silent + " after " + received);
+          return lost;
+        }
+        step.lines().forEach(received::remove);
+      }
+      write(broker, new byte[] {PING, 0, 0, 0, 0, 0, 0, 0, 1});
+      for (byte[] frame = read(broker); frame[0] != PONG; frame = read(broker)) {
+        received.addAll(facts(frame));
+      }
+    }
+    return received.stream()
+        .filter(fact -> !fact.contains(FIGURE))
+        .map(fact -> "the release did not send: " + fact)
+        .toList();
+  }
+
+  private static List<String> facts(byte[] frame) {
+    ByteBuffer in = ByteBuffer.wrap(frame);
+    int type = in.get();
+    String head = "%02x %016x".formatted(type, in.getLong());
+    List<String> facts = new ArrayList<>();
+    switch (type) {
+      case PING -> {}
+      case NACK -> facts.add(head + " " + beforeText(in, 2));
+      case CLOSED -> facts.add(head + " " + beforeText(in, 6));
+      case WELCOME -> {
+        // A client ignores the flags that it does not know.
+        in.put(in.position() + 2, (byte) (in.get(in.position() + 2) & 3));
+        facts.add(head + " " + beforeText(in, 11));
+      }
+      case DELIVER -> {
+        String cursor = head + " " + hex(in, 8);
+        for (int count = in.getInt(); count > 0; count--) {
+          facts.add(cursor + " " + hex(in, 12) + " " + message(in));
+        }
+      }
+      case STATS_REPLY -> statistics(head, in, facts);
+      default -> facts.add((head + " " + hex(in, in.remaining())).strip());
+    }
+    if (in.hasRemaining()) {
+      facts.add(head + " ends with " + hex(in, in.remaining()));
+    }
+    return facts;
+  }
+
+  private static void statistics(String head, ByteBuffer in, List<String> facts) {
+    facts.add(head + " last " + in.get());
+    List<String> entries = new ArrayList<>();
+    for (int count = in.getInt(); count > 0; count--) {
+      String kind = head + " kind " + in.get();
+      entries.add(kind);
+      bytes(in, in.getShort());
+      bytes(in, in.getShort());
+      for (int fields = in.getShort(); fields > 0; fields--) {
+        entries.add(kind + FIGURE + new String(bytes(in, in.get()), StandardCharsets.US_ASCII));
+        in.getLong();
+      }
+    }
+    facts.addAll(entries.stream().distinct().toList());
+  }
+
+  private static String message(ByteBuffer in) {
+    int start = in.position();
+    int flags = in.get();
+    int payloadBytes = in.getInt();
+    if ((flags & 2) != 0) {
+      bytes(in, in.getShort());
+    }
+    for (int headers = (flags & 4) == 0 ? 0 : in.getShort(); headers > 0; headers--) {
+      bytes(in, in.getShort());
+      bytes(in, in.getInt());
+    }
+    bytes(in, Long.BYTES * Integer.bitCount(flags & (8 | 16 | 32)) + payloadBytes);
+    int length = in.position() - start;
+    return hex(in.position(start), length);
+  }
+
+  private static String beforeText(ByteBuffer in, int length) {
+    String before = hex(in, length);
+    bytes(in, in.getShort());
+    return before;
+  }
+
+  private static String hex(ByteBuffer in, int length) {
+    return HEX.formatHex(bytes(in, length));
+  }
+
+  private static byte[] bytes(ByteBuffer in, int length) {
+    byte[] bytes = new byte[length];
+    in.get(bytes);
+    return bytes;
+  }
+
+  /** Type, correlation id and payload. */
+  private static String text(byte[] frame) {
+    ByteBuffer in = ByteBuffer.wrap(frame);
+    return (hex(in, 1) + " " + hex(in, Long.BYTES) + " " + hex(in, in.remaining())).strip();
+  }
+
+  /** Returns a frame without its length. */
+  private static byte[] read(Socket socket) throws IOException {
+    var in = new DataInputStream(socket.getInputStream());
+    byte[] frame = new byte[in.readInt()];
+    in.readFully(frame);
+    return frame;
+  }
+
+  private static void write(Socket socket, byte[] frame) throws IOException {
+    socket.setTcpNoDelay(true);
+    ByteBuffer out = ByteBuffer.allocate(Integer.BYTES + frame.length);
+    socket.getOutputStream().write(out.putInt(frame.length).put(frame).array());
+  }
+}

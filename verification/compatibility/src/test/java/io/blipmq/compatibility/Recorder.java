@@ -1,0 +1,157 @@
+package io.blipmq.compatibility;
+
+import io.blipmq.server.BlipServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Records the release that is on the class path. add-release.sh runs it. */
+final class Recorder {
+  /** Only what holds in all runs of a session is recorded. */
+  private static final int RUNS = 3;
+
+  private final Path tree;
+  private final Path output;
+  private final Path work;
+
+  private Recorder(Path tree, Path output, Path work) {
+    this.tree = tree;
+    this.output = output;
+    this.work = work;
+  }
+
+  /** Takes the built source tree of the release, a folder for the result, and one for scratch. */
+  public static void main(String... folders) throws Exception {
+    new Recorder(Path.of(folders[0]), Path.of(folders[1]), Path.of(folders[2])).record();
+  }
+
+  private void record() throws Exception {
+    Facts.write(output.resolve("api.txt"), JavaApi.describe());
+    Facts.write(output.resolve("meters.txt"), Meters.describe());
+    List<Facts> commands = Commands.describe();
+    Facts.write(output.resolve("commands.txt"), commands);
+    String page = Files.readString(tree.resolve("docs/configuration.md"));
+    Facts.write(
+        output.resolve("configuration.txt"),
+        Configuration.describe(page, scenario("configuration.txt"), scratch()));
+    try (BlipServer server = Broker.start(scratch(), Map.of())) {
+      Facts.write(output.resolve("frames.txt"), Frames.record(server.port()));
+    }
+    recordExamples();
+    List<Facts> steps = new ArrayList<>(recordSession());
+    if (commands.stream().anyMatch(command -> command.subject().equals("blipmq cluster"))) {
+      recordBackup();
+      steps.addAll(recordCluster());
+    }
+    try (Session session = Session.start(scratch())) {
+      var openApi = new OpenApi(session);
+      Facts.write(output.resolve("responses.txt"), openApi.responses());
+      List<String> unused = openApi.unused(steps.stream().map(Facts::subject).toList());
+      if (!unused.isEmpty()) {
+        throw new IllegalStateException("add steps to scenario/session.txt for " + unused);
+      }
+    }
+  }
+
+  private void recordExamples() throws IOException {
+    Path folder = scratch();
+    Map<String, String> parts =
+        Map.of(
+            "sources", "src/main/java/io/blipmq/examples",
+            "expected", "src/test/resources/io/blipmq/examples",
+            "classes/io/blipmq/examples", "target/classes/io/blipmq/examples");
+    for (var part : parts.entrySet()) {
+      Archives.copy(tree.resolve("examples/" + part.getValue()), folder.resolve(part.getKey()));
+    }
+    Archives.pack(folder, output.resolve("examples.zip"));
+  }
+
+  private List<Facts> recordSession() throws Exception {
+    List<Facts> steps;
+    try (Session session = Session.start(scratch())) {
+      steps = understood(session, scenario("session.txt"));
+    }
+    for (int run = 1; run < RUNS; run++) {
+      try (Session session = Session.start(scratch())) {
+        keepWhatHoldsAgain(session, steps);
+      }
+    }
+    Facts.write(output.resolve("session.txt"), steps);
+    return steps;
+  }
+
+  private void recordBackup() throws Exception {
+    Path folder = scratch();
+    try (var session = new Session(Broker.start(folder.resolve("journal"), Map.of()), folder)) {
+      store(session);
+      require(session, "blipmq backup ${workFolder}/backup");
+    }
+    Archives.pack(folder.resolve("backup"), output.resolve("backup.zip"));
+  }
+
+  private List<Facts> recordCluster() throws Exception {
+    Path folder = scratch();
+    Path archive = output.resolve("cluster.zip");
+    try (Cluster cluster = Cluster.start(folder)) {
+      store(cluster.leader());
+    }
+    Archives.pack(folder, archive);
+    List<Facts> steps;
+    try (Cluster cluster = Cluster.start(Archives.unpack(archive, scratch()))) {
+      steps = understood(cluster.leader(), scenario("cluster.txt"));
+    }
+    for (int run = 1; run < RUNS; run++) {
+      try (Cluster cluster = Cluster.start(Archives.unpack(archive, scratch()))) {
+        keepWhatHoldsAgain(cluster.leader(), steps);
+      }
+    }
+    Facts.write(output.resolve("cluster.txt"), steps);
+    return steps;
+  }
+
+  private static void store(Session session) throws Exception {
+    for (Facts step : scenario("stored-data.txt")) {
+      require(session, step.subject());
+    }
+  }
+
+  private static void require(Session session, String step) throws Exception {
+    Answer answer = session.run(step);
+    if (answer.facts().stream().noneMatch(it -> it.matches("(exit 0|status 2|return code 0).*"))) {
+      throw new IllegalStateException(step + " failed: " + answer.text());
+    }
+  }
+
+  private static List<Facts> understood(Session session, List<Facts> scenario) throws Exception {
+    List<Facts> steps = new ArrayList<>();
+    for (Facts step : scenario) {
+      Answer answer = session.run(step.subject());
+      if (answer.understood()) {
+        steps.add(new Facts(step.subject(), answer.facts()));
+      } else {
+        System.out.printf("Not in this release: %s%n  %s%n", step.subject(), answer.text().strip());
+      }
+    }
+    return steps;
+  }
+
+  private static void keepWhatHoldsAgain(Session session, List<Facts> steps) throws Exception {
+    for (Facts step : steps) {
+      step.lines().retainAll(session.run(step.subject()).facts());
+      if (step.lines().isEmpty()) {
+        throw new IllegalStateException("the outcome varies: " + step.subject());
+      }
+    }
+  }
+
+  private static List<Facts> scenario(String name) throws IOException {
+    return Facts.read(Path.of("scenario", name));
+  }
+
+  private Path scratch() throws IOException {
+    return Files.createTempDirectory(work, "run");
+  }
+}

@@ -1,0 +1,58 @@
+package io.blipmq.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The recording of one release, in {@code releases/NAME}. */
+record Release(String name) {
+  static final Path EXCEPTIONS = Path.of("exceptions.txt");
+  private static final Path ALL = Path.of("releases");
+
+  static List<Release> all() throws IOException {
+    try (Stream<Path> folders = Files.list(ALL)) {
+      return folders.sorted().map(it -> new Release(String.valueOf(it.getFileName()))).toList();
+    }
+  }
+
+  Path file(String file) {
+    return ALL.resolve(name).resolve(file);
+  }
+
+  List<Facts> facts(String file) throws IOException {
+    List<Facts> facts = Facts.read(file(file));
+    assertThat(facts).as("%s", file(file)).isNotEmpty();
+    return facts;
+  }
+
+  /** Fails unless the breaks are exactly those that exceptions.txt lists for that file. */
+  void assertKept(String file, List<String> breaks) throws IOException {
+    String prefix = name + "/" + file + ": ";
+    List<String> excepted =
+        Facts.read(EXCEPTIONS).stream()
+            .flatMap(exception -> exception.lines().stream())
+            .filter(line -> line.startsWith(prefix))
+            .map(line -> line.substring(prefix.length()))
+            .toList();
+    List<String> unexpected =
+        breaks.stream().filter(one -> excepted.stream().noneMatch(one::startsWith)).toList();
+    if (!unexpected.isEmpty()) {
+      throw new AssertionError(
+          "This breaks programs written for release %s (%s); see docs/compatibility.md:%n  %s"
+              .formatted(name, file(file), String.join("\n  ", unexpected)));
+    }
+    assertThat(excepted)
+        .as("exceptions that are no longer needed")
+        .filteredOn(exception -> breaks.stream().noneMatch(one -> one.startsWith(exception)))
+        .isEmpty();
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

@@ -1,0 +1,47 @@
+package io.blipmq.compatibility;
+
+import io.blipmq.server.BlipServer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Today's daemon answers what was recorded from each release. */
+final class ReplayIT {
+  private static final String RELEASES = "io.blipmq.compatibility.Release#all";
+
+  @TempDir private Path folder;
+
+  @ParameterizedTest
+  @MethodSource(RELEASES)
+  void answersCommandsAndRequestsAndHasTheMetrics(Release release) throws Exception {
+    try (Session session = Session.start(folder)) {
+      release.assertKept("session.txt", session.replay(release.facts("session.txt")));
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource(RELEASES)
+  void describesEveryMemberOfTheResponses(Release release) throws Exception {
+    try (Session session = Session.start(folder)) {
+      List<Facts> today = new OpenApi(session).responses();
+      List<String> described = today.stream().map(Facts::subject).toList();
+      // An old spelling of a route is no longer described in full; the session above calls it.
+      List<Facts> released =
+          release.facts("responses.txt").stream()
+              .filter(route -> described.contains(route.subject()))
+              .toList();
+      release.assertKept("responses.txt", Facts.lost(released, today));
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource(RELEASES)
+  void answersTheFramesOfTheReleasedClient(Release release) throws Exception {
+    try (BlipServer server = Broker.start(folder, Map.of())) {
+      release.assertKept("frames.txt", Frames.replay(release.facts("frames.txt"), server.port()));
+    }
+  }
+}

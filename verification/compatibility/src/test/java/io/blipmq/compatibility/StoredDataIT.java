@@ -1,0 +1,98 @@
+package io.blipmq.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A release's backup and cluster open with everything that scenario/stored-data.txt put there. */
+final class StoredDataIT {
+  @TempDir private Path folder;
+
+  /** The first release had neither backups nor clusters. */
+  static List<Release> releases() throws IOException {
+    return Release.all().stream().filter(release -> !release.name().equals("fb64892a")).toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void restoresABackup(Release release) throws Exception {
+    Path backup = Archives.unpack(release.file("backup.zip"), folder.resolve("backup"));
+    Path journal = folder.resolve("journal");
+    Commands.Result restored =
+        Commands.run(
+            List.of("restore", backup.toString(), "--wal", journal.toString()), "", Map.of());
+    assertThat(restored.exitCode()).as("%s", restored.err()).isZero();
+    try (var session = new Session(Broker.start(journal, Map.of()), folder)) {
+      assertHasEverything(session);
+      assertThat(values(session, "POST /api/v1/topics/orders/messages next"))
+          .containsEntry("offset", List.of("5"));
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void opensTheFoldersOfACluster(Release release) throws Exception {
+    try (Cluster cluster = Cluster.start(Archives.unpack(release.file("cluster.zip"), folder))) {
+      Session leader = cluster.leader();
+      assertHasEverything(leader);
+      for (Session node : cluster.nodes()) {
+        assertThat(Cluster.metrics(node))
+            .as("each node goes on from its own folder, and copies from no other")
+            .contains("blipmq_cluster_copy_bytes 0\n");
+      }
+      try (var files = Files.walk(folder)) {
+        assertThat(files).noneMatch(it -> String.valueOf(it.getFileName()).startsWith("damaged"));
+      }
+      release.assertKept("cluster.txt", leader.replay(release.facts("cluster.txt")));
+    }
+  }
+
+  private static void assertHasEverything(Session session) throws Exception {
+    assertThat(values(session, "GET /api/v1/topics/orders"))
+        .containsEntry("when_full", List.of("fail"))
+        .containsEntry("messages", List.of("1000"));
+    assertThat(values(session, "blipmq sub orders --from earliest --count 5 --wait 30s --json"))
+        .containsEntry(
+            "payload", List.of("settled", "rejected", "open", "settled out of order", "last"))
+        .containsEntry("offset", List.of("0", "1", "2", "3", "4"))
+        .containsEntry("key", List.of("k"))
+        .containsEntry("source", List.of("shop"));
+    for (var partition : Map.of(0, "left", 1, "right").entrySet()) {
+      String step = "blipmq sub wide --from earliest --count 1 --wait 30s --json --partitions ";
+      assertThat(values(session, step + partition.getKey()))
+          .containsEntry("payload", List.of(partition.getValue()));
+    }
+    assertThat(values(session, "GET /api/v1/topics/orders/subscriptions"))
+        .containsEntry("group", List.of("billing", "paused"))
+        .containsEntry("paused", List.of("false", "true"))
+        .containsEntry("lag", List.of("3", "5"));
+    assertThat(values(session, "blipmq sub orders --group billing --count 2 --wait 30s --json"))
+        .containsEntry("payload", List.of("open", "last"));
+    assertThat(values(session, "GET /api/v1/dead-letters"))
+        .containsEntry("group", List.of("billing"));
+    String letters = "blipmq sub $dlq/orders/billing --from earliest --count 1 --wait 30s --json";
+    assertThat(values(session, letters))
+        .containsEntry("payload", List.of("rejected"))
+        .containsEntry("blip-dead-offset", List.of("1"));
+    assertThat(values(session, "GET /api/v1/delayed"))
+        .containsEntry("payload", List.of("renewal"))
+        .containsEntry("key", List.of("lease"))
+        .containsEntry("due", List.of("2099-01-31T09:00:00Z"));
+    assertThat(values(session, "GET /api/v1/retained"))
+        .containsEntry("topic", List.of("home/temperature"))
+        .containsEntry("payload", List.of("21.5"));
+    assertThat(values(session, "GET /api/v1/sessions")).containsEntry("client", List.of("sensor"));
+    assertThat(values(session, "GET /api/v1/keys").get("name")).contains("reader");
+  }
+
+  private static Map<String, List<String>> values(Session session, String step) throws Exception {
+    return session.run(step).values();
+  }
+}
