@@ -9,6 +9,7 @@ import io.blipmq.api.Retention;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
+import io.blipmq.core.explain.Action;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
 import java.time.Duration;
@@ -97,6 +98,10 @@ final class BrokerFindingsTest {
     Finding left = only(engine);
     assertThat(left.code()).isEqualTo("group-without-consumers");
     assertThat(left.why()).contains("1 message waits").contains("2 minutes");
+    assertThat(left.remedy()).startsWith("Start its consumers");
+    assertThat(left.actions())
+        .containsExactly(
+            new Action.ReadMessages("orders"), new Action.DeleteGroup("orders", "billing"));
     var reader = engine.reader("orders", BILLING);
     assertThat(findings(engine)).isEmpty();
     reader.close();
@@ -190,6 +195,29 @@ final class BrokerFindingsTest {
     engine.settle();
     reader.ackAll(reader.poll());
     assertThat(findings(engine)).isEmpty();
+  }
+
+  @Test
+  void deadLettersSayWhyTheyAreDeadWithoutTheWorkersText() {
+    MemoryLog log = new MemoryLog();
+    Engine engine = Engine.on(log);
+    var reader = engine.reader("orders", BILLING.withMaxRetries(0));
+    List.of("a", "b", "c").forEach(text -> engine.publish("orders", text));
+    assertThat(reader.poll()).hasSize(3);
+    reader.consumer.retry(1, 0, 0, 0, "card 4111 is invalid");
+    engine.advance(Duration.ofMinutes(1));
+    engine.broker.checkpoint().begin(true);
+    while (engine.broker.checkpoint().isUnderWay()) {
+      engine.advance(Duration.ofMillis(5));
+    }
+
+    for (Engine one : List.of(engine, Engine.on(log.crashAfterCheckpoint()))) {
+      assertThat(only(one).why())
+          .isEqualTo(
+              "3 dead letters are in $dlq/orders/billing. The last attempt was not acknowledged"
+                  + " before its deadline (2 letters), or failed in the worker (1 letter).");
+      assertThat(only(one).remedy()).contains("extend the deadline");
+    }
   }
 
   @Test

@@ -36,11 +36,11 @@ final class GroupExplanationTest {
     engine.advance(Duration.ofSeconds(10));
     assertThat(group()).extracting(Finding::code).containsExactly("group-busy", "consumer");
     assertThat(group().getFirst().why()).startsWith("5 messages wait.");
-    assertThat(group().getLast().title()).isEqualTo("10.0.0.7:1234 consumes");
+    assertThat(group().getLast().title())
+        .isEqualTo("10.0.0.7:1234 holds 2 unacknowledged messages");
     assertThat(group().getLast().why())
         .isEqualTo(
-            "It has 2 unacknowledged messages, the oldest for 10 seconds, and takes no more until"
-                + " it settles some.");
+            "It has had the oldest for 10 seconds, and takes no more until it settles some.");
   }
 
   @Test

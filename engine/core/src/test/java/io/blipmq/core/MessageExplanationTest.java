@@ -144,7 +144,8 @@ final class MessageExplanationTest {
               reader.nack(reader.poll().getFirst(), 0);
             },
             "message-dead-letter",
-            "It was delivered as often as it may be, and never acknowledged. It is in $dlq/t/g."),
+            "It was delivered as often as it may be, and never acknowledged. The last attempt"
+                + " failed in the worker. It is in $dlq/t/g."),
         state(
             "filtered out, read",
             engine -> {

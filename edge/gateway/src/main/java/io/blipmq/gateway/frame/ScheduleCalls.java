@@ -43,13 +43,13 @@ record ScheduleCalls(Schedules schedules, Access access, Audit audit, ClientConn
   }
 
   List<Tags> find(Tags arguments) {
-    access.manage();
+    access.watch();
     String name = arguments.knowing().require(ScheduleTags.NAME);
     return schedules.find(name).stream().map(this::row).toList();
   }
 
   List<Tags> list(Tags arguments) {
-    access.manage();
+    access.watch();
     String after = arguments.knowing().text(ScheduleTags.AFTER).orElse("");
     long max = ScheduleTags.number(arguments, ScheduleTags.MAX).orElse(Long.MAX_VALUE);
     return schedules.list(after, Math.clamp(max, Integer.MIN_VALUE, Integer.MAX_VALUE)).stream()
@@ -58,7 +58,7 @@ record ScheduleCalls(Schedules schedules, Access access, Audit audit, ClientConn
   }
 
   private Tags row(ScheduleStatus status) {
-    return ScheduleTags.of(
-        access.reads(status.schedule().topic()) ? status : status.withoutMessage());
+    boolean reads = access.reads(status.schedule().topic()) && access.principal().payloads();
+    return ScheduleTags.of(reads ? status : status.withoutMessage());
   }
 }

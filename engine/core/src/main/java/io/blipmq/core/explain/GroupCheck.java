@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 /** Whether every group gets on with what waits for it. */
 record GroupCheck(EngineView engine) implements Check {
   /** Consumers restart, and some ask over HTTP now and then. */
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  static final Duration PATIENCE = Duration.ofMinutes(1);
 
   @Override
   public String name() {
@@ -52,36 +52,38 @@ record GroupCheck(EngineView engine) implements Check {
   }
 
   static Finding stuck(Subscription subscription, Progress progress) {
-    String who =
-        progress.consumers() == 1
-            ? "its consumer"
-            : "none of its %,d consumers".formatted(progress.consumers());
     return new Finding(
             "group-stuck",
             Severity.ERROR,
             Names.of(subscription) + " is stuck",
-            "%s, and %s has acknowledged %s for %s; %s in flight."
+            "%s. Its consumers take messages, but have acknowledged nothing for %s; %s in flight."
                 .formatted(
                     waiting(progress),
-                    who,
-                    progress.consumers() == 1 ? "nothing" : "anything",
                     Amounts.duration(progress.stuck()),
                     Amounts.count(progress.inFlight(), "message") + are(progress.inFlight())),
-            "Look at what the consumer does with its messages, then restart it.")
+            "Check that the consumers acknowledge what they receive, and restart one that hangs."
+                + " If the work takes longer than the ack deadline, extend or raise the deadline.")
         .about(subscription.pattern(), subscription.name())
         .with(new Action.ExplainGroup(subscription.pattern(), subscription.name()));
   }
 
   static Finding left(Subscription subscription, Progress progress) {
-    return new Finding(
-            "group-without-consumers",
-            Severity.WARNING,
-            Names.of(subscription) + " has no consumer",
-            "%s, and nobody has been there to consume for %s."
-                .formatted(waiting(progress), Amounts.duration(progress.alone())),
-            "Start its consumers, or delete the group if nobody needs it any more.")
-        .about(subscription.pattern(), subscription.name())
-        .with(new Action.DeleteGroup(subscription.pattern(), subscription.name()));
+    Finding finding =
+        new Finding(
+                "group-without-consumers",
+                Severity.WARNING,
+                Names.of(subscription) + " has no consumer",
+                "%s, and nobody has been there to consume for %s."
+                    .formatted(waiting(progress), Amounts.duration(progress.alone())),
+                "Start its consumers, or find out why they cannot connect; the messages wait for"
+                    + " them. Delete the group only if nobody needs it any more.")
+            .about(subscription.pattern(), subscription.name());
+    // An MQTT session has no topic that a command could name.
+    return subscription.pattern().isEmpty()
+        ? finding
+        : finding.with(
+            new Action.ReadMessages(subscription.pattern()),
+            new Action.DeleteGroup(subscription.pattern(), subscription.name()));
   }
 
   static String waiting(Progress progress) {

@@ -3,7 +3,9 @@ package io.blipmq.core.explain;
 import io.blipmq.core.subscription.ConsumerStatus;
 import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Subscription;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 
 /** Says why a subscription moves on, or does not. */
@@ -15,7 +17,15 @@ record GroupExplainer(Subscription subscription) {
     List<Finding> found = new ArrayList<>();
     found.add(about(cause()));
     List<ConsumerStatus> consumers = subscription.consumers();
-    consumers.stream().limit(MOST_CONSUMERS).map(this::consumer).forEach(found::add);
+    List<ConsumerStatus> nameless = consumers.stream().filter(one -> one.peer().isEmpty()).toList();
+    if (nameless.size() > 1) {
+      found.add(together(nameless));
+    }
+    consumers.stream()
+        .filter(one -> nameless.size() == 1 || !one.peer().isEmpty())
+        .limit(MOST_CONSUMERS)
+        .map(this::consumer)
+        .forEach(found::add);
     return found;
   }
 
@@ -33,11 +43,11 @@ record GroupExplainer(Subscription subscription) {
           "Nothing waits for it.",
           "");
     }
-    if (progress.consumers() == 0) {
-      return GroupCheck.left(subscription, progress);
-    }
     if (!progress.stuck().isZero()) {
       return GroupCheck.stuck(subscription, progress);
+    }
+    if (progress.consumers() == 0) {
+      return GroupCheck.left(subscription, progress);
     }
     if (subscription.consumers().stream().allMatch(one -> one.credit() <= 0)) {
       return new Finding(
@@ -59,20 +69,32 @@ record GroupExplainer(Subscription subscription) {
   }
 
   private Finding consumer(ConsumerStatus consumer) {
-    String has =
+    String why =
         consumer.inFlight() == 0
             ? "It has acknowledged everything that it got"
-            : "It has %s, the oldest for %s"
-                .formatted(
-                    Amounts.count(consumer.inFlight(), "unacknowledged message"),
-                    Amounts.duration(consumer.oldest()));
-    return about(
-        new Finding(
-            "consumer",
-            Severity.INFO,
-            Names.consumer(consumer.peer()) + " consumes",
-            has + (consumer.credit() > 0 ? "." : ", and takes no more until it settles some."),
-            ""));
+            : "It has had the oldest for " + Amounts.duration(consumer.oldest());
+    return holder(
+        Names.consumer(consumer.peer()) + " holds",
+        consumer.inFlight(),
+        why + (consumer.credit() > 0 ? "." : ", and takes no more until it settles some."));
+  }
+
+  /** Consumers without an address cannot be told apart, so they share one finding. */
+  private Finding together(List<ConsumerStatus> consumers) {
+    long inFlight = consumers.stream().mapToLong(ConsumerStatus::inFlight).sum();
+    Duration oldest =
+        consumers.stream().map(ConsumerStatus::oldest).max(Comparator.naturalOrder()).orElseThrow();
+    return holder(
+        Amounts.count(consumers.size(), "consumer") + " hold",
+        inFlight,
+        inFlight == 0
+            ? "They have acknowledged everything that they got."
+            : "They have had the oldest for " + Amounts.duration(oldest) + ".");
+  }
+
+  private Finding holder(String whoHolds, long inFlight, String why) {
+    String held = inFlight == 0 ? "no messages" : Amounts.count(inFlight, "unacknowledged message");
+    return about(new Finding("consumer", Severity.INFO, whoHolds + " " + held, why, ""));
   }
 
   private Finding about(Finding finding) {

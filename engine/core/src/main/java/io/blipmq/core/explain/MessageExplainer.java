@@ -210,18 +210,29 @@ record MessageExplainer(EngineView engine, Partition partition, long offset) {
     String topic = partition.topic().name();
     String group = DeadLetters.owner(subscription);
     boolean kept = subscription.keepsDeadLetters();
+    Optional<DeadLetterCauses.Cause> cause = cause(DeadLetters.topic(topic, group));
     Finding finding =
         finding(
             "message-dead-letter",
             Names.of(subscription) + " has given up on it",
             (reason == MessageStatus.Reason.REJECTED
                     ? "A consumer has rejected it. "
-                    : "It was delivered as often as it may be, and never acknowledged. ")
+                    : "It was delivered as often as it may be, and never acknowledged. "
+                        + cause.map(one -> "The last attempt " + one.text + ". ").orElse(""))
                 + (kept
                     ? "It is in " + DeadLetters.topic(topic, group) + "."
                     : "It is gone, because this broker keeps no dead letters."),
-            kept ? "Mend what it failed for, then have it delivered again." : "");
+            kept ? "Fix the cause, then resend it." : "");
     return kept ? finding.with(new Action.ResendDeadLetters(topic, group)) : finding;
+  }
+
+  private Optional<DeadLetterCauses.Cause> cause(String letters) {
+    try {
+      Partition stored = engine.topic().apply(letters).partitions().getFirst();
+      return DeadLetterCauses.ofMessage(stored, partition.index(), offset);
+    } catch (BlipException.TopicNotFound e) {
+      return Optional.empty();
+    }
   }
 
   private static String times(int attempts) {

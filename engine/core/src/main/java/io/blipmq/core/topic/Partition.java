@@ -425,6 +425,21 @@ public final class Partition {
     }
   }
 
+  /** The first of those that {@link #unsettled} has counted. */
+  public long firstUnsettled() {
+    return firstUnsettled(history.firstKept());
+  }
+
+  /** The same from an offset on. */
+  public long firstUnsettled(long from) {
+    lock.lock();
+    try {
+      return readMarks.firstUnread(from);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private void countUnread(long messages) {
     if (messages > 0) {
       topic.tally().dropped(DropReason.UNREAD, messages);

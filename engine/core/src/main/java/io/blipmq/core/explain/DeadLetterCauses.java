@@ -1,0 +1,108 @@
+package io.blipmq.core.explain;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Headers;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.topic.MessageScan;
+import io.blipmq.core.topic.Partition;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Says why messages became dead letters, from their headers. It never repeats a worker's own text,
+ * which can hold data of the message: findings are for those who may not read it, too. Stateless;
+ * may wait for the log.
+ */
+final class DeadLetterCauses {
+  private static final int MAX_LETTERS = 200;
+  private static final long MAX_BYTES = 1 << 20;
+
+  private DeadLetterCauses() {}
+
+  /** What happened to the last attempt, and what helps. */
+  enum Cause {
+    DEADLINE(
+        "was not acknowledged before its deadline",
+        "Make the worker acknowledge its messages, extend the deadline while it works, or raise the"
+            + " group's ack deadline."),
+    FAILED("failed in the worker", "Fix the error that the header blip-dead-detail names."),
+    REJECTED("was rejected by the worker", "Fix the reason for which the worker rejects them."),
+    WORKER_LOST(
+        "was running when its worker died",
+        "Find out why the worker crashes on them, for example for lack of memory."),
+    /** A letter of an earlier release. */
+    UNKNOWN("failed or passed its deadline", "Fix the cause.");
+
+    final String text;
+    final String remedy;
+
+    Cause(String text, String remedy) {
+      this.text = text;
+      this.remedy = remedy;
+    }
+
+    static Cause of(Headers letter) {
+      return switch (letter
+          .get(DeadLetters.CAUSE)
+          .or(() -> letter.get(DeadLetters.REASON))
+          .orElse("")) {
+        case "deadline" -> DEADLINE;
+        case "failed" -> FAILED;
+        case "rejected" -> REJECTED;
+        case "worker-lost" -> WORKER_LOST;
+        default -> UNKNOWN;
+      };
+    }
+  }
+
+  /** The causes of the oldest open letters with their counts, the most frequent one first. */
+  static List<Map.Entry<Cause, Long>> ofOpen(Partition letters) {
+    return read(letters, letters.firstUnsettled()).entrySet().stream()
+        .filter(letter -> letters.firstUnsettled(letter.getKey()) == letter.getKey())
+        .collect(
+            Collectors.groupingBy(
+                letter -> Cause.of(letter.getValue()), TreeMap::new, Collectors.counting()))
+        .entrySet()
+        .stream()
+        .sorted(Map.Entry.<Cause, Long>comparingByValue().reversed())
+        .toList();
+  }
+
+  /** The cause of one message's letter, if that is among the newest. */
+  static Optional<Cause> ofMessage(Partition letters, int partition, long offset) {
+    return read(letters, Math.max(letters.firstKept(), letters.visible() - MAX_LETTERS))
+        .descendingMap()
+        .values()
+        .stream()
+        .filter(letter ->
+            Integer.toString(partition).equals(letter.getOrNull(DeadLetters.PARTITION))
+                && Long.toString(offset).equals(letter.getOrNull(DeadLetters.OFFSET)))
+        .findFirst()
+        .map(Cause::of);
+  }
+
+  /** The headers of a few letters from an offset on. */
+  private static NavigableMap<Long, Headers> read(Partition letters, long from) {
+    NavigableMap<Long, Headers> found = new TreeMap<>();
+    long[] bytes = {0};
+    try {
+      var ignored =
+          MessageScan.run(
+              letters,
+              from,
+              from + MAX_LETTERS,
+              (offset, letter) -> {
+                found.put(offset, letter.headers());
+                bytes[0] += letter.memoryBytes();
+                return bytes[0] < MAX_BYTES;
+              });
+    } catch (BlipException e) {
+      // Other checks report a journal that cannot be read, or memory that is full.
+    }
+    return found;
+  }
+}
