@@ -46,7 +46,7 @@ final class PartitionAppender {
   private final History history;
   private final Backpressure backpressure;
   private final ArrayDeque<PendingAppend> pending = new ArrayDeque<>(1);
-  private final Queue<Runnable> refusedAtOnce = new ConcurrentLinkedQueue<>();
+  private final Queue<Runnable> answeredAtOnce = new ConcurrentLinkedQueue<>();
 
   /** Publications that wait for room; charged to the memory budget, so their number is bounded. */
   private final ArrayDeque<WaitingPublish> waiting = new ArrayDeque<>(1);
@@ -203,7 +203,7 @@ final class PartitionAppender {
       partition.appended();
       listener.confirmed(partition.index(), outcome, publication.count(), Durability.MEMORY);
     } else if (outcome == PENDING) {
-      endRefused();
+      endAnswered();
     } else if (outcome == WAITING) {
       // room that was made just before this publisher was seen to wait
       roomMade();
@@ -355,6 +355,10 @@ final class PartitionAppender {
 
     @Override
     public void appended(Durability durability) {
+      if (lock.isHeldByCurrentThread()) {
+        answeredAtOnce.add(() -> appended(durability));
+        return;
+      }
       answered(this, false);
       listener.confirmed(partition.index(), first, publication.count(), durability);
     }
@@ -362,7 +366,7 @@ final class PartitionAppender {
     @Override
     public void failed(BlipException reason) {
       if (lock.isHeldByCurrentThread()) {
-        refusedAtOnce.add(() -> failed(reason));
+        answeredAtOnce.add(() -> failed(reason));
         return;
       }
       answered(this, true);
@@ -370,12 +374,12 @@ final class PartitionAppender {
     }
   }
 
-  /** Ends what the log refused while it was being given it, now that the lock is free. */
-  private void endRefused() {
-    Runnable refused = refusedAtOnce.poll();
-    while (refused != null) {
-      refused.run();
-      refused = refusedAtOnce.poll();
+  /** Ends what the log answered while it was being given it, now that the lock is free. */
+  private void endAnswered() {
+    Runnable answer = answeredAtOnce.poll();
+    while (answer != null) {
+      answer.run();
+      answer = answeredAtOnce.poll();
     }
   }
 
