@@ -35,3 +35,59 @@ tests:
               description: When it is full, publishes are refused. blipmq_subscription_pinned_bytes says who holds it.
       - alertname: BlipMQMessagesLost
         eval_time: 10m
+  - interval: 1m
+    input_series:
+      - series: 'up{job="mq",instance="a"}'
+        values: '1x3 0x20'
+      - series: 'up{job="other",instance="b"}'
+        values: '0x23'
+      - series: 'blipmq_wal_healthy{job="mq",instance="a"}'
+        values: '1x3 stale'
+      - series: 'blipmq_connector_up{instance="c",kind="bridge",name="shop"}'
+        values: '0x23'
+      - series: 'blipmq_cluster_caught_up{instance="c"}'
+        values: '1x17 0x5'
+    alert_rule_test:
+      - alertname: BlipMQDown
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: mq, instance: a}
+            exp_annotations:
+              summary: a does not answer
+              description: The broker has stopped, or Prometheus cannot reach it.
+      - alertname: BlipMQConnectorDown
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: c, kind: bridge, name: shop}
+            exp_annotations:
+              summary: The bridge shop of c does not deliver
+              description: blipmq explain says why. Its messages wait, or become dead letters.
+      - alertname: BlipMQNodeNotCaughtUp
+        eval_time: 20m
+      - alertname: BlipMQNodeNotCaughtUp
+        eval_time: 23m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: c}
+            exp_annotations:
+              summary: c hears no leader, or is behind it
+              description: Its /healthz says why. Without a majority of the nodes, the cluster serves nobody.
+  - interval: 1m
+    input_series:
+      - series: 'blipmq_wal_limit_bytes{instance="a"}'
+        values: '10240x20'
+      - series: 'blipmq_mqtt_absent_session_held_bytes{instance="a",client="tablet"}'
+        values: '2048x20'
+      - series: 'blipmq_mqtt_absent_session_held_bytes{instance="a",client="lamp"}'
+        values: '1000x20'
+      - series: 'blipmq_wal_limit_bytes{instance="unlimited"}'
+        values: '0x20'
+      - series: 'blipmq_mqtt_absent_session_held_bytes{instance="unlimited",client="tablet"}'
+        values: '2048x20'
+    alert_rule_test:
+      - alertname: BlipMQAbsentSessionFillsJournal
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, client: tablet}
+            exp_annotations:
+              summary: The absent MQTT client tablet holds 2kiB of the journal of a
+              description: End its session, or set mqtt.max_session_expiry_ms or mqtt.max_queued_messages.

@@ -70,3 +70,60 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses connections"
           description: "There are more clients than server.max_connections."
+
+      - alert: BlipMQClientsLoseMessages
+        expr: sum by (instance, reason) (increase(blipmq_client_incidents_total{action="dropped"}[10m])) >= 5
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} drops messages of clients: {{ $labels.reason }}"
+          description: "blipmq explain and the log (event=dropped) name the clients."
+
+      # A target that was a broker within the last day, whatever its job is called.
+      - alert: BlipMQDown
+        expr: up == 0 and on (job, instance) last_over_time(blipmq_wal_healthy[1d])
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+          description: "The broker has stopped, or Prometheus cannot reach it."
+
+      - alert: BlipMQConnectorDown
+        expr: blipmq_connector_up == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.kind }} {{ $labels.name }} of {{ $labels.instance }} does not deliver"
+          description: "blipmq explain says why. Its messages wait, or become dead letters."
+
+      - alert: BlipMQNodeNotCaughtUp
+        expr: blipmq_cluster_caught_up == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} hears no leader, or is behind it"
+          description: "Its /healthz says why. Without a majority of the nodes, the cluster serves nobody."
+
+      - alert: BlipMQFollowerBehind
+        expr: min_over_time(blipmq_cluster_lag_entries[10m]) > 1000
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} stays {{ $value }} entries or more behind {{ $labels.instance }}"
+          description: "Check that node, its disk and its network before another one fails."
+
+      - alert: BlipMQLeaderChangesOften
+        expr: increase(blipmq_cluster_elections_total[15m]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps seeing new leaders"
+          description: "The network or the disks stall for longer than cluster.election_timeout_ms."
+
+      # A tenth of the journal's limit, or 1 GiB if it has none.
+      - alert: BlipMQAbsentSessionFillsJournal
+        expr: >-
+          blipmq_mqtt_absent_session_held_bytes > on (job, instance) group_left ()
+          ((blipmq_wal_limit_bytes > 0) / 10 or blipmq_wal_limit_bytes + 2^30)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The absent MQTT client {{ $labels.client }} holds {{ $value | humanize1024 }}B of the journal of {{ $labels.instance }}"
+          description: "End its session, or set mqtt.max_session_expiry_ms or mqtt.max_queued_messages."

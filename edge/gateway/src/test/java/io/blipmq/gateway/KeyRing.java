@@ -23,6 +23,11 @@ final class KeyRing implements Authenticator {
     return this;
   }
 
+  KeyRing with(String key, Permissions permissions) {
+    owners.put(key, new Principal(key, permissions));
+    return this;
+  }
+
   KeyRing withManager(String key, List<String> publish, List<String> subscribe) {
     owners.put(key, new Principal(key, Permissions.of(publish, subscribe, true)));
     return this;

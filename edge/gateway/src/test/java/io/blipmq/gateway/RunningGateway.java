@@ -5,6 +5,7 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.Limits;
 import io.blipmq.gateway.connection.Principal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,10 +33,19 @@ final class RunningGateway implements AutoCloseable {
       Authenticator authenticator,
       UnaryOperator<GatewayConfig> configure,
       Transport transport) {
+    this(log, authenticator, configure, transport, BrokerConfig.defaults(64 << 20));
+  }
+
+  private RunningGateway(
+      Optional<MessageLog> log,
+      Authenticator authenticator,
+      UnaryOperator<GatewayConfig> configure,
+      Transport transport,
+      BrokerConfig engine) {
     Environment environment =
         new Environment(
             nanos::get, () -> Instant.EPOCH.plusNanos(nanos.get()), new Random(1), true);
-    broker = Broker.open(BrokerConfig.defaults(64 << 20), log, environment);
+    broker = Broker.open(engine, log, environment);
     try {
       GatewayConfig config =
           GatewayConfig.on(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
@@ -60,6 +70,17 @@ final class RunningGateway implements AutoCloseable {
 
   static RunningGateway start(UnaryOperator<GatewayConfig> configure, Transport transport) {
     return new RunningGateway(Optional.empty(), Authenticator.OPEN, configure, transport);
+  }
+
+  /** With one limit for the engine and the gateway, as in the daemon. */
+  static RunningGateway withMaxMessageBytes(int bytes) {
+    Limits limits = Limits.of(bytes, 64, 256 << 10, Duration.ofMillis(1), 100);
+    return new RunningGateway(
+        Optional.empty(),
+        Authenticator.OPEN,
+        config -> config.withLimits(limits),
+        Transport.best(),
+        BrokerConfig.defaults(64 << 20).withMaxMessageBytes(bytes));
   }
 
   static RunningGateway start() {

@@ -45,6 +45,24 @@ final class KeysIT {
   }
 
   @Test
+  void aKeyToWatchSeesFiguresAlsoAfterARestart() throws Exception {
+    String key;
+    try (BlipServer server = start(root())) {
+      key = add(new ApiClient(server.port(), "root"), "{\"name\":\"wall\",\"watch\":true}");
+    }
+    try (BlipServer server = start(root())) {
+      ApiClient wall = new ApiClient(server.port(), key);
+      for (String path : List.of("stats", "broker", "journal", "connectors")) {
+        wall.call(200, "GET", path, "");
+      }
+      wall.call(403, "GET", "settings", "");
+      wall.call(403, "GET", "keys", "");
+      wall.call(403, "POST", "keys", "{\"name\":\"other\",\"watch\":true}");
+      publishes(server, key, 403);
+    }
+  }
+
+  @Test
   void anAddedKeyMayWhatItWasGiven() throws Exception {
     try (BlipServer server = start(root())) {
       ApiClient root = new ApiClient(server.port(), "root");

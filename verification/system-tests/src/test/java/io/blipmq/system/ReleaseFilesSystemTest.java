@@ -39,9 +39,12 @@ final class ReleaseFilesSystemTest {
     try (Daemon daemon = Daemon.in(folder).start();
         BlipMQ broker = daemon.client()) {
       broker.topic("orders").subscribe("billing").close();
-      assertThat(metrics(get("http://127.0.0.1:%d/metrics".formatted(daemon.httpPort()))))
-          .containsAll(metrics(dashboard))
-          .containsAll(metrics(alerts));
+      Set<String> known = metrics(get("http://127.0.0.1:%d/metrics".formatted(daemon.httpPort())));
+      // Only a node of a cluster has these; StatusPagesTest holds the docs to what it shows.
+      metrics(Files.readString(Path.of("../../docs/monitoring.md"))).stream()
+          .filter(name -> name.startsWith("blipmq_cluster_"))
+          .forEach(known::add);
+      assertThat(known).containsAll(metrics(dashboard)).containsAll(metrics(alerts));
     }
   }
 

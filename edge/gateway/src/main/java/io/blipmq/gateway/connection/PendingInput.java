@@ -118,11 +118,13 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    ctx.fireUserEventTriggered(event);
     if (event instanceof ChannelInputShutdownEvent) {
+      // Not passed on: Netty's decoders would discard the requests that they still hold.
       whenHandled(() -> close(ctx));
     } else if (event instanceof ChannelOutputShutdownEvent) {
       ChannelExecutor.of(channel).execute(resume);
+    } else {
+      ctx.fireUserEventTriggered(event);
     }
   }
 

@@ -4,6 +4,7 @@ import io.blipmq.api.BrokerStats;
 import io.blipmq.api.DedupStats;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
+import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.connection.Incidents;
@@ -21,6 +22,7 @@ import java.util.function.ToLongFunction;
  */
 record MetricsPage(int maxSubscriptions, int maxTopics) {
   private static final double NANOS = 1e9;
+  private static final int MAX_ABSENT_SESSIONS = 10;
 
   /** A subscription's figures on one topic. */
   private record Row(String topic, SubscriptionStats stats) {}
@@ -37,6 +39,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     deduplication(out, figures.broker().dedup());
     connections(out, figures.connections());
     incidents(out, figures.connections());
+    absentSessions(out, figures.absentSessions());
     journal(out, figures.journal());
     TopicMetrics.write(out, topics, maxTopics);
     subscriptions(out, topics);
@@ -177,6 +180,17 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
             "Messages on their way to a session whose client came back with a key that does not"
                 + " permit them.",
             stats.deliveriesNotPermitted());
+  }
+
+  private static void absentSessions(Exposition out, List<AbsentSession> sessions) {
+    String name = "blipmq_mqtt_absent_session_held_bytes";
+    out.family(
+        name,
+        Exposition.Type.GAUGE,
+        "Journal bytes that an MQTT session holds while its client is away.");
+    sessions.stream()
+        .limit(MAX_ABSENT_SESSIONS)
+        .forEach(each -> out.sample(name, each.heldBytes(), "client", each.client()));
   }
 
   private static void incidents(Exposition out, GatewayStats stats) {

@@ -60,7 +60,8 @@ public final class StatusPages {
               broker.logHealth(),
               damages(journal).size(),
               journal.map(Journal::syncLatency)),
-          connectors.get());
+          connectors.get(),
+          broker.explainer().absentSessions());
     }
   }
 
@@ -181,7 +182,8 @@ public final class StatusPages {
   private Response health() {
     Running now = running;
     Optional<Journal> journal = now == null ? Optional.ofNullable(following) : now.journal();
-    return health(state(), journalHealth(), damages(journal), view());
+    Optional<String> full = now == null ? Optional.empty() : now.broker().stateProblem();
+    return health(state(), journalHealth(), damages(journal), full, view());
   }
 
   private Response readiness() {
@@ -197,11 +199,13 @@ public final class StatusPages {
       ServerState state,
       MessageLog.Health journal,
       List<Damage> damages,
+      Optional<String> stateProblem,
       Optional<ClusterView> cluster) {
     boolean ok =
         journal.healthy()
             && journal.reason().isEmpty()
             && damages.isEmpty()
+            && stateProblem.isEmpty()
             && cluster.flatMap(StatusPages::problem).isEmpty();
     JsonWriter json = new JsonWriter().beginObject().name("status").value(ok ? "ok" : "degraded");
     json.name("state").value(state.text()).name("journal").beginObject();
@@ -209,6 +213,8 @@ public final class StatusPages {
     json.name("damages").beginArray();
     damages.forEach(damage -> json.value(damage.file() + ": " + damage.lost()));
     json.endArray().endObject();
+    stateProblem.ifPresent(
+        reason -> json.name("memory").beginObject().name("reason").value(reason).endObject());
     cluster.ifPresent(view -> write(json.name("cluster"), view));
     return Response.text(200, Response.JSON, json.endObject() + "\n");
   }

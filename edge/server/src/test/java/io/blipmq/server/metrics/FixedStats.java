@@ -12,6 +12,7 @@ import io.blipmq.cluster.LogPosition;
 import io.blipmq.cluster.Member;
 import io.blipmq.cluster.NodeStats;
 import io.blipmq.cluster.Standing;
+import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.connection.GatewayStats;
@@ -105,7 +106,8 @@ final class FixedStats {
                 Optional.empty(),
                 51,
                 52,
-                53)));
+                53)),
+        List.of(new AbsentSession("tablet", 4_096, 3, Duration.ofDays(1))));
   }
 
   private static SyncLatency latency(long... counts) {

@@ -128,6 +128,25 @@ final class StatusPagesTest {
   }
 
   @Test
+  void isDegradedWhileTheMemoryForStateIsFull() {
+    assertThat(
+            text(
+                StatusPages.health(
+                    ServerState.RUNNING,
+                    MessageLog.Health.OK,
+                    List.of(),
+                    Optional.of("new topics are refused"),
+                    SINGLE)))
+        .contains("\"status\":\"degraded\"", "\"memory\":{\"reason\":\"new topics are refused\"}");
+  }
+
+  @Test
+  void namesAbsentSessions() {
+    assertThat(metrics())
+        .contains("blipmq_mqtt_absent_session_held_bytes{client=\"tablet\"} 4096\n");
+  }
+
+  @Test
   void isDescribedInTheDocsFamilyByFamily() throws Exception {
     String table =
         Files.readString(Path.of("../../docs/monitoring.md"))
@@ -234,7 +253,8 @@ final class StatusPagesTest {
   @Test
   void isHealthyAndReadyWhileRunning() {
     Response healthy =
-        StatusPages.health(ServerState.RUNNING, MessageLog.Health.OK, List.of(), SINGLE);
+        StatusPages.health(
+            ServerState.RUNNING, MessageLog.Health.OK, List.of(), Optional.empty(), SINGLE);
     Response ready = StatusPages.readiness(ServerState.RUNNING, MessageLog.Health.OK, SINGLE);
 
     assertThat(healthy.status().code()).isEqualTo(200);
@@ -252,7 +272,8 @@ final class StatusPagesTest {
     assertThat(StatusPages.leadership(ServerState.RUNNING, stats.health, SINGLE).status().code())
         .as("consumers must get in to make room")
         .isEqualTo(200);
-    Response alive = StatusPages.health(ServerState.RUNNING, stats.health, List.of(), SINGLE);
+    Response alive =
+        StatusPages.health(ServerState.RUNNING, stats.health, List.of(), Optional.empty(), SINGLE);
     Response notReady = StatusPages.readiness(ServerState.RUNNING, stats.health, SINGLE);
 
     assertThat(alive.status().code()).isEqualTo(200);
@@ -268,7 +289,10 @@ final class StatusPagesTest {
     stats.damagedStretches = 1;
     List<Damage> damages = List.of(new Damage(7, 32, 9, 2));
 
-    assertThat(text(StatusPages.health(ServerState.RUNNING, MessageLog.Health.OK, damages, SINGLE)))
+    assertThat(
+            text(
+                StatusPages.health(
+                    ServerState.RUNNING, MessageLog.Health.OK, damages, Optional.empty(), SINGLE)))
         .contains("\"status\":\"degraded\"", "\"healthy\":true", "records 9 to 10 are lost\"]");
     assertThat(samples()).containsEntry("wal_damaged_stretches", 1.0);
   }
@@ -305,7 +329,10 @@ final class StatusPagesTest {
     Response leads = StatusPages.leadership(ServerState.FOLLOWING, ok, cluster);
     assertThat(leads.status().code()).isEqualTo(503);
     assertThat(text(leads)).contains("n2 at n2:7878 leads the cluster");
-    assertThat(text(StatusPages.health(ServerState.FOLLOWING, ok, List.of(), cluster)))
+    assertThat(
+            text(
+                StatusPages.health(
+                    ServerState.FOLLOWING, ok, List.of(), Optional.empty(), cluster)))
         .contains(
             "\"status\":\"ok\",\"state\":\"following\"",
             "\"cluster\":{\"node\":\"n1\",\"role\":\"follower\",\"leader\":\"n2\",\"reason\":\"\"}");
@@ -343,7 +370,11 @@ final class StatusPagesTest {
       assertThat(
               text(
                   StatusPages.health(
-                      ServerState.FOLLOWING, MessageLog.Health.OK, List.of(), cluster)))
+                      ServerState.FOLLOWING,
+                      MessageLog.Health.OK,
+                      List.of(),
+                      Optional.empty(),
+                      cluster)))
           .contains("\"status\":\"degraded\"", reason);
     });
   }
