@@ -126,10 +126,10 @@ final class MqttConnectIT {
   @Test
   @DisplayName("[MQTT-3.1.2-24], [MQTT-3.2.2-19] a client that does not take a CONNACK is told so")
   void noPacketIsLargerThanTheClientTakes() {
-    five(2, "a", "2700000012").expect(0x20, "009500").closed();
+    five(2, "a", "270000000f").expect(0x20, "009500").closed();
     five(2, "a", "2700000005").expect(0x20, "009500").closed();
     five(2, "a", "2700000004").closed();
-    assertThat(five(2, "a", "2700000013").next().body()).hasSize(34).startsWith("0000");
+    assertThat(five(2, "a", "2700000010").next().body()).hasSize(28).startsWith("0000");
     MqttPeer narrow = MqttPeer.five(port, "n", true, "2700000013");
     String filters = MqttPeer.text("a") + "00";
     narrow.send("82", "0001" + "00" + filters.repeat(12)).expect(0xe0, "95").closed();

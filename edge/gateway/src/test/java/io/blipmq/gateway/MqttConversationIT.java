@@ -3,6 +3,7 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.gateway.MqttPeer.Packet;
+import io.blipmq.gateway.connection.MqttConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,11 +86,32 @@ final class MqttConversationIT {
   }
 
   @Test
-  @DisplayName("[MQTT-3.2.2-22] 5 is given a keep alive, 3.1.1 is not")
-  void keepAliveIsImposedOnVersion5Only() {
-    Packet answer = MqttPeer.silent(port).send("10", MqttPeer.connect("a", 2, "")).next();
-    assertThat(answer.body()).contains("13003c");
-    MqttPeer.silent(port).raw("100d 00044d515454 04 02 0000 000178").expect(0x20, "0000");
+  @DisplayName("[MQTT-3.2.2-22] a client has the keep alive that it asks for")
+  void keepAliveIsTheClients() {
+    for (int seconds : new int[] {0, 1_200, 65_535}) {
+      assertThat(connack(port, seconds)).isEqualTo("00000b2100c8270014000022000a");
+    }
+  }
+
+  @Test
+  void aLongestKeepAliveIsImposedOnVersion5Only() {
+    MqttConfig minute = MqttConfig.defaults().withMaxKeepAlive(Duration.ofMinutes(1));
+    try (RunningGateway strict = RunningGateway.start(config -> config.withMqtt(minute))) {
+      assertThat(connack(strict.port(), 0)).contains("13003c");
+      assertThat(connack(strict.port(), 1_200)).contains("13003c");
+      assertThat(connack(strict.port(), 30)).isEqualTo("00000b2100c8270014000022000a");
+      MqttPeer.silent(strict.port())
+          .raw("100d 00044d515454 04 02 0000 000178")
+          .expect(0x20, "0000");
+    }
+  }
+
+  private static String connack(int port, int keepAliveSeconds) {
+    try (MqttPeer peer = MqttPeer.silent(port)) {
+      return peer.send("10", "00044d5154540502%04x00000161".formatted(keepAliveSeconds))
+          .next()
+          .body();
+    }
   }
 
   @Test

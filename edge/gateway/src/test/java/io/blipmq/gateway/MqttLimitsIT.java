@@ -112,11 +112,11 @@ final class MqttLimitsIT {
       Awaitility.await().until(() -> stats.queueDropped() == 12 + 3 + 4);
 
       away = MqttPeer.five(port, "away", false, DAY);
-      away.message(0x32, "t/a", 1, "a7").message(0x32, "t/a", 2, "a8");
-      away.message(0x32, "t/b", 3, "b7").message(0x32, "t/b", 4, "b8").nothing();
+      away.message(0x32, "t/a", 1, "a7").message(0x32, "t/b", 2, "b7");
+      away.message(0x32, "t/a", 3, "a8").message(0x32, "t/b", 4, "b8").nothing();
       slow.raw("40020001").message(0x32, "t/a", 2, "a5").raw("40020002");
       slow.message(0x32, "t/a", 3, "a6").nothing();
-      shared = MqttPeer.five(port, "shared", false, DAY);
+      shared = MqttPeer.five(port, "shared", false, DAY + "210002");
       shared.message(0x32, "t/a", 1, "a5").message(0x32, "t/a", 2, "a6");
     }
   }

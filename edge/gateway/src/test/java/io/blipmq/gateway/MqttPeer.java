@@ -42,6 +42,16 @@ final class MqttPeer extends SocketPeer {
     return peer;
   }
 
+  /** A mosquitto that bridges in with a key, by level 0x83 or 0x84; CONNACK has been read. */
+  static MqttPeer bridge(int port, int level, String key, String willTopic) {
+    MqttPeer peer = silent(port);
+    peer.version = level & 0x7f;
+    String head = text(level == 0x83 ? "MQIsdp" : "MQTT") + "%02xec003c".formatted(level);
+    peer.send("10", head + text("site") + text(willTopic) + text("0") + text("u") + text(key));
+    assertThat(peer.next().body()).as("CONNACK").matches("0[01]00");
+    return peer;
+  }
+
   /** 5, with properties in hex; CONNACK has been read. */
   static MqttPeer five(int port, String id, boolean clean, String properties) {
     MqttPeer peer = silent(port);
@@ -168,6 +178,28 @@ final class MqttPeer extends SocketPeer {
             + (acknowledged ? "%04x".formatted(id) : "")
             + (version == 5 ? "00" : "")
             + HexFormat.of().formatHex(payload.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  /** A message as it came. */
+  record Received(String topic, String payload, boolean retained) {}
+
+  /** The next packet is a message without properties; acknowledges it at QoS 1. */
+  Received receive() {
+    Packet packet = next();
+    assertThat(packet.type()).as("%s", packet).isEqualTo(3);
+    String body = packet.body();
+    int end = 4 + 2 * Integer.parseInt(body.substring(0, 4), 16);
+    boolean acknowledged = (packet.flags() & 6) != 0;
+    if (acknowledged) {
+      send("40", body.substring(end, end + 4));
+    }
+    int payload = end + (acknowledged ? 4 : 0) + (version == 5 ? 2 : 0);
+    return new Received(
+        utf8(body.substring(4, end)), utf8(body.substring(payload)), (packet.flags() & 1) != 0);
+  }
+
+  private static String utf8(String hex) {
+    return new String(HexFormat.of().parseHex(hex), StandardCharsets.UTF_8);
   }
 
   /** Nothing comes before the answer to a ping. */

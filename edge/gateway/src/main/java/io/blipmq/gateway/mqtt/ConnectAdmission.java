@@ -3,7 +3,10 @@ package io.blipmq.gateway.mqtt;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
 import io.blipmq.gateway.connection.Access;
+import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.Login;
+import io.blipmq.gateway.connection.MqttConfig;
 import io.blipmq.gateway.connection.Principal;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import io.blipmq.gateway.mqtt.packet.MalformedPacketException;
@@ -13,6 +16,8 @@ import io.blipmq.gateway.mqtt.packet.Properties;
 import io.blipmq.gateway.mqtt.packet.ReasonCode;
 import io.netty.buffer.ByteBuf;
 import java.util.HexFormat;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -33,26 +38,28 @@ record ConnectAdmission(
     int keepAliveSeconds,
     Peer.Terms terms,
     Access access) {
-  /** Clients of version 5 are heard of at least so often; for 3.1.1 the client alone decides. */
-  static final int MAX_KEEP_ALIVE_SECONDS = 60;
-
   private static final int MAX_CLIENT_ID = 1_024;
 
-  /** CONNACK with its properties, and with the client identifier that it may assign. */
-  private static final int CONNACK_BYTES = 19;
+  /** CONNACK with the properties that it always has, and those that it may have. */
+  private static final int CONNACK_BYTES = 16;
 
+  private static final int KEEP_ALIVE_BYTES = 3;
   private static final int ASSIGNED_BYTES = 24;
   private static final int EXPIRY_BYTES = 5;
 
   /**
-   * Judges a CONNECT.
+   * Begins to check who a client is; a password is checked on another thread.
    *
    * @throws MalformedPacketException with the reason for CONNACK, if it is not let in
-   * @throws io.blipmq.api.BlipException.NotPermitted if it may not publish its own will
    */
-  static ConnectAdmission of(
-      ClientPacket.Connect connect, GatewayServices services, Sessions sessions) {
-    boolean five = connect.version() == PacketDescriptor.VERSION_5;
+  static CompletableFuture<Optional<Principal>> logIn(
+      ClientPacket.Connect connect, GatewayServices services, ClientConnection client) {
+    String clientId = connect.clientId();
+    // So that the log names a client that is refused.
+    client.introduced(
+        "mqtt",
+        Principal.NOBODY,
+        clientId.substring(0, Math.min(clientId.length(), MAX_CLIENT_ID)));
     Properties properties = connect.properties();
     if (properties.authenticationMethod() != null) {
       // [MQTT-4.12.0-1]
@@ -60,11 +67,33 @@ record ConnectAdmission(
           ReasonCode.BAD_AUTHENTICATION_METHOD,
           "authentication method " + properties.authenticationMethod() + "; use a password");
     }
+    refuseIfGoingDown(services);
+    ClientPacket.Credentials credentials = connect.credentials();
+    return services.login(new Login(credentials.userName(), credentials.password(), clientId));
+  }
+
+  private static void refuseIfGoingDown(GatewayServices services) {
     if (services.goingDown().get()) {
       throw MalformedPacketException.of(
           ReasonCode.SERVER_UNAVAILABLE, GatewayServices.SHUTTING_DOWN);
     }
-    Access access = services.access(authenticate(connect.credentials(), services));
+  }
+
+  /**
+   * Judges a CONNECT.
+   *
+   * @param login from {@link #logIn}, complete
+   * @throws MalformedPacketException with the reason for CONNACK, if it is not let in
+   * @throws io.blipmq.api.BlipException.NotPermitted if it may not publish its own will
+   */
+  static ConnectAdmission of(
+      ClientPacket.Connect connect,
+      CompletableFuture<Optional<Principal>> login,
+      GatewayServices services,
+      MqttContext context) {
+    boolean five = connect.version() == PacketDescriptor.VERSION_5;
+    refuseIfGoingDown(services);
+    Access access = services.access(principal(connect.credentials(), login));
     boolean assigned = connect.clientId().isEmpty();
     if (assigned && !five && !connect.cleanStart()) {
       // [MQTT-3.1.3-8] of 3.1.1
@@ -82,9 +111,13 @@ record ConnectAdmission(
     checkWill(connect.will(), access);
     Peer.Terms terms = terms(connect);
     long asked = expiry(connect, five);
-    long expiry = sessions.atMost(asked);
+    long expiry = context.sessions().atMost(asked);
+    int keepAlive = five ? keepAlive(connect, context.config()) : connect.keepAliveSeconds();
     int bytes =
-        CONNACK_BYTES + (assigned ? ASSIGNED_BYTES : 0) + (expiry < asked ? EXPIRY_BYTES : 0);
+        CONNACK_BYTES
+            + (assigned ? ASSIGNED_BYTES : 0)
+            + (expiry < asked ? EXPIRY_BYTES : 0)
+            + (keepAlive == connect.keepAliveSeconds() ? 0 : KEEP_ALIVE_BYTES);
     if (terms.maximumPacketSize() < bytes) {
       // [MQTT-3.1.2-24]
       throw MalformedPacketException.of(
@@ -100,7 +133,7 @@ record ConnectAdmission(
         assigned,
         expiry,
         expiry < asked,
-        keepAlive(connect, five),
+        keepAlive,
         terms,
         access);
   }
@@ -114,7 +147,9 @@ record ConnectAdmission(
         throw MalformedPacketException.of(
             ReasonCode.TOPIC_NAME_INVALID, "the will's topic: " + e.getMessage());
       }
-      access.publish(will.message().topic());
+      if (!Wills.isDropped(will)) {
+        access.publish(will.message().topic());
+      }
     }
   }
 
@@ -134,26 +169,23 @@ record ConnectAdmission(
             maxPacketBytes));
   }
 
-  private static Principal authenticate(
-      ClientPacket.Credentials credentials, GatewayServices services) {
-    String key = key(credentials);
-    if (key == null) {
-      if (services.authenticator().required()) {
-        throw MalformedPacketException.of(
-            ReasonCode.NOT_AUTHORIZED, "this server wants an API key as password");
-      }
-      return services.authenticator().anonymous();
+  private static Principal principal(
+      ClientPacket.Credentials credentials, CompletableFuture<Optional<Principal>> login) {
+    if (login.isCompletedExceptionally()) {
+      throw MalformedPacketException.of(
+          ReasonCode.SERVER_BUSY, "too many passwords wait to be checked; connect again later");
     }
-    return services
-        .authenticate(key)
+    boolean anonymous = credentials.userName() == null && credentials.password() == null;
+    return login
+        .join()
         .orElseThrow(() ->
-            MalformedPacketException.of(
-                ReasonCode.BAD_USER_NAME_OR_PASSWORD, "the API key is not valid"));
-  }
-
-  /** The password is the API key; without one the user name is. */
-  private static @Nullable String key(ClientPacket.Credentials credentials) {
-    return credentials.password() == null ? credentials.userName() : credentials.password();
+            anonymous
+                ? MalformedPacketException.of(
+                    ReasonCode.NOT_AUTHORIZED,
+                    "this server wants an API key as password, or a user name and password")
+                : MalformedPacketException.of(
+                    ReasonCode.BAD_USER_NAME_OR_PASSWORD,
+                    "the API key is not valid, or the user name or password is wrong"));
   }
 
   private static String newClientId() {
@@ -167,10 +199,14 @@ record ConnectAdmission(
     return connect.cleanStart() ? 0 : Session.FOREVER;
   }
 
-  private static int keepAlive(ClientPacket.Connect connect, boolean five) {
+  /** Only version 5 can be told a keep alive [MQTT-3.2.2-21]. */
+  private static int keepAlive(ClientPacket.Connect connect, MqttConfig config) {
     int asked = connect.keepAliveSeconds();
-    boolean tooLong = asked == 0 || asked > MAX_KEEP_ALIVE_SECONDS;
-    return five && tooLong ? MAX_KEEP_ALIVE_SECONDS : asked;
+    if (config.maxKeepAlive().isZero()) {
+      return asked;
+    }
+    int max = Math.clamp(config.maxKeepAlive().toSeconds(), 1, PacketDescriptor.MAX_FIELD);
+    return asked == 0 ? max : Math.min(asked, max);
   }
 
   /** What a client says of itself. */
@@ -182,6 +218,7 @@ record ConnectAdmission(
         properties.receiveMaximum() < 0 ? PacketDescriptor.MAX_FIELD : properties.receiveMaximum(),
         packetSize < 0 ? PacketDescriptor.MAX_LENGTH : packetSize,
         Math.max(0, properties.topicAliasMaximum()),
-        properties.wantsProblemInformation());
+        properties.wantsProblemInformation(),
+        connect.bridge());
   }
 }

@@ -23,9 +23,14 @@ final class Consumers {
     return patient(broker.subscribe(pattern, options, ready));
   }
 
-  /** The engine does not take anything back from a client that is there [MQTT-4.4.0-1]. */
+  /**
+   * The engine does not take anything back from a client that is there [MQTT-4.4.0-1], unless
+   * somebody has given the group a deadline.
+   */
   private static ConsumerState patient(ConsumerState consumer) {
-    consumer.disableDeadline();
+    if (consumer.subscription().ownSettings().ackDeadline().isEmpty()) {
+      consumer.disableDeadline();
+    }
     return consumer;
   }
 }

@@ -1,15 +1,18 @@
 package io.blipmq.gateway.mqtt;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.FeedScheduler;
+import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,10 +21,13 @@ import org.jspecify.annotations.Nullable;
  * those at QoS 0 go on until it acknowledges one. On the connection's event loop.
  */
 final class DeliveryFlow {
+  private static final long RETRY_MILLIS = 1_000;
+
   private final Peer peer;
   private final Session session;
   private final PublishWriter writer;
   private final OutgoingPublishes outgoingPublishes;
+  private final RetainedFlow retained;
   private final Map<String, SessionFeed> groups = new HashMap<>(0);
   private final FeedScheduler scheduler;
   private @Nullable SessionFeed set;
@@ -32,6 +38,7 @@ final class DeliveryFlow {
     this.session = session;
     this.writer = new PublishWriter(peer);
     this.outgoingPublishes = new OutgoingPublishes(peer, session, writer, this);
+    this.retained = new RetainedFlow(peer, session, this);
     this.scheduler =
         new FeedScheduler(peer.services(), peer.outbound(), peer.mailbox(), this::sendFirst);
   }
@@ -40,34 +47,63 @@ final class DeliveryFlow {
     return outgoingPublishes;
   }
 
+  RetainedFlow retained() {
+    return retained;
+  }
+
   // ---- subscriptions
 
   /** Goes on with what the session has. */
   void attach() {
-    List<GrantedSubscription> all = List.copyOf(session.subscriptions.values());
-    all.forEach(one -> peer.hub().systemTopics().listen(one.filter()));
-    if (session.lasting && !all.isEmpty()) {
-      reconcile(all);
+    List<GrantedSubscription> all = List.copyOf(session.subscriptions.all());
+    all.forEach(peer.hub().systemTopics()::listen);
+    if (all.isEmpty()) {
+      return;
     }
-    for (GrantedSubscription granted : all) {
-      if (granted.shared() && peer.access().subscribes(granted.pattern())) {
-        share(granted);
+    // After a crash the engine may have a filter that the session has not, or the other way.
+    var broker = peer.services().broker();
+    ConsumerState consumer = set().consumer();
+    for (String filter : broker.filters(session.clientId)) {
+      if (session.subscriptions.get(filter) == null) {
+        broker.removeFilter(consumer, filter);
       }
     }
+    all.stream().filter(granted -> granted.options().qos() > 0).forEach(this::resume);
+    resumeSuspended(all.stream().filter(one -> one.options().qos() == 0).toList());
     changed();
   }
 
-  /** After a crash the engine may have a filter that the session has not, or the other way. */
-  private void reconcile(List<GrantedSubscription> all) {
-    var broker = peer.services().broker();
-    TreeSet<String> surplus = new TreeSet<>(broker.filters(session.clientId));
-    for (GrantedSubscription granted : all) {
-      if (!granted.shared() && !surplus.remove(granted.filter())) {
-        add(granted.filter());
-      }
+  private void resume(GrantedSubscription granted) {
+    if (!granted.shared()
+        || (!groups.containsKey(granted.filter()) && peer.access().subscribes(granted.pattern()))) {
+      add(granted);
     }
-    ConsumerState consumer = set().consumer();
-    surplus.forEach(filter -> broker.removeFilter(consumer, filter));
+  }
+
+  /**
+   * Gives the engine the QoS 0 subscriptions again. If it has no room for them, the client is let
+   * in all the same: the backlog that it has come for may be what fills the broker.
+   */
+  private void resumeSuspended(List<GrantedSubscription> suspended) {
+    try {
+      for (GrantedSubscription was : suspended) {
+        GrantedSubscription granted = session.subscriptions.get(was.filter());
+        if (granted != null) {
+          resume(granted);
+        }
+      }
+    } catch (BlipException e) {
+      peer.client()
+          .dropped(
+              Cause.of(e.code()), "its QoS 0 subscriptions get nothing yet: " + e.getMessage());
+      Runnable again =
+          () -> {
+            if (!ended) {
+              resumeSuspended(suspended);
+            }
+          };
+      var ignored = peer.executor().schedule(again, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    }
   }
 
   private SessionFeed set() {
@@ -82,43 +118,67 @@ final class DeliveryFlow {
     return feed;
   }
 
-  /** One more filter of the session's own. */
-  void add(String filter) {
-    peer.services().broker().addFilter(set().consumer(), filter);
-  }
-
-  /** One more group that the session is a member of. */
-  void share(GrantedSubscription granted) {
-    SessionFeed feed = new SessionFeed(this, scheduler, granted);
+  /** One more filter of the session's own, or one more group that it is a member of. */
+  void add(GrantedSubscription granted) {
     var broker = peer.services().broker();
-    feed.start(Consumers.ofGroup(broker, granted.pattern(), granted.group(), feed::ready));
+    if (!granted.shared()) {
+      broker.addFilter(set().consumer(), granted.filter());
+      return;
+    }
+    SessionFeed feed = new SessionFeed(this, scheduler, granted);
+    boolean joined = peer.hub().shares().join(session, granted);
+    try {
+      var consumer = Consumers.ofGroup(broker, granted.pattern(), granted.group(), feed::ready);
+      if (peer.terms().receiveMaximum() == PacketDescriptor.MAX_FIELD) {
+        // The client sets no limit of its own, and must not hoard what other members could do.
+        consumer.pace();
+      }
+      feed.start(consumer);
+    } catch (BlipException e) {
+      if (joined) {
+        peer.hub().shares().leave(session, granted);
+      }
+      throw e;
+    }
     groups.put(granted.filter(), feed);
   }
 
-  /** A subscription is new, or has other options. */
-  void changed(GrantedSubscription granted) {
+  /** A subscription is new, or has other options than before. */
+  void changed(GrantedSubscription granted, @Nullable GrantedSubscription before) {
     SessionFeed feed = granted.shared() ? groups.get(granted.filter()) : null;
     if (feed != null) {
       feed.changed(granted);
-    } else {
-      changed();
+      return;
     }
+    changed();
+    if (before != null && before.options().qos() > 0 && granted.options().qos() == 0) {
+      keepUnacknowledged();
+    }
+  }
+
+  /**
+   * What is in flight is still completed where the engine will not keep it for an absent client.
+   */
+  private void keepUnacknowledged() {
+    outgoingPublishes.keepOwn(one ->
+        one.feed != null
+            && one.feed == set
+            && session.subscriptions.matching(one.route.topic()).stream()
+                .allMatch(granted -> granted.options().qos() == 0));
   }
 
   private void changed() {
     SessionFeed feed = set;
     if (feed != null) {
       feed.changed(null);
-      boolean acknowledged =
-          session.subscriptions.values().stream()
-              .anyMatch(one -> !one.shared() && one.options().qos() > 0);
+      boolean acknowledged = session.subscriptions.anyAcknowledged();
       feed.consumer().qos(acknowledged ? QoS.AT_LEAST_ONCE : QoS.AT_MOST_ONCE);
     }
   }
 
   /** A subscription is gone; what has been sent of it is still acknowledged [MQTT-3.10.4-3]. */
   void remove(GrantedSubscription granted) {
-    session.walks.removeIf(walk -> walk.granted().filter().equals(granted.filter()));
+    retained.remove(granted.filter());
     if (granted.shared()) {
       SessionFeed feed = groups.remove(granted.filter());
       if (feed != null) {
@@ -131,19 +191,19 @@ final class DeliveryFlow {
     if (feed != null) {
       peer.services().broker().removeFilter(feed.consumer(), granted.filter());
       changed();
-      outgoingPublishes.keepOwn(
-          one -> one.feed == feed && session.matching(one.route.topic()).isEmpty());
+      keepUnacknowledged();
     }
   }
 
-  /** Begins to send retained messages. */
-  void begin(List<RetainedWalk> walks) {
-    session.walks.addAll(walks);
+  /** The consumer of the session's own filters; null if it never had any. */
+  @Nullable ConsumerState own() {
+    return set == null ? null : set.consumer();
   }
 
   /** How messages of a topic go out. */
   Route route(String topic, @Nullable GrantedSubscription shared) {
-    return session.route(topic, shared, peer.access().reads(topic), peer.five());
+    return session.route(
+        topic, shared, peer.access().reads(topic), peer.five() || peer.terms().bridge());
   }
 
   // ---- delivering
@@ -156,13 +216,14 @@ final class DeliveryFlow {
   void deliver() {
     if (!ended && !peer.services().goingDown().get()) {
       scheduler.deliver();
+      writer.count();
     }
   }
 
   /** Sends one of those that go before anything new; false if there is none for now. */
   private boolean sendFirst() {
     if (!outgoingPublishes.hasResends()) {
-      return !session.walks.isEmpty() && walk();
+      return retained.sendNext();
     }
     boolean sent = outgoingPublishes.resend();
     if (!outgoingPublishes.hasResends()) {
@@ -171,37 +232,24 @@ final class DeliveryFlow {
     return sent;
   }
 
-  /** Sends the next retained message; false if the client takes no more for now. */
-  private boolean walk() {
-    RetainedWalk walk = session.walks.getFirst();
-    Map.Entry<String, Message> entry = walk.current();
-    if (entry == null) {
-      session.walks.removeFirst();
-      return true;
-    }
-    Message message = entry.getValue();
-    GrantedSubscription granted = walk.granted();
+  /** Sends a retained message, or leaves it out; false if the client takes no more for now. */
+  boolean writeRetained(GrantedSubscription granted, String topic, Message message) {
     int[] identifiers = granted.identifier() == 0 ? new int[0] : new int[] {granted.identifier()};
     int qos = Math.min(MessageMapping.qos(message), granted.options().qos());
-    Route route = Route.of(entry.getKey(), qos, true, identifiers);
-    if (!peer.access().takes(entry.getKey())) {
-      // The session has it from a connection that was permitted more.
-      walk.sent();
-      return true;
-    }
+    Route route = Route.of(topic, qos, true, identifiers);
     // [MQTT-3.8.3-3]
     boolean local = granted.options().noLocal() && isLocal(message);
     boolean expired = MessageMapping.expired(message, System.currentTimeMillis());
-    if (!local && !expired && writer.fits(route, qos, message)) {
-      if (qos == 0) {
-        writer.write(route, 0, 0, message);
-      } else if (outgoingPublishes.isFull()) {
-        return false;
-      } else {
-        outgoingPublishes.send(qos, new Delivery(route, null, null, 0, message));
-      }
+    if (local || expired || !peer.access().takes(topic) || !writer.fits(route, qos, message)) {
+      return true;
     }
-    walk.sent();
+    if (qos == 0) {
+      writer.write(route, 0, 0, message);
+    } else if (outgoingPublishes.isFull()) {
+      return false;
+    } else {
+      outgoingPublishes.send(qos, new Delivery(route, null, null, 0, message));
+    }
     return true;
   }
 
@@ -214,10 +262,8 @@ final class DeliveryFlow {
 
   /** A message from the engine, under its lock; false if the client does not take it now. */
   boolean write(SessionFeed feed, Cursor cursor, long offset, boolean settled, Message message) {
-    InFlight.Place place = null;
     if (session.window.hasUnbound()) {
-      place = InFlight.Place.of(cursor, offset);
-      InFlight again = session.window.rebind(place);
+      InFlight again = session.window.rebind(InFlight.Place.of(cursor, offset));
       if (again != null) {
         outgoingPublishes.rebound(again, feed, cursor.id(), message);
         if (again.settled && !settled) {
@@ -230,20 +276,29 @@ final class DeliveryFlow {
       // [MQTT-4.6.0-5]: what is behind them waits for them.
       return false;
     }
+    if (feed == set && retained.goesFirst(cursor, offset)) {
+      return false;
+    }
+    boolean taken = writeNew(feed, cursor, offset, settled, message);
+    if (taken && feed == set) {
+      retained.written(cursor, offset);
+    }
+    return taken;
+  }
+
+  private boolean writeNew(
+      SessionFeed feed, Cursor cursor, long offset, boolean settled, Message message) {
     Route route = feed.route(cursor);
     int qos = settled ? 0 : Math.min(MessageMapping.qos(message), route.qos());
-    if (!route.permitted()) {
-      peer.services().stats().countDeliveryNotPermitted();
-    }
     boolean sends =
-        route.permitted()
+        (route.permitted() || peer.access().takes(route.topic()))
             && !(route.noLocal() && isLocal(message))
             && writer.fits(route, qos, message);
     if (sends && qos > 0) {
       if (outgoingPublishes.isFull()) {
         return false;
       }
-      place = place == null ? InFlight.Place.of(cursor, offset) : place;
+      InFlight.Place place = InFlight.Place.of(cursor, offset);
       outgoingPublishes.send(qos, new Delivery(route, feed, place, cursor.id(), message));
       return true;
     }
@@ -274,9 +329,8 @@ final class DeliveryFlow {
   void closed() {
     ended = true;
     outgoingPublishes.closed();
-    for (GrantedSubscription granted : session.subscriptions.values()) {
-      peer.hub().systemTopics().forget(granted.filter());
-    }
+    retained.closed();
+    session.subscriptions.all().forEach(peer.hub().systemTopics()::forget);
     SessionFeed own = set;
     if (own != null) {
       scheduler.remove(own);

@@ -1,7 +1,7 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.spi.Logger;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ChannelExecutor;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
@@ -9,6 +9,7 @@ import io.blipmq.gateway.connection.InboundBuffer;
 import io.blipmq.gateway.connection.LingeringClose;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
+import io.blipmq.gateway.connection.Principal;
 import io.blipmq.gateway.connection.PublishedTopics;
 import io.blipmq.gateway.connection.ReadGate;
 import io.blipmq.gateway.connection.ShutdownEvent;
@@ -20,8 +21,10 @@ import io.blipmq.gateway.mqtt.packet.ReasonCode;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import java.io.IOException;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,8 +32,6 @@ import org.jspecify.annotations.Nullable;
  * here closes this connection and no other.
  */
 final class MqttConnection extends ChannelInboundHandlerAdapter {
-  private static final Logger LOG = Logger.of(MqttConnection.class);
-
   /** CONNECT has five fields of up to 64 KiB each, and properties. */
   private static final int MAX_CONNECT_BYTES = 512 << 10;
 
@@ -42,6 +43,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter {
 
   private @Nullable State state;
   private ClientPacket.@Nullable Connect connect;
+  private @Nullable Future<?> login;
   private @Nullable ConnectAdmission connectAdmission;
   private @Nullable OpenSession open;
   private @Nullable KeepAlive keepAlive;
@@ -123,7 +125,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter {
       } catch (MalformedPacketException e) {
         fail(e.reasonCode(), e.text());
       } catch (BlipException e) {
-        fail(Reasons.ofPublish(e.code()), String.valueOf(e.getMessage()));
+        fail(Reasons.ofPublish(e.code()), e);
       }
     }
     if (closing && state != null) {
@@ -202,11 +204,37 @@ final class MqttConnection extends ChannelInboundHandlerAdapter {
   private void connect(ClientPacket.Connect opening) {
     State current = Objects.requireNonNull(state);
     connect = opening;
-    ConnectAdmission admitted = ConnectAdmission.of(opening, services, mqttContext.sessions());
-    connectAdmission = admitted;
-    services.introduced(current.ctx(), "mqtt", admitted.access().principal(), admitted.clientId());
-    current.reader().maxBytes(maxPacketBytes());
-    mqttContext.sessions().seek(this, admitted.clientId(), admitted.access());
+    CompletableFuture<Optional<Principal>> checked =
+        ConnectAdmission.logIn(opening, services, ClientConnection.of(current.ctx().channel()));
+    if (checked.isDone()) {
+      admit(checked);
+    } else {
+      login = checked;
+      var ignored =
+          checked.whenComplete((who, failure) -> current.executor().execute(() -> admit(checked)));
+    }
+  }
+
+  /** The login has been checked. */
+  private void admit(CompletableFuture<Optional<Principal>> checked) {
+    State current = state;
+    login = null;
+    if (current == null || closing) {
+      return;
+    }
+    try {
+      var admitted =
+          ConnectAdmission.of(Objects.requireNonNull(connect), checked, services, mqttContext);
+      connectAdmission = admitted;
+      services.introduced(
+          current.ctx(), "mqtt", admitted.access().principal(), admitted.clientId());
+      current.reader().maxBytes(maxPacketBytes());
+      mqttContext.sessions().seek(this, admitted.clientId(), admitted.access());
+    } catch (MalformedPacketException e) {
+      fail(e.reasonCode(), e.text());
+    } catch (BlipException e) {
+      fail(Reasons.ofPublish(e.code()), e);
+    }
   }
 
   private int maxPacketBytes() {
@@ -256,7 +284,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter {
     try {
       open(current, admitted, existing);
     } catch (BlipException e) {
-      fail(Reasons.ofConnect(e.code()), String.valueOf(e.getMessage()));
+      fail(Reasons.ofConnect(e.code()), e);
       return;
     }
     keepAlive =
@@ -279,6 +307,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter {
       mqttContext.wills().sessionBegun(admitted.clientId());
     } else {
       session.expirySeconds = admitted.expirySeconds();
+      session.resumed = true;
       mqttContext.wills().remove(admitted.clientId());
     }
     Peer peer =
@@ -288,6 +317,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter {
             services,
             current.executor(),
             current.outbound(),
+            ClientConnection.of(current.ctx().channel()),
             current.gate(),
             current.mailbox(),
             new PublishedTopics(current.ctx().channel(), services),
@@ -315,10 +345,9 @@ final class MqttConnection extends ChannelInboundHandlerAdapter {
   void takenOver() {
     State current = state;
     if (current != null) {
-      current
-          .executor()
-          .execute(
-              () -> leave(ReasonCode.SESSION_TAKEN_OVER, "another connection has the session"));
+      Runnable leave =
+          () -> leave(ReasonCode.SESSION_TAKEN_OVER, "another connection has the session");
+      current.executor().execute(() -> Takeover.begin(current.ctx().channel(), leave));
     }
   }
 
@@ -348,8 +377,16 @@ final class MqttConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     services.stats().countProtocolError();
-    LOG.debug("event=protocol_error peer={} reason=\"{}\"", current.ctx().channel(), text);
     leave(reason, text);
+  }
+
+  /** The same for an error of the engine. */
+  void fail(int reason, BlipException error) {
+    String text = String.valueOf(error.getMessage());
+    if (state != null && !closing) {
+      ClientConnection.of(state.ctx().channel()).closing(Cause.of(error.code()), text);
+    }
+    fail(reason, text);
   }
 
   /** Tells the client a reason, if its version has a way to, and closes. */
@@ -358,6 +395,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter {
     if (current == null || closing) {
       return;
     }
+    ClientConnection.of(current.ctx().channel()).closing(Reasons.cause(reason), text);
     if (open != null) {
       open.answerPings();
     }
@@ -394,9 +432,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    if (!(cause instanceof IOException)) {
-      LOG.warn("event=connection_failed peer={}", ctx.channel(), cause);
-    }
+    ClientConnection.of(ctx.channel()).failing(cause);
     close();
   }
 
@@ -418,6 +454,9 @@ final class MqttConnection extends ChannelInboundHandlerAdapter {
     }
     state = null;
     closing = true;
+    if (login != null) {
+      login.cancel(false);
+    }
     if (keepAlive != null) {
       keepAlive.stop();
     }

@@ -6,6 +6,7 @@ import io.blipmq.gateway.connection.MqttConfig;
 /** What all MQTT connections of a gateway share. Any thread. */
 record MqttContext(
     GatewayServices services,
+    MqttConfig config,
     SessionStore store,
     Sessions sessions,
     SharedGroups shares,
@@ -20,10 +21,11 @@ record MqttContext(
             services.broker().table(RetainedMessages.TABLE), systemTopics.values());
     Wills wills = new Wills(services, retainedMessages);
     SessionStore store = new SessionStore(services.broker());
-    SharedGroups groups = new SharedGroups(services.broker());
+    SharedGroups groups = new SharedGroups(services.broker(), services.stats().incidents());
     Sessions sessions = new Sessions(services, config, store, groups, wills);
     MqttContext mqttContext =
-        new MqttContext(services, store, sessions, groups, retainedMessages, wills, systemTopics);
+        new MqttContext(
+            services, config, store, sessions, groups, retainedMessages, wills, systemTopics);
     // Sessions that have ended meanwhile look for theirs.
     wills.recover(config.willGrace());
     sessions.recover();

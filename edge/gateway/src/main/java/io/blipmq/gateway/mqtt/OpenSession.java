@@ -1,5 +1,6 @@
 package io.blipmq.gateway.mqtt;
 
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import io.blipmq.gateway.mqtt.packet.MalformedPacketException;
@@ -41,7 +42,14 @@ final class OpenSession {
     peer.hub().store().put(session, 0);
     deliveries.attach();
     ClientPacket.Will will = connect.will();
-    if (will != null) {
+    if (will != null && Wills.isDropped(will)) {
+      peer.client()
+          .dropped(
+              Cause.NOT_PERMITTED,
+              "the will on "
+                  + will.message().topic()
+                  + " is ignored: only the broker publishes there");
+    } else if (will != null) {
       peer.hub().wills().put(session, will.message(), peer.access().principal());
       session.will = will.message();
     }

@@ -123,6 +123,7 @@ final class OutgoingPublishes {
     switch (type) {
       case PacketDescriptor.PUBACK -> {
         if (one != null && one.state == InFlight.State.SENT) {
+          rejectIfError(one, reason);
           finish(one);
         }
       }
@@ -140,6 +141,7 @@ final class OutgoingPublishes {
     if (ReasonCode.isError(reason)) {
       // [MQTT-4.3.3-4]: the exchange is over, whether there was one or not.
       if (one != null && one.state == InFlight.State.SENT) {
+        rejectIfError(one, reason);
         finish(one);
       }
     } else if (one == null || one.state == InFlight.State.DONE) {
@@ -154,6 +156,22 @@ final class OutgoingPublishes {
         settle(one);
         release(one, ReasonCode.SUCCESS);
       }
+    }
+  }
+
+  /** A job that a member refuses goes to no other member [MQTT-4.8.2-6]: it is a dead letter. */
+  private void rejectIfError(InFlight one, int reason) {
+    SessionFeed feed = one.feed;
+    InFlight.Place place = one.place;
+    if (ReasonCode.isError(reason)
+        && feed != null
+        && feed.shared() != null
+        && place != null
+        && !one.settled) {
+      String why =
+          "MQTT client %s answered with reason code 0x%02X".formatted(session.clientId, reason);
+      // What the group has taken back meanwhile is not in flight, and cannot be rejected.
+      one.settled = feed.consumer().reject(one.cursor, place.offset(), place.offset(), why) == 0;
     }
   }
 

@@ -2,6 +2,7 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.ChannelExecutor;
+import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
@@ -17,6 +18,7 @@ record Peer(
     GatewayServices services,
     ChannelExecutor executor,
     OutboundBuffer outbound,
+    ClientConnection client,
     ReadGate gate,
     Mailbox mailbox,
     PublishedTopics published,
@@ -30,13 +32,15 @@ record Peer(
    * @param maximumPacketSize the largest packet that it takes
    * @param topicAliasMaximum how many aliases it takes
    * @param problemInformation whether it wants reason strings with any packet
+   * @param bridge whether it wants no echo of its own messages, and RETAIN as it was published
    */
   record Terms(
       int version,
       int receiveMaximum,
       long maximumPacketSize,
       int topicAliasMaximum,
-      boolean problemInformation) {
+      boolean problemInformation,
+      boolean bridge) {
     /** The longest packet around a reason string, without the text. */
     private static final int AROUND_REASON_BYTES = 16;
 

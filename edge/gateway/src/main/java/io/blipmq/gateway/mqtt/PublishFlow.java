@@ -5,7 +5,6 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
-import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
@@ -33,8 +32,6 @@ import org.jspecify.annotations.Nullable;
  * another broker on the same journal too, has the same number, and the engine stores it once.
  */
 final class PublishFlow {
-  private static final Logger LOG = Logger.of(PublishFlow.class);
-
   /** Publishes of QoS 1 and 2 that a client may have under way; the engine tells 256 apart. */
   static final int RECEIVE_MAXIMUM = 200;
 
@@ -51,6 +48,9 @@ final class PublishFlow {
 
   /** When the packets that are being read came; 0 until somebody asks. */
   private long readMillis;
+
+  /** Of the packets that are being read. */
+  private long payloadBytes;
 
   private long lastSequence;
 
@@ -70,6 +70,7 @@ final class PublishFlow {
   void publish(ClientPacket.Publish publish) {
     String topic = topic(publish);
     int qos = publish.qos();
+    payloadBytes += publish.payload().length;
     if (qos > 0 && peer.five() && unconfirmed + received >= RECEIVE_MAXIMUM) {
       Session.Incoming known = qos == 2 ? session.incoming.get(publish.packetId()) : null;
       if (known == null || known.receiver != producer) {
@@ -141,7 +142,7 @@ final class PublishFlow {
     try {
       BrokerTopic target = peer.published().topic(topic, peer.access());
       // A retained one may meet a subscription that there is not yet.
-      boolean noLocal = publish.retain() || hasNoLocal();
+      boolean noLocal = publish.retain() || session.subscriptions.anyNoLocal();
       Message message =
           MessageMapping.message(publish, noLocal ? session.pseudonym : null, readMillis());
       Partition partition = target.partition(message, Routing.byKey());
@@ -154,8 +155,8 @@ final class PublishFlow {
       if (incoming != null) {
         peer.hub().store().put(session, publish.packetId(), incoming);
       }
-      PublishListener listener =
-          publish.retain() ? peer.hub().retained().keep(topic, message, answer) : answer;
+      boolean kept = publish.retain() && peer.services().broker().sizeLimit().allows(message);
+      PublishListener listener = kept ? peer.hub().retained().keep(topic, message, answer) : answer;
       answers.publish(partition, publication(message, incoming), answer, listener);
     } catch (BlipException e) {
       answers.refuse(new Answer(publish, topic, false), e);
@@ -174,6 +175,8 @@ final class PublishFlow {
   void packetsRead() {
     readMillis = 0;
     publishGathered();
+    peer.hub().systemTopics().countReceived(payloadBytes);
+    payloadBytes = 0;
   }
 
   /** Publishes what has been gathered: before anything else happens, and when all is read. */
@@ -195,15 +198,6 @@ final class PublishFlow {
         incoming == null || !session.lasting ? 0 : incoming.producer,
         incoming == null ? 0 : incoming.sequence,
         Routing.byKey());
-  }
-
-  private boolean hasNoLocal() {
-    for (GrantedSubscription granted : session.subscriptions.values()) {
-      if (granted.options().noLocal()) {
-        return true;
-      }
-    }
-    return false;
   }
 
   /** [MQTT-3.3.2-8] to [MQTT-3.3.2-12]. */
@@ -260,6 +254,11 @@ final class PublishFlow {
     }
 
     @Override
+    protected boolean tellsClient() {
+      return qos > 0 && (peer.five() || refusal() != ErrorCode.NOT_PERMITTED);
+    }
+
+    @Override
     protected void write() {
       unconfirmed -= qos == 1 ? 1 : 0;
       ErrorCode refusal = refusal();
@@ -271,7 +270,6 @@ final class PublishFlow {
       if (qos == 0) {
         if (refusal != null) {
           peer.services().stats().countRefusedUnanswered();
-          LOG.debug("event=publish_refused client={} reason=\"{}\"", session.clientId, text());
         }
         return;
       }
@@ -279,7 +277,7 @@ final class PublishFlow {
       int reason = refusal == null ? accepted : Reasons.ofPublish(refusal);
       if (refusal != null && !peer.five() && refusal != ErrorCode.NOT_PERMITTED) {
         // It can't be told; sent again on another connection, it may be taken [MQTT-3.3.5-2].
-        peer.connection().fail(reason, text());
+        peer.connection().fail(reason, BlipException.of(refusal, text()));
         return;
       }
       if (refusal != null && incoming != null && peer.five()) {
@@ -351,9 +349,7 @@ final class PublishFlow {
     public void failed(BlipException reason) {
       // Without PUBCOMP the client sends PUBREL again, on another connection.
       peer.executor()
-          .execute(() ->
-              peer.connection()
-                  .fail(Reasons.ofPublish(reason.code()), String.valueOf(reason.getMessage())));
+          .execute(() -> peer.connection().fail(Reasons.ofPublish(reason.code()), reason));
     }
 
     @Override

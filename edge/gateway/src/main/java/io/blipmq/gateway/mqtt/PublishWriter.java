@@ -1,6 +1,7 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.Message;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.mqtt.packet.MqttPublishEncoder;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import java.nio.ByteBuffer;
@@ -21,6 +22,7 @@ final class PublishWriter {
   private final Map<String, Integer> aliases = new HashMap<>(0);
   private final int mostAliases;
   private final boolean limited;
+  private long payloadBytes;
 
   PublishWriter(Peer peer) {
     this.peer = peer;
@@ -34,8 +36,16 @@ final class PublishWriter {
       return true;
     }
     begin(route, message);
-    return encoder.bytes(route.utf8().length, qos, message.size())
-        <= peer.terms().maximumPacketSize();
+    long bytes = encoder.bytes(route.utf8().length, qos, message.size());
+    long max = peer.terms().maximumPacketSize();
+    if (bytes > max) {
+      peer.client()
+          .dropped(
+              Cause.TOO_LARGE,
+              "a message of %s needs a packet of %d bytes, and this subscriber takes at most %d"
+                  .formatted(route.topic(), bytes, max));
+    }
+    return bytes <= max;
   }
 
   /**
@@ -55,6 +65,13 @@ final class PublishWriter {
         encoder.encode(
             peer.outbound().buffer(), flags | (retain ? 1 : 0), topic, packetId, message.size());
     message.readPayload(payload::put);
+    payloadBytes += message.size();
+  }
+
+  /** Adds what has been written since the last call to the broker's figures. */
+  void count() {
+    peer.hub().systemTopics().countSent(payloadBytes);
+    payloadBytes = 0;
   }
 
   private void begin(Route route, Message message) {
@@ -66,7 +83,7 @@ final class PublishWriter {
   }
 
   /** The first packet with an alias has the topic as well; those behind it only the alias. */
-  private byte[] alias(Route route, int qos, int payloadBytes) {
+  private byte[] alias(Route route, int qos, int size) {
     Integer known = aliases.get(route.topic());
     if (known != null) {
       encoder.alias(known);
@@ -75,7 +92,7 @@ final class PublishWriter {
     if (aliases.size() < mostAliases) {
       int alias = aliases.size() + 1;
       encoder.alias(alias);
-      long bytes = encoder.bytes(route.utf8().length, qos, payloadBytes);
+      long bytes = encoder.bytes(route.utf8().length, qos, size);
       if (bytes <= peer.terms().maximumPacketSize()) {
         aliases.put(route.topic(), alias);
       } else {

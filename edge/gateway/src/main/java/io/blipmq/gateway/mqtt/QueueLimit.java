@@ -9,6 +9,7 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.timer.Timeout;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayStats;
 import java.time.Duration;
 import java.util.HashMap;
@@ -108,10 +109,14 @@ final class QueueLimit extends Timeout {
       }
     }
     stats.countQueueDropped(dropped);
-    LOG.info(
-        "event=queue_limited pattern=\"{}\" name=\"{}\" dropped={}",
-        queue.pattern(),
-        queue.name(),
-        dropped);
+    stats
+        .incidents()
+        .dropped(
+            Cause.QUEUE_FULL,
+            queue.pattern().isEmpty()
+                ? queue.name()
+                : GrantedSubscription.filter(queue.name(), queue.pattern()),
+            "the %d oldest waiting messages; mqtt.max_queued_messages is %d"
+                .formatted(dropped, most));
   }
 }

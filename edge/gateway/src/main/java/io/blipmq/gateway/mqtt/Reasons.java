@@ -1,6 +1,7 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.ErrorCode;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.mqtt.packet.ReasonCode;
 
 /** The reason codes of version 5 for the engine's errors. */
@@ -23,6 +24,28 @@ final class Reasons {
           SHUTTING_DOWN,
           DISCONNECTED ->
           ReasonCode.IMPLEMENTATION_SPECIFIC_ERROR;
+    };
+  }
+
+  /** What the log calls the reason in CONNACK or DISCONNECT. */
+  static Cause cause(int reason) {
+    return switch (reason) {
+      case ReasonCode.SERVER_SHUTTING_DOWN, ReasonCode.SERVER_UNAVAILABLE -> Cause.SHUTDOWN;
+      case ReasonCode.SESSION_TAKEN_OVER -> Cause.TAKEN_OVER;
+      case ReasonCode.ADMINISTRATIVE_ACTION -> Cause.ADMINISTRATOR;
+      case ReasonCode.KEEP_ALIVE_TIMEOUT -> Cause.KEEP_ALIVE;
+      case ReasonCode.PACKET_TOO_LARGE -> Cause.TOO_LARGE;
+      case ReasonCode.SERVER_BUSY, ReasonCode.QUOTA_EXCEEDED -> Cause.QUEUE_FULL;
+      case ReasonCode.NOT_AUTHORIZED,
+          ReasonCode.BAD_USER_NAME_OR_PASSWORD,
+          ReasonCode.BAD_AUTHENTICATION_METHOD ->
+          Cause.BAD_LOGIN;
+      case ReasonCode.CLIENT_IDENTIFIER_NOT_VALID,
+          ReasonCode.TOPIC_NAME_INVALID,
+          ReasonCode.TOPIC_FILTER_INVALID ->
+          Cause.INVALID_REQUEST;
+      case ReasonCode.UNSPECIFIED_ERROR -> Cause.STORAGE_FAILED;
+      default -> Cause.PROTOCOL_ERROR;
     };
   }
 

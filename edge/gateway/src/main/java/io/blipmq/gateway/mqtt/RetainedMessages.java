@@ -7,19 +7,22 @@ import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.table.Table;
+import io.blipmq.core.table.Tables;
 import io.blipmq.core.topic.PublishListener;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.Set;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /** The retained message of each topic that has one. Any thread. */
 final class RetainedMessages {
-  static final String TABLE = "mqtt/retained";
+  static final String TABLE = Tables.RETAINED;
 
   /** Stands for no message. */
   private static final Message NONE = Message.of("");
@@ -31,6 +34,25 @@ final class RetainedMessages {
    * it, which may be refused. Guarded by this.
    */
   private final Map<String, List<Message>> unconfirmed = new HashMap<>();
+
+  /** Where topics have their last confirmed message; not known from before a restart. Likewise. */
+  private final Map<String, Place> places = new HashMap<>();
+
+  /** Who waits for the next answer to a publish, by topic. Likewise. */
+  private final Map<String, Set<Runnable>> waiting = new HashMap<>();
+
+  private record Place(int partition, long offset) {
+    static final Place UNKNOWN = new Place(0, -1);
+  }
+
+  /**
+   * What a topic retains.
+   *
+   * @param confirmed the last message that is confirmed; null if there is none
+   * @param offset where the topic has it; negative if that is not known
+   * @param changing whether newer ones are under way
+   */
+  record Value(@Nullable Message confirmed, int partition, long offset, boolean changing) {}
 
   /** What the broker says of itself is not kept. */
   private final Map<String, Message> ownTopics;
@@ -63,12 +85,45 @@ final class RetainedMessages {
     return new Kept(topic, message, listener);
   }
 
-  private synchronized void confirmed(String topic, Message message) {
+  private synchronized void confirmed(String topic, Message message, Place place) {
     List<Message> candidates = unconfirmed.get(topic);
     int index = candidates == null ? -1 : candidates.indexOf(message);
     if (candidates != null && index > 0) {
       candidates.subList(0, index).clear();
       forgetIfSettled(topic, candidates);
+      places.compute(topic, (key, before) -> message.size() == 0 ? null : place);
+    }
+    answered(topic);
+  }
+
+  private void answered(String topic) {
+    Set<Runnable> due = waiting.remove(topic);
+    if (due != null) {
+      due.forEach(Runnable::run);
+    }
+  }
+
+  /** What a topic retains now. */
+  synchronized Value value(String topic) {
+    if (topic.startsWith("$")) {
+      return new Value(ownTopics.get(topic), 0, -1, false);
+    }
+    List<Message> candidates = unconfirmed.get(topic);
+    Message message = candidates == null ? table.get(topic) : candidates.getFirst();
+    Place place = places.getOrDefault(topic, Place.UNKNOWN);
+    return new Value(
+        message == null || message.size() == 0 ? null : message,
+        place.partition(),
+        place.offset(),
+        candidates != null);
+  }
+
+  /** Runs something, which must only post, once a value that is changing may have changed. */
+  synchronized void afterNextAnswer(String topic, Value seen, Runnable then) {
+    if (value(topic).equals(seen)) {
+      waiting.computeIfAbsent(topic, key -> new HashSet<>()).add(then);
+    } else {
+      then.run();
     }
   }
 
@@ -85,6 +140,7 @@ final class RetainedMessages {
     } else {
       table.putBack(topic, candidates.getLast(), refusal);
     }
+    answered(topic);
   }
 
   private void forgetIfSettled(String topic, List<Message> candidates) {
@@ -107,7 +163,8 @@ final class RetainedMessages {
 
     @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
-      RetainedMessages.this.confirmed(topic, message);
+      RetainedMessages.this.confirmed(
+          topic, message, new Place(Math.max(0, partition), firstOffset));
       listener.confirmed(partition, firstOffset, count, durability);
     }
 
@@ -139,8 +196,23 @@ final class RetainedMessages {
     return table.entries().size();
   }
 
-  /** What a filter matches, as it is when it is come to. */
-  Iterator<Map.Entry<String, Message>> matching(String filter) {
+  /** The topics that a filter matches and that retain a message when their turn comes. */
+  Iterator<String> topics(String filter) {
+    Iterator<Map.Entry<String, Message>> entries = matching(filter);
+    return new Iterator<>() {
+      @Override
+      public boolean hasNext() {
+        return entries.hasNext();
+      }
+
+      @Override
+      public String next() {
+        return entries.next().getKey();
+      }
+    };
+  }
+
+  private Iterator<Map.Entry<String, Message>> matching(String filter) {
     if (filter.startsWith("$")) {
       return new Matching(filter, ownTopics.entrySet().iterator());
     }
@@ -178,7 +250,9 @@ final class RetainedMessages {
     }
     // If its publish is refused yet, the one before does not come back.
     unconfirmed.remove(topic);
+    places.remove(topic);
     table.remove(topic, stored);
+    answered(topic);
     return true;
   }
 

@@ -1,13 +1,10 @@
 package io.blipmq.gateway.mqtt;
 
-import io.blipmq.api.TopicName;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.gateway.connection.Principal;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +29,7 @@ final class Session {
   String pseudonym = "";
 
   long expirySeconds;
-  final Map<String, GrantedSubscription> subscriptions = new LinkedHashMap<>(4);
+  final GrantedSubscriptions subscriptions = new GrantedSubscriptions();
   final PacketIdentifiers window = new PacketIdentifiers();
 
   /** QoS 2 from the client, by packet identifier, until PUBREL. */
@@ -40,6 +37,9 @@ final class Session {
 
   /** Retained messages that are still to be sent, for one new subscription after the other. */
   final ArrayDeque<RetainedWalk> walks = new ArrayDeque<>(0);
+
+  /** Whether it has had a connection before this one, and so may have a backlog. */
+  boolean resumed;
 
   /** Ends it; null while it is connected, or never ends. */
   @Nullable Timeout expiry;
@@ -57,10 +57,16 @@ final class Session {
    * How messages of a topic go out: by one group, or by all filters that match.
    *
    * @param permitted whether the client that has the session now may have them
-   * @param five whether it speaks version 5: to others, what is delivered is never RETAIN
+   * @param retainsAsPublished whether it knows that option: to others, what is delivered is never
+   *     RETAIN
    */
-  Route route(String topic, @Nullable GrantedSubscription shared, boolean permitted, boolean five) {
-    List<GrantedSubscription> matching = shared == null ? matching(topic) : List.of(shared);
+  Route route(
+      String topic,
+      @Nullable GrantedSubscription shared,
+      boolean permitted,
+      boolean retainsAsPublished) {
+    List<GrantedSubscription> matching =
+        shared == null ? subscriptions.matching(topic) : List.of(shared);
     int qos = 0;
     boolean noLocal = !matching.isEmpty();
     boolean retainAsPublished = false;
@@ -68,7 +74,7 @@ final class Session {
       ClientPacket.Filter options = granted.options();
       qos = Math.max(qos, options.qos());
       noLocal &= options.noLocal();
-      retainAsPublished |= five && options.retainAsPublished();
+      retainAsPublished |= retainsAsPublished && options.retainAsPublished();
     }
     return Route.of(
         topic,
@@ -84,17 +90,6 @@ final class Session {
         .filter(one -> one > 0)
         .sorted()
         .toArray();
-  }
-
-  /** Its own subscriptions that match a topic. */
-  List<GrantedSubscription> matching(String topic) {
-    List<GrantedSubscription> matching = new ArrayList<>(1);
-    for (GrantedSubscription granted : subscriptions.values()) {
-      if (!granted.shared() && TopicName.matches(granted.filter(), topic)) {
-        matching.add(granted);
-      }
-    }
-    return matching;
   }
 
   /** The producer and sequence that a QoS 2 publish has in the engine, whoever sends it again. */

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 final class SessionFeed extends Feed {
   private static final int FEWEST_ROUTES = 4;
 
+  /** Topics come and go, so the routes are forgotten when there are so many. */
+  private static final int MAX_ROUTES = 4_096;
+
   private final DeliveryFlow flow;
 
   /** The group's subscription; null for the set of filters. */
@@ -83,7 +86,7 @@ final class SessionFeed extends Feed {
 
   Route route(Cursor cursor) {
     IntObjectHashMap<Route> known = routes;
-    if (known == null) {
+    if (known == null || known.size() > MAX_ROUTES) {
       known = new IntObjectHashMap<>(FEWEST_ROUTES);
       routes = known;
     }

@@ -58,8 +58,8 @@ final class SessionStore {
   /** The session has ended; the listener learns when no restart can bring it back. */
   void remove(Session session, MessageLog.AppendListener stored) {
     String id = session.clientId;
-    for (String filter : session.subscriptions.keySet()) {
-      subscriptions.remove(TableKeys.of(id, filter), Table.NOBODY);
+    for (GrantedSubscription granted : session.subscriptions.all()) {
+      subscriptions.remove(TableKeys.of(id, granted.filter()), Table.NOBODY);
     }
     session.incoming.keySet().forEach(packetId -> forget(incoming, id, packetId));
     session.window.inOrder().forEach(one -> forget(outgoing, id, one.packetId));
@@ -141,7 +141,7 @@ final class SessionStore {
           Found owner = found.get(TableKeys.clientId(key));
           if (owner != null) {
             String filter = TableKeys.part(key);
-            owner.session().subscriptions.put(filter, GrantedSubscription.of(filter, value));
+            owner.session().subscriptions.put(GrantedSubscription.of(filter, value));
           }
         });
     incoming

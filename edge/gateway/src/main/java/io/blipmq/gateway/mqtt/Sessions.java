@@ -4,17 +4,24 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
+import io.blipmq.core.explain.Amounts;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.connection.MqttConfig;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -49,7 +56,10 @@ final class Sessions {
     String belongsTo = "";
 
     @Nullable MqttConnection owner;
-    @Nullable MqttConnection waiting;
+
+    /** Each gets the session in its turn, so that what it has sent ahead is handled. */
+    final ArrayDeque<MqttConnection> waiting = new ArrayDeque<>(0);
+
     @Nullable Session session;
   }
 
@@ -72,27 +82,44 @@ final class Sessions {
   /** Takes over what the tables have: clients that were there are gone since now. */
   synchronized void recover() {
     long now = Instant.now().toEpochMilli();
-    for (SessionStore.Found found : store.load()) {
+    List<SessionStore.Found> all = store.load();
+    for (SessionStore.Found found : all) {
       Session session = found.session();
       Slot slot = new Slot();
       slot.session = session;
-      boolean known = authenticator.named(session.owner).isPresent();
+      boolean known = authenticator.named(session.owner, session.clientId).isPresent();
       slot.belongsTo = known ? session.owner : "";
       slots.put(session.clientId, slot);
       kept(1);
       session.expirySeconds = atMost(session.expirySeconds);
-      session.subscriptions.values().stream()
+      session.subscriptions.all().stream()
           .filter(GrantedSubscription::shared)
-          .forEach(groups::recover);
+          .forEach(shared -> groups.recover(session, shared));
       long since = found.sinceMillis() == 0 ? now : found.sinceMillis();
       store.put(session, since);
       expireLater(slot, session, Math.max(0, now - since));
     }
+    // Only now is it known which groups have other members.
+    all.forEach(found -> suspend(found.session()));
   }
 
-  /** How many there are, those without a connection included. */
-  synchronized int count() {
-    return slots.size();
+  /**
+   * How many sessions there are.
+   *
+   * @param all those without a connection included
+   * @param subscriptions of all of them
+   */
+  record Counts(int all, int disconnected, long subscriptions) {}
+
+  /** A session that is subscribing may be counted as it was a moment ago. */
+  synchronized Counts count() {
+    int disconnected = 0;
+    long subscriptions = 0;
+    for (Slot slot : slots.values()) {
+      disconnected += slot.owner == null ? 1 : 0;
+      subscriptions += slot.session == null ? 0 : slot.session.subscriptions.size();
+    }
+    return new Counts(slots.size(), disconnected, subscriptions);
   }
 
   /** For how long a session may outlive its connection, if it is asked to for so long. */
@@ -133,11 +160,10 @@ final class Sessions {
       handOver(slot, newcomer);
       return;
     }
-    if (slot.waiting != null) {
-      slot.waiting.takenOver();
+    slot.waiting.addLast(newcomer);
+    if (slot.waiting.size() == 1) {
+      owner.takenOver();
     }
-    slot.waiting = newcomer;
-    owner.takenOver();
   }
 
   private void handOver(Slot slot, MqttConnection newcomer) {
@@ -148,6 +174,9 @@ final class Sessions {
       session.expiry = null;
     }
     newcomer.granted(session);
+    if (!slot.waiting.isEmpty()) {
+      newcomer.takenOver();
+    }
   }
 
   /**
@@ -186,9 +215,7 @@ final class Sessions {
     if (slot == null) {
       return;
     }
-    if (slot.waiting == gone) {
-      slot.waiting = null;
-    }
+    slot.waiting.remove(gone);
     if (slot.owner != gone) {
       return;
     }
@@ -202,14 +229,14 @@ final class Sessions {
         LOG.warn("event=session_not_noted client=\"{}\" reason=\"{}\"", clientId, e.getMessage());
       }
     }
-    MqttConnection next = slot.waiting;
+    MqttConnection next = slot.waiting.pollFirst();
     if (next != null) {
-      slot.waiting = null;
       handOver(slot, next);
     } else if (slot.session == null) {
       slots.remove(clientId);
     } else {
       expireLater(slot, slot.session, 0);
+      suspend(slot.session);
     }
   }
 
@@ -218,6 +245,39 @@ final class Sessions {
       end(session);
     } else {
       store.put(session, Instant.now().toEpochMilli());
+    }
+  }
+
+  /**
+   * Lets nothing wait for the QoS 0 subscriptions of a session without a connection: the engine
+   * does not have them until {@link DeliveryFlow#attach}.
+   */
+  private void suspend(Session session) {
+    if (config.queueQos0()) {
+      return;
+    }
+    Set<String> held = broker.filters(session.clientId);
+    List<String> filters = new ArrayList<>();
+    try {
+      for (GrantedSubscription granted : session.subscriptions.all()) {
+        if (granted.options().qos() == 0 && granted.shared()) {
+          groups.leave(session, granted);
+        } else if (granted.options().qos() == 0 && held.contains(granted.filter())) {
+          filters.add(granted.filter());
+        }
+      }
+      if (!filters.isEmpty()) {
+        try (var consumer = Consumers.ofSet(broker, Optional.of(session.clientId), () -> {})) {
+          filters.forEach(filter -> broker.removeFilter(consumer, filter));
+        }
+      }
+    } catch (BlipException.ShuttingDown e) {
+      // The next start does it.
+    } catch (BlipException e) {
+      LOG.warn(
+          "event=session_not_suspended client=\"{}\" reason=\"{}\"",
+          session.clientId,
+          e.getMessage());
     }
   }
 
@@ -239,6 +299,11 @@ final class Sessions {
 
   private synchronized void expired(Slot slot, Session session) {
     if (slot.owner == null && slot.session == session) {
+      long waiting = broker.lag("", session.clientId);
+      if (waiting > 0) {
+        String detail = "its session expired with " + Amounts.count(waiting, "waiting message");
+        stats.incidents().dropped(Cause.CLOSED, session.clientId, detail);
+      }
       end(session);
       slots.remove(session.clientId, slot);
     }
@@ -255,9 +320,9 @@ final class Sessions {
       broker.deleteGroup("", session.clientId);
       removeStored(session);
     }
-    session.subscriptions.values().stream()
+    session.subscriptions.all().stream()
         .filter(GrantedSubscription::shared)
-        .forEach(groups::leave);
+        .forEach(shared -> groups.leave(session, shared));
     wills.sessionEnded(session.clientId);
   }
 

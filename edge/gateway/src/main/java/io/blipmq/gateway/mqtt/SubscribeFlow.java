@@ -3,14 +3,17 @@ package io.blipmq.gateway.mqtt;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import io.blipmq.gateway.mqtt.packet.MalformedPacketException;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import io.blipmq.gateway.mqtt.packet.PacketEncoder;
 import io.blipmq.gateway.mqtt.packet.ReasonCode;
+import io.blipmq.gateway.mqtt.packet.TopicSyntax;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * SUBSCRIBE and UNSUBSCRIBE. On the connection's event loop. Where the session lasts, the answer
@@ -36,16 +39,21 @@ final class SubscribeFlow {
     for (ClientPacket.Filter filter : packet.filters()) {
       int code;
       try {
-        code = grant(new GrantedSubscription(filter, packet.identifier()), reply);
+        code = grant(new GrantedSubscription(options(filter), packet.identifier()), reply);
       } catch (BlipException e) {
-        code = Reasons.ofSubscribe(e.code());
-      }
-      boolean failed = ReasonCode.isError(code);
-      if (failed) {
+        report(e, "a subscription to " + filter.filter());
         reply.stored();
+        code = refusal(e, filter.qos());
       }
-      reply.codes.add(failed ? refusal(code, filter.qos()) : code);
+      reply.codes.add(code);
     }
+  }
+
+  /** A bridge asks with its protocol level for what version 5 has options for. */
+  private ClientPacket.Filter options(ClientPacket.Filter asked) {
+    return peer.terms().bridge() && !TopicSyntax.isShared(asked.filter())
+        ? new ClientPacket.Filter(asked.filter(), asked.qos(), true, true, 0)
+        : asked;
   }
 
   /**
@@ -53,7 +61,8 @@ final class SubscribeFlow {
    * not permitted looks as if it were granted, and for any other reason the connection ends, so
    * that the client tries again.
    */
-  private int refusal(int reason, int qos) {
+  private int refusal(BlipException error, int qos) {
+    int reason = Reasons.ofSubscribe(error.code());
     if (peer.five()) {
       return reason;
     }
@@ -61,39 +70,38 @@ final class SubscribeFlow {
       return ReasonCode.OLD_FAILURE;
     }
     if (reason != ReasonCode.NOT_AUTHORIZED) {
-      peer.connection().fail(reason, "a subscription failed");
+      peer.connection().fail(reason, error);
     }
     return qos;
   }
 
+  private void report(BlipException error, String what) {
+    peer.client().refused(Cause.of(error.code()), what + ": " + error.getMessage());
+  }
+
   private int grant(GrantedSubscription granted, Reply reply) {
-    peer.access().subscribe(granted.pattern());
+    if (granted.shared()) {
+      peer.access().subscribe(granted.pattern());
+    } else {
+      peer.access().subscribeFiltered(granted.pattern());
+    }
     String filter = granted.filter();
-    boolean isNew = !session.subscriptions.containsKey(filter);
+    GrantedSubscription before = session.subscriptions.get(filter);
+    boolean isNew = before == null;
     if (isNew) {
       peer.services().refuseIfFull(session.subscriptions.size());
     }
     peer.services().refuseIfGoingDown();
-    if (granted.shared() && isNew) {
-      peer.hub().shares().join(granted);
-      try {
-        deliveries.share(granted);
-      } catch (BlipException e) {
-        peer.hub().shares().leave(granted);
-        throw e;
-      }
-    } else if (!granted.shared() && isNew) {
-      deliveries.add(filter);
-    }
     if (isNew) {
-      peer.hub().systemTopics().listen(filter);
+      deliveries.add(granted);
+      peer.hub().systemTopics().listen(granted);
     }
-    session.subscriptions.put(filter, granted);
-    deliveries.changed(granted);
+    session.subscriptions.put(granted);
+    deliveries.changed(granted, before);
     peer.hub().store().put(session, granted, reply);
     int handling = granted.options().retainHandling();
     if (!granted.shared() && (handling == 0 || (handling == 1 && isNew))) {
-      reply.walks.add(new RetainedWalk(granted, peer.hub().retained().matching(filter)));
+      deliveries.retained().announce(granted).ifPresent(reply.walks::add);
     }
     return granted.options().qos();
   }
@@ -120,9 +128,9 @@ final class SubscribeFlow {
         continue;
       }
       deliveries.remove(granted);
-      peer.hub().systemTopics().forget(filter);
+      peer.hub().systemTopics().forget(granted);
       if (granted.shared()) {
-        peer.hub().shares().leave(granted);
+        peer.hub().shares().leave(session, granted);
       }
       reply.codes.add(ReasonCode.SUCCESS);
       peer.hub().store().remove(session, filter, reply);
@@ -136,7 +144,7 @@ final class SubscribeFlow {
     final List<Integer> codes = new ArrayList<>(2);
     final List<RetainedWalk> walks = new ArrayList<>(0);
     private final java.util.concurrent.atomic.AtomicInteger missing;
-    private volatile int failure;
+    private volatile @Nullable BlipException failure;
 
     Reply(int type, int packetId, int filters) {
       this.type = type;
@@ -151,7 +159,7 @@ final class SubscribeFlow {
 
     @Override
     public void failed(BlipException reason) {
-      failure = Reasons.ofSubscribe(reason.code());
+      failure = reason;
       stored();
     }
 
@@ -163,11 +171,13 @@ final class SubscribeFlow {
 
     @Override
     protected void read() {
-      if (failure != 0) {
-        codes.replaceAll(code -> refusal(failure, code));
+      BlipException error = failure;
+      if (error != null) {
+        report(error, "a change of subscriptions");
+        codes.replaceAll(code -> refusal(error, code));
       }
       PacketEncoder.codes(peer.outbound().buffer(), peer.version(), type, packetId, codes);
-      deliveries.begin(walks);
+      deliveries.retained().begin(walks);
     }
   }
 }

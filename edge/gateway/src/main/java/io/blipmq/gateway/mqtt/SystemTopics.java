@@ -10,12 +10,15 @@ import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.GatewayStats;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * What the broker says of itself below {@code $SYS}: published every ten seconds while somebody
@@ -25,6 +28,8 @@ final class SystemTopics extends Timeout {
   static final String PREFIX = "$SYS/";
 
   private static final Duration PERIOD = Duration.ofSeconds(10);
+
+  private static final List<Integer> LOAD_MINUTES = List.of(1, 5, 15);
 
   private static final PublishListener NOBODY =
       new PublishListener() {
@@ -38,6 +43,13 @@ final class SystemTopics extends Timeout {
   private final GatewayServices services;
   private final Map<String, Message> values = new ConcurrentSkipListMap<>();
   private final AtomicInteger listeners = new AtomicInteger();
+  private final LongAdder payloadsReceived = new LongAdder();
+  private final LongAdder payloadsSent = new LongAdder();
+
+  /** Counters and their averages as of the last refresh; only one refresh runs at a time. */
+  private final Map<String, Long> totals = new HashMap<>();
+
+  private final Map<String, Double> loads = new HashMap<>();
   private final long startedNanos = System.nanoTime();
   private volatile @org.jspecify.annotations.Nullable MqttContext mqttContext;
 
@@ -56,17 +68,31 @@ final class SystemTopics extends Timeout {
     services.broker().schedule(this, PERIOD);
   }
 
-  /** There is one subscription more that may match. */
-  void listen(String filter) {
-    if (filter.startsWith("$")) {
+  /** A connected client has one subscription more. */
+  void listen(GrantedSubscription granted) {
+    if (granted.pattern().startsWith(PREFIX)) {
       listeners.incrementAndGet();
     }
   }
 
-  /** There is one less. */
-  void forget(String filter) {
-    if (filter.startsWith("$")) {
+  /** A connected client has one subscription less. */
+  void forget(GrantedSubscription granted) {
+    if (granted.pattern().startsWith(PREFIX)) {
       listeners.decrementAndGet();
+    }
+  }
+
+  /** Payloads of so many bytes have come from a client. */
+  void countReceived(long bytes) {
+    if (bytes > 0) {
+      payloadsReceived.add(bytes);
+    }
+  }
+
+  /** Payloads of so many bytes have gone to a client. */
+  void countSent(long bytes) {
+    if (bytes > 0) {
+      payloadsSent.add(bytes);
     }
   }
 
@@ -96,23 +122,55 @@ final class SystemTopics extends Timeout {
       return;
     }
     BrokerStats stats = services.broker().stats();
-    Map<String, Object> facts = new LinkedHashMap<>();
-    facts.put("broker/version", services.serverName());
-    facts.put("broker/uptime", (System.nanoTime() - startedNanos) / 1_000_000_000 + " seconds");
-    facts.put("broker/clients/connected", services.stats().connections());
-    facts.put("broker/clients/total", all.sessions().count());
-    facts.put("broker/messages/received", stats.published());
-    facts.put("broker/messages/sent", stats.delivered());
-    facts.put("broker/messages/inflight", stats.inFlight());
-    facts.put("broker/publish/messages/dropped", stats.dropped());
-    facts.put("broker/retained messages/count", all.retained().count());
-    facts.put("broker/subscriptions/count", stats.subscriptions());
-    facts.put("broker/topics/count", stats.topics());
-    facts.put("broker/bytes/received", services.stats().receivedBytes());
-    facts.put("broker/bytes/sent", services.stats().flushBytes());
-    facts.put("broker/heap/current", stats.memoryBytes());
-    facts.forEach((name, value) ->
-        values.put(
-            PREFIX + name, Message.builder(String.valueOf(value)).qos(QoS.AT_MOST_ONCE).build()));
+    GatewayStats gateway = services.stats();
+    Sessions.Counts sessions = all.sessions().count();
+    int retained = all.retained().count();
+    long stored = retained + services.broker().lag();
+    set("version", services.serverName());
+    set("uptime", (System.nanoTime() - startedNanos) / 1_000_000_000 + " seconds");
+    set("clients/connected", gateway.connections());
+    set("clients/disconnected", sessions.disconnected());
+    set("clients/total", sessions.all());
+    set("subscriptions/count", sessions.subscriptions());
+    set("topics/count", stats.topics());
+    set("retained messages/count", retained);
+    set("messages/stored", stored);
+    set("store/messages/count", stored);
+    set("messages/inflight", stats.inFlight());
+    set("heap/current", stats.memoryBytes());
+    set("publish/bytes/received", payloadsReceived.sum());
+    set("publish/bytes/sent", payloadsSent.sum());
+    count("messages/received", "messages/received", stats.published());
+    count("messages/sent", "messages/sent", stats.delivered());
+    count("publish/messages/received", "publish/received", stats.published());
+    count("publish/messages/sent", "publish/sent", stats.delivered());
+    count("publish/messages/dropped", "publish/dropped", stats.dropped());
+    count("bytes/received", "bytes/received", gateway.receivedBytes());
+    count("bytes/sent", "bytes/sent", gateway.flushBytes());
+    load("connections", gateway.accepted());
+  }
+
+  private void count(String name, String loadName, long total) {
+    set(name, total);
+    load(loadName, total);
+  }
+
+  /** Moving averages of how much a counter grows in a minute. */
+  private void load(String name, long total) {
+    Long before = totals.put(name, total);
+    double perMinute = before == null ? 0 : (total - before) * 60.0 / PERIOD.toSeconds();
+    for (int minutes : LOAD_MINUTES) {
+      String key = "load/" + name + "/" + minutes + "min";
+      double kept = Math.exp(-PERIOD.toSeconds() / (60.0 * minutes));
+      double average = loads.getOrDefault(key, 0.0) * kept + perMinute * (1 - kept);
+      loads.put(key, average);
+      set(key, String.format(Locale.ROOT, "%.2f", average));
+    }
+  }
+
+  private void set(String name, Object value) {
+    values.put(
+        PREFIX + "broker/" + name,
+        Message.builder(String.valueOf(value)).qos(QoS.AT_MOST_ONCE).build());
   }
 }

@@ -4,13 +4,13 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
-import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.connection.Access;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Permissions;
 import io.blipmq.gateway.connection.Principal;
@@ -26,7 +26,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * clients of a broker that was killed have theirs published by the next one. Any thread.
  */
 final class Wills {
-  private static final Logger LOG = Logger.of(Wills.class);
   private static final String TOPIC = "will-topic";
   private static final String DELAY = "will-delay";
 
@@ -97,6 +96,14 @@ final class Wills {
     }
   }
 
+  /**
+   * Whether a will is accepted with its connection and never published. A mosquitto that bridges in
+   * always has one below {@code $SYS/}, where only the broker publishes.
+   */
+  static boolean isDropped(ClientPacket.Will will) {
+    return will.message().topic().startsWith(SystemTopics.PREFIX);
+  }
+
   /** For how many seconds a will waits: until its session ends at the latest [MQTT-3.1.2-8]. */
   static long delay(Session session, ClientPacket.Publish will) {
     return Math.clamp(will.properties().willDelaySeconds(), 0, session.expirySeconds);
@@ -162,7 +169,7 @@ final class Wills {
     Message message = will.toBuilder().headers(headers).createdMillis(0).build();
     PublishListener listener = new Published(clientId, topic, will);
     try {
-      access(will).publish(topic);
+      access(clientId, will).publish(topic);
       var target = broker.topic(topic);
       if (MessageMapping.retain(message)) {
         listener = retainedMessages.keep(topic, message, listener);
@@ -177,12 +184,15 @@ final class Wills {
   }
 
   /** What who has left it may do now: after a restart that may be less than it was. */
-  private Access access(Message will) {
+  private Access access(String clientId, Message will) {
     String name = will.headers().get(PRINCIPAL).orElse("");
     return services.access(
         name.isEmpty()
             ? Principal.ANYONE
-            : services.authenticator().named(name).orElse(new Principal(name, Permissions.NONE)));
+            : services
+                .authenticator()
+                .named(name, clientId)
+                .orElse(new Principal(name, Permissions.NONE)));
   }
 
   /** Forgets a will once it is a message like any other; keeps it for the next start if not. */
@@ -205,11 +215,10 @@ final class Wills {
     @Override
     public void refused(ErrorCode code, String message) {
       if (code != ErrorCode.SHUTTING_DOWN) {
-        LOG.warn(
-            "event=will_refused client=\"{}\" topic=\"{}\" reason=\"{}\"",
-            clientId,
-            topic,
-            message);
+        services
+            .stats()
+            .incidents()
+            .dropped(Cause.of(code), clientId, "its will on " + topic + ": " + message);
       }
     }
   }

@@ -5,9 +5,14 @@ import org.jspecify.annotations.Nullable;
 
 /** What a client sends. Immutable but for arrays, which nobody changes. */
 public sealed interface ClientPacket {
-  /** Opens a session. */
+  /**
+   * Opens a session.
+   *
+   * @param bridge whether the client is another broker that says so as mosquitto does
+   */
   record Connect(
       int version,
+      boolean bridge,
       boolean cleanStart,
       int keepAliveSeconds,
       String clientId,

@@ -17,8 +17,12 @@ final class ConnectDecoder {
   private static final int PASSWORD = 0x40;
   private static final int USER_NAME = 0x80;
 
+  /** A mosquitto that bridges by 3.1 or 3.1.1 sets this bit of the protocol level. */
+  private static final int BRIDGE = 0x80;
+
   private final ByteBuf in;
   private final int version;
+  private final boolean bridge;
 
   /** Reads the name and the version of the protocol. */
   ConnectDecoder(ByteBuf in) {
@@ -28,7 +32,11 @@ final class ConnectDecoder {
       // [MQTT-3.1.2-1]
       throw malformed("protocol name \"" + name + "\"");
     }
-    version = PacketFields.u8(in, "protocol version");
+    int level = PacketFields.u8(in, "protocol version");
+    bridge =
+        level == (BRIDGE | PacketDescriptor.VERSION_3_1)
+            || level == (BRIDGE | PacketDescriptor.VERSION_3_1_1);
+    version = bridge ? level & ~BRIDGE : level;
     boolean known =
         name.equals("MQTT")
             ? version == PacketDescriptor.VERSION_3_1_1 || version == PacketDescriptor.VERSION_5
@@ -38,7 +46,7 @@ final class ConnectDecoder {
       throw MalformedPacketException.of(
           ReasonCode.UNSUPPORTED_PROTOCOL_VERSION,
           "protocol version "
-              + version
+              + level
               + " of "
               + name
               + "; use 5 or 4 (3.1.1) of MQTT, or 3 (3.1) of MQIsdp");
@@ -65,6 +73,7 @@ final class ConnectDecoder {
             : null;
     return new ClientPacket.Connect(
         version,
+        bridge,
         (flags & CLEAN_START) != 0,
         keepAlive,
         clientId,

@@ -1,0 +1,77 @@
+package io.blipmq.gateway.mqtt;
+
+import io.blipmq.core.FilterShapes;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The subscriptions of a session, by filter. Only {@link #all} takes longer the more there are.
+ * Same thread as the session.
+ */
+final class GrantedSubscriptions {
+  private final Map<String, GrantedSubscription> byFilter = new LinkedHashMap<>(4);
+  private final FilterShapes shapes = new FilterShapes();
+  private int acknowledged;
+  private int noLocal;
+
+  int size() {
+    return byFilter.size();
+  }
+
+  Collection<GrantedSubscription> all() {
+    return byFilter.values();
+  }
+
+  @Nullable GrantedSubscription get(String filter) {
+    return byFilter.get(filter);
+  }
+
+  /** Adds a subscription, or replaces the one with its filter. */
+  void put(GrantedSubscription granted) {
+    remove(granted.filter());
+    byFilter.put(granted.filter(), granted);
+    if (!granted.shared()) {
+      shapes.add(granted.filter());
+      count(granted, 1);
+    }
+  }
+
+  @Nullable GrantedSubscription remove(String filter) {
+    GrantedSubscription granted = byFilter.remove(filter);
+    if (granted != null && !granted.shared()) {
+      shapes.remove(filter);
+      count(granted, -1);
+    }
+    return granted;
+  }
+
+  private void count(GrantedSubscription granted, int more) {
+    acknowledged += granted.options().qos() > 0 ? more : 0;
+    noLocal += granted.options().noLocal() ? more : 0;
+  }
+
+  /** Whether one that is not shared has QoS 1 or 2. */
+  boolean anyAcknowledged() {
+    return acknowledged > 0;
+  }
+
+  boolean anyNoLocal() {
+    return noLocal > 0;
+  }
+
+  /** Those that match a topic and are not shared. */
+  List<GrantedSubscription> matching(String topic) {
+    List<GrantedSubscription> matching = new ArrayList<>(1);
+    for (String filter : shapes.candidates(topic)) {
+      GrantedSubscription granted = byFilter.get(filter);
+      if (granted != null && !granted.shared()) {
+        matching.add(granted);
+      }
+    }
+    return matching;
+  }
+}

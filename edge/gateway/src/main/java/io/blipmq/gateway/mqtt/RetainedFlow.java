@@ -1,0 +1,183 @@
+package io.blipmq.gateway.mqtt;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.Broker;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.gateway.connection.Mailbox;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends retained messages to new subscriptions, so that a client never gets an older value of a
+ * topic after a newer one. On the connection's event loop.
+ *
+ * <p>From SUBSCRIBE until the walk through the retained messages is over, the session's own feed
+ * delivers nothing new. If the feed has still to deliver the retained message itself, because it
+ * has a backlog or the message has just come, older ones may lie before it. The retained copy is
+ * then deferred until the feed has come that far.
+ */
+final class RetainedFlow extends Mailbox.Letter {
+  private final Peer peer;
+  private final Session session;
+  private final DeliveryFlow deliveries;
+  private final Runnable wake;
+
+  /** By topic. */
+  private final Map<String, List<Deferred>> deferred = new LinkedHashMap<>(0);
+
+  /** Walks that wait for their SUBACK. */
+  private int announced;
+
+  /** A retained message that goes out behind an offset. */
+  private record Deferred(
+      GrantedSubscription granted, Message message, int partition, long offset) {}
+
+  RetainedFlow(Peer peer, Session session, DeliveryFlow deliveries) {
+    this.peer = peer;
+    this.session = session;
+    this.deliveries = deliveries;
+    this.wake = () -> peer.mailbox().postOnce(this);
+  }
+
+  /** The walk for a subscription, to be passed to {@link #begin}; empty if nothing is retained. */
+  Optional<RetainedWalk> announce(GrantedSubscription granted) {
+    var walk = new RetainedWalk(granted, peer.hub().retained().topics(granted.filter()));
+    if (walk.topic() == null) {
+      return Optional.empty();
+    }
+    announced++;
+    return Optional.of(walk);
+  }
+
+  /** SUBACK is written. */
+  void begin(List<RetainedWalk> walks) {
+    announced -= walks.size();
+    session.walks.addAll(walks);
+  }
+
+  /** A subscription is gone. */
+  void remove(String filter) {
+    session.walks.removeIf(walk -> walk.granted().filter().equals(filter));
+    deferred.values().forEach(all -> all.removeIf(one -> one.granted().filter().equals(filter)));
+    deferred.values().removeIf(List::isEmpty);
+    deliveries.unblock();
+  }
+
+  /** Whether a retained message has to go out before this one of the feed. */
+  boolean goesFirst(Cursor cursor, long offset) {
+    written(cursor, offset - 1);
+    return announced > 0 || !session.walks.isEmpty();
+  }
+
+  /** The feed is done with everything up to an offset. */
+  void written(Cursor cursor, long offset) {
+    List<Deferred> waiting = deferred.isEmpty() ? null : deferred.get(cursor.topic());
+    if (waiting == null) {
+      return;
+    }
+    for (var each = waiting.iterator(); each.hasNext(); ) {
+      Deferred one = each.next();
+      if (one.partition() == cursor.partitionIndex() && one.offset() <= offset) {
+        each.remove();
+        session.walks.addLast(new RetainedWalk(one.granted(), cursor.topic(), one.message()));
+      }
+    }
+    if (waiting.isEmpty()) {
+      deferred.remove(cursor.topic());
+    }
+  }
+
+  /** Takes one step; false if there is nothing to do for now. */
+  boolean sendNext() {
+    if (session.walks.isEmpty() && !deferred.isEmpty() && isCaughtUp()) {
+      // What they waited for has expired or was dropped.
+      lookAgain();
+    }
+    RetainedWalk walk = session.walks.peekFirst();
+    if (walk == null) {
+      return false;
+    }
+    String topic = walk.topic();
+    if (topic == null) {
+      session.walks.removeFirst();
+      deliveries.unblock();
+      return true;
+    }
+    Message message = walk.message();
+    boolean done =
+        message == null
+            ? sendCurrent(walk.granted(), topic)
+            : deliveries.writeRetained(walk.granted(), topic, message);
+    if (done) {
+      walk.next();
+    }
+    return done;
+  }
+
+  private boolean isCaughtUp() {
+    ConsumerState consumer = deliveries.own();
+    return consumer == null || consumer.subscription().isCaughtUp();
+  }
+
+  /** Sends or defers what a topic retains; false if that has to be tried again. */
+  private boolean sendCurrent(GrantedSubscription granted, String topic) {
+    RetainedMessages.Value value = peer.hub().retained().value(topic);
+    Message message = value.confirmed();
+    Partition partition = partition(topic, value.partition());
+    ConsumerState consumer = deliveries.own();
+    long position =
+        partition == null || consumer == null ? -1 : consumer.subscription().position(partition);
+    if (partition != null && position >= 0) {
+      long visible = partition.visible();
+      // A message from before a restart may be anywhere in a backlog.
+      long offset = value.offset() < 0 && session.resumed ? visible - 1 : value.offset();
+      if (message != null && offset >= position && offset < visible) {
+        defer(topic, new Deferred(granted, message, partition.index(), offset));
+        return true;
+      }
+      if (value.changing() && position > value.offset() + 1) {
+        // A newer one, which is about to be confirmed, may lie before the feed's position.
+        peer.hub().retained().afterNextAnswer(topic, value, wake);
+        return false;
+      }
+    }
+    return message == null || deliveries.writeRetained(granted, topic, message);
+  }
+
+  private @Nullable Partition partition(String topic, int index) {
+    Broker broker = peer.services().broker();
+    if (!broker.hasTopic(topic)) {
+      return null;
+    }
+    List<Partition> partitions = broker.ownTopic(topic).partitions();
+    return index < partitions.size() ? partitions.get(index) : null;
+  }
+
+  private void defer(String topic, Deferred one) {
+    List<Deferred> waiting = deferred.computeIfAbsent(topic, key -> new ArrayList<>(1));
+    waiting.removeIf(other -> other.granted().filter().equals(one.granted().filter()));
+    waiting.add(one);
+  }
+
+  private void lookAgain() {
+    deferred.forEach((topic, waiting) ->
+        waiting.forEach(one -> session.walks.add(new RetainedWalk(one.granted(), topic, null))));
+    deferred.clear();
+  }
+
+  /** The connection is gone; the next one goes on. */
+  void closed() {
+    lookAgain();
+  }
+
+  @Override
+  protected void read() {
+    // The connection delivers when it has read its mail.
+  }
+}
