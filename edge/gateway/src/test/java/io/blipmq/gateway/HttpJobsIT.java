@@ -95,6 +95,12 @@ final class HttpJobsIT {
                 + ": "
                 + letter.at("/headers/blip-dead-detail").asString())
         .containsExactly("failed: no such customer", "rejected: not JSON");
+    assertThat(
+            http.get("/api/v1/dead-letters")
+                .json()
+                .at("/dead_letters/0/causes")
+                .findValuesAsString("cause"))
+        .containsExactly("failed", "rejected");
   }
 
   @Test

@@ -47,6 +47,7 @@ public final class DeadLetterQueue {
    * @param group which group gave up on them
    * @param oldest when the oldest died; empty if there is none, or it does not say
    * @param reasons how many for each reason, of the oldest 1,000
+   * @param causes likewise, by how their last attempt ended
    */
   public record Summary(
       String letters,
@@ -54,7 +55,8 @@ public final class DeadLetterQueue {
       String group,
       long count,
       String oldest,
-      SortedMap<String, Integer> reasons) {}
+      SortedMap<String, Integer> reasons,
+      SortedMap<String, Integer> causes) {}
 
   /**
    * Which letters are meant.
@@ -131,6 +133,7 @@ public final class DeadLetterQueue {
     };
     String[] oldest = {""};
     SortedMap<String, Integer> reasons = new TreeMap<>();
+    SortedMap<String, Integer> causes = new TreeMap<>();
     List<Long> seen = new ArrayList<>();
     scan(
         Selection.ALL,
@@ -141,12 +144,13 @@ public final class DeadLetterQueue {
             place[1] = letter.headers().get(DeadLetters.SUBSCRIPTION).orElse(place[1]);
             oldest[0] = letter.headers().get(DeadLetters.TIME).orElse("");
           }
-          reasons.merge(
-              letter.headers().get(DeadLetters.REASON).orElse("unknown"), 1, Integer::sum);
+          String reason = letter.headers().get(DeadLetters.REASON).orElse("unknown");
+          reasons.merge(reason, 1, Integer::sum);
+          causes.merge(letter.headers().get(DeadLetters.CAUSE).orElse(reason), 1, Integer::sum);
           seen.add(offset);
           return seen.size() < MOST_SUMMARIZED;
         });
-    return new Summary(letters.name(), place[0], place[1], count(), oldest[0], reasons);
+    return new Summary(letters.name(), place[0], place[1], count(), oldest[0], reasons, causes);
   }
 
   /** Shows the open letters of a selection before an offset. */

@@ -12,13 +12,14 @@ import { format, payload, payloadBytes } from './payload.js';
 /** @param {App} app @param {any} message @param {(message: any) => unknown} [actions] */
 export function messageView(app, message, actions) {
   const as = app.query.get('as') ?? format(message);
+  const isDead = message.topic.startsWith('$dlq/');
   return html`<section class="card message" aria-label="Message">
     <div class="title"><h2>Offset ${message.offset}</h2><span class="muted">${time(message.created)}</span></div>
     <div class="body">
-      ${message.topic.startsWith('$dlq/') ? why(message.headers ?? {}) : ''}
+      ${isDead ? why(message.headers ?? {}) : ''}
       <dl class="facts">
         ${message.key === undefined ? '' : html`<dt>Key</dt><dd class="mono">${message.key}</dd>`}
-        ${Object.entries(message.headers ?? {}).map(([name, value]) => html`<dt>${name}</dt><dd class="mono">${value}</dd>`)}
+        ${Object.entries(message.headers ?? {}).filter(([name]) => !(isDead && EXPLAINED.test(name))).map(([name, value]) => html`<dt>${name}</dt><dd class="mono">${value}</dd>`)}
         <dt>Partition</dt><dd>${message.partition}</dd>
         ${message.payload === undefined ? '' : html`<dt>Size</dt><dd>${bytes(payloadBytes(message).length)}</dd>`}
       </dl>
@@ -42,6 +43,9 @@ const CAUSES = {
   rejected: 'The worker rejected it',
   'worker-lost': 'Its worker died',
 };
+
+/** The headers that {@link why} puts into words. */
+const EXPLAINED = /^blip-dead-(reason|cause|detail|attempts)$/;
 
 /** Says why a letter is dead. @param {Record<string, string>} headers */
 function why(headers) {

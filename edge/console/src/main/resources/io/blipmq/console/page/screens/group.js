@@ -10,10 +10,10 @@ import { head } from '../frame.js';
 const EXPLAIN_MILLIS = 5_000;
 
 const SETTINGS = [
-  ['ack_deadline_ms', 'Ack deadline', 'time for one attempt'],
-  ['max_retries', 'Retries', 'before a dead letter'],
-  ['retry_backoff_ms', 'Retry backoff', 'doubles each time'],
-  ['max_lost_workers', 'Lost workers', 'before a dead letter'],
+  ['ack_deadline_ms', 'Ack deadline', 'per attempt'],
+  ['max_retries', 'Retries', 'at most'],
+  ['retry_backoff_ms', 'Retry backoff', 'doubles'],
+  ['max_lost_workers', 'Lost workers', 'at most'],
 ];
 
 /** A setting as the API takes it. @param {any} group @param {string} member */
@@ -67,10 +67,10 @@ export default function group(app, pattern, name) {
     title: name,
     watch: () => ({ topic, limit: 1_000 }),
     /** @param {any} figures */
-    live({ subscriptions }) {
+    live({ topic: figures, subscriptions }) {
       if (subscriptions) {
         now = subscriptions.find((/** @type {any} */ each) => each.group === name && each.pattern === pattern);
-        missing = !now;
+        missing = !now && subscriptions.length === figures.subscriptions;
         backlog.add([now?.lag ?? null]);
         if (now && reasons && performance.now() - explained > EXPLAIN_MILLIS) {
           explain();

@@ -66,7 +66,8 @@ export default function topic(app, name) {
         ${traffic.view()}
       </section>
       <section class="card" aria-label="Subscriptions">
-        <div class="title"><h2>Subscriptions</h2></div>
+        <div class="title"><h2>Subscriptions</h2><span class="space"></span>
+          ${now.groups?.length < now.subscriptions ? html`<a href=${`#/groups?prefix=${encodeURIComponent(name)}`}>${number(now.groups.length)} of ${number(now.subscriptions)}; see all groups</a>` : ''}</div>
         ${groupsTable(now.groups ?? [], html`<strong>Nobody reads this topic</strong>Its messages wait for a group that begins at the earliest.
           <br><code>${blipmq('sub', [name], [['--group', 'billing']])}</code>`)}
       </section>

@@ -21,7 +21,7 @@ export default function topics(app) {
     { title: 'Out', right: true, minor: true, by: topic => topic.delivery_rate, cell: topic => rate(topic.delivery_rate) },
     { title: 'Backlog', right: true, by: topic => topic.lag, cell: topic => compact(topic.lag) },
     { title: 'Delayed', right: true, minor: true, by: topic => topic.delayed, cell: topic => compact(topic.delayed) },
-    { title: 'Messages', right: true, by: topic => topic.depth, cell: topic => compact(topic.depth) },
+    { title: 'Messages', right: true, minor: true, by: topic => topic.depth, cell: topic => compact(topic.depth) },
     { title: 'Size', right: true, minor: true, by: topic => topic.bytes, cell: topic => bytes(topic.bytes) },
     { title: 'Subscriptions', right: true, minor: true, by: topic => topic.subscriptions, cell: topic => number(topic.subscriptions) },
   ];

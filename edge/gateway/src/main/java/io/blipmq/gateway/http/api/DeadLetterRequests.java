@@ -44,13 +44,16 @@ final class DeadLetterRequests {
     if (!one.oldest().isEmpty()) {
       json.name("oldest").value(one.oldest());
     }
-    json.name("reasons").beginArray();
-    one.reasons()
-        .forEach((reason, count) -> {
-          json.beginObject().name("reason").value(reason);
-          json.name("count").value(count).endObject();
-        });
-    json.endArray().endObject();
+    writeCounts(json, "reason", one.reasons());
+    writeCounts(json, "cause", one.causes());
+    json.endObject();
+  }
+
+  private static void writeCounts(JsonWriter json, String name, Map<String, Integer> counts) {
+    json.name(name + "s").beginArray();
+    counts.forEach((value, count) ->
+        json.beginObject().name(name).value(value).name("count").value(count).endObject());
+    json.endArray();
   }
 
   static void resend(Exchange exchange) {
