@@ -93,7 +93,7 @@ final class Blipmq implements Runnable {
       names = "--cert-key",
       scope = ScopeType.INHERIT,
       paramLabel = "FILE",
-      description = "With TLS: PEM file with the key of that certificate, PKCS#8.")
+      description = "With TLS: PEM file with the key of that certificate.")
   private @Nullable Path certificateKey;
 
   @Option(

@@ -36,8 +36,11 @@ final class CommandLines {
         .addSubcommand(new UnsubCommand(blipmq))
         .addSubcommand(new SeekCommand(blipmq))
         .addSubcommand(new ResendCommand(blipmq))
-        .addSubcommand(listing(new GroupsCommand(blipmq)))
-        .addSubcommand(listing(new DeadLettersCommand(blipmq)))
+        .addSubcommand(
+            listing(new GroupsCommand(blipmq)).addSubcommand(new GroupSettingsCommand(blipmq)))
+        .addSubcommand(
+            listing(new DeadLettersCommand(blipmq))
+                .addSubcommand(new DeadLetterShowCommand(blipmq)))
         .addSubcommand(listing(new DelayedCommand(blipmq)))
         .addSubcommand(
             listing(new SchedulesCommand(blipmq)).addSubcommand(new ScheduleDeclareCommand(blipmq)))
@@ -52,6 +55,7 @@ final class CommandLines {
         .addSubcommand(listing(new SessionsCommand(blipmq)))
         .addSubcommand(listing(new RetainedCommand(blipmq)))
         .addSubcommand(listing(new KeysCommand(blipmq)))
+        .addSubcommand(new PasswdCommand(blipmq))
         .addSubcommand(new ConnectorsCommand(blipmq))
         .addSubcommand(new SettingsCommand(blipmq))
         .addSubcommand(new AuditCommand(blipmq))

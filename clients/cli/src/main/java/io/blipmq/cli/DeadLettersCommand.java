@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.ShellCommand;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -11,7 +12,7 @@ import tools.jackson.databind.JsonNode;
 @Command(
     sortOptions = false,
     name = "dead-letters",
-    synopsisSubcommandLabel = "[list|resend|discard]",
+    synopsisSubcommandLabel = "[list|show|resend|discard]",
     description = "Lists, resends and discards the messages that groups gave up on.",
     footer = {
       "",
@@ -20,7 +21,7 @@ import tools.jackson.databind.JsonNode;
       "",
       "Examples:",
       "  blipmq dead-letters",
-      "  blipmq sub '$dlq/orders/billing' --from earliest --wait 1s --format json",
+      "  blipmq dead-letters show orders --group billing",
       "  blipmq dead-letters resend orders --group billing --letter 0:17"
     })
 final class DeadLettersCommand implements Callable<Integer> {
@@ -33,7 +34,13 @@ final class DeadLettersCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     var listing = new Listing(blipmq, "topic", "group", "letters", "oldest", "reasons");
+    String example = "";
     for (JsonNode one : blipmq.api().list("dead_letters", HttpApi.path("dead-letters"))) {
+      example =
+          ShellCommand.of("blipmq dead-letters show")
+              .argument(one.path("topic").asString())
+              .option("--group", one.path("group").asString())
+              .toString();
       listing.add(
           one,
           one.path("topic").asString(),
@@ -46,6 +53,9 @@ final class DeadLettersCommand implements Callable<Integer> {
               .collect(Collectors.joining(", ")));
     }
     listing.finish("no dead letters");
+    if (!example.isEmpty() && !blipmq.json()) {
+      blipmq.tell("to see why each one failed: " + example);
+    }
     return ExitCode.OK;
   }
 

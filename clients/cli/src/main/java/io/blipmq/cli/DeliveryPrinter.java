@@ -24,6 +24,9 @@ final class DeliveryPrinter {
   /** How long the last acknowledgements may take. */
   static final Duration GRACE = Duration.ofSeconds(10);
 
+  /** Not zero: for a program that polls, the client fetches ahead and keeps what it has. */
+  private static final Duration AT_ONCE = Duration.ofNanos(1);
+
   private static final int BUFFER_BYTES = 64 * 1024;
 
   private final Consumer consumer;
@@ -66,7 +69,7 @@ final class DeliveryPrinter {
         boolean printing = batched > 0;
         int room = Math.min(pace.batch() - batched, acks.awaitRoom());
         int most = (int) Math.min(room, count - printed);
-        List<Delivery> batch = consumer.receiveBatch(most, printing ? Duration.ZERO : patience);
+        List<Delivery> batch = consumer.receiveBatch(most, printing ? AT_ONCE : patience);
         if (batch.isEmpty() && !printing) {
           break;
         }

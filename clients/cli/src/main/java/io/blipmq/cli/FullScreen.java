@@ -2,13 +2,10 @@ package io.blipmq.cli;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * The whole terminal, as one page that is painted again and again. {@link #close} leaves the
@@ -31,7 +28,6 @@ final class FullScreen implements AutoCloseable {
 
   private static final int USUAL_WIDTH = 80;
   private static final int USUAL_HEIGHT = 24;
-  private static final long PATIENCE_SECONDS = 2;
 
   private final Shell shell;
   private final String before;
@@ -44,9 +40,9 @@ final class FullScreen implements AutoCloseable {
 
   /** Takes the terminal over; empty if standard input and output are none. */
   static Optional<FullScreen> open(Shell shell) throws IOException {
-    Optional<String> before = shell.terminal() ? stty("-g") : Optional.empty();
+    Optional<String> before = shell.terminal() ? Stty.run("-g") : Optional.empty();
     // Without Ctrl+Z, which would leave the page to the shell.
-    if (before.isEmpty() || stty("-icanon", "-echo", "susp", "undef").isEmpty()) {
+    if (before.isEmpty() || Stty.run("-icanon", "-echo", "susp", "undef").isEmpty()) {
       return Optional.empty();
     }
     FullScreen screen = new FullScreen(shell, before.get());
@@ -55,31 +51,11 @@ final class FullScreen implements AutoCloseable {
     return Optional.of(screen);
   }
 
-  /** What stty answers for the terminal that is standard input; empty if it fails. */
-  private static Optional<String> stty(String... arguments) {
-    List<String> command = Stream.concat(Stream.of("stty"), Stream.of(arguments)).toList();
-    try {
-      Process stty =
-          new ProcessBuilder(command)
-              .redirectInput(Redirect.INHERIT)
-              .redirectError(Redirect.DISCARD)
-              .start();
-      String answer = new String(stty.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      boolean ended = stty.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS);
-      return ended && stty.exitValue() == 0 ? Optional.of(answer.strip()) : Optional.empty();
-    } catch (IOException e) {
-      return Optional.empty();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return Optional.empty();
-    }
-  }
-
   /** Paints a page as large as the terminal is now. */
   void paint(TopView view) throws IOException {
     int width = USUAL_WIDTH;
     int height = USUAL_HEIGHT;
-    String[] size = stty("size").orElse("").split(" ", -1);
+    String[] size = Stty.run("size").orElse("").split(" ", -1);
     if (size.length == 2 && !size[0].equals("0")) {
       height = Integer.parseInt(size[0]);
       width = Integer.parseInt(size[1]);
@@ -137,7 +113,7 @@ final class FullScreen implements AutoCloseable {
     } catch (IOException e) {
       // Nobody sees it any more.
     }
-    stty(before);
+    Stty.run(before);
   }
 
   @Override

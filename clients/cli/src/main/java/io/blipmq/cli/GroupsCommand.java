@@ -16,9 +16,19 @@ import tools.jackson.databind.JsonNode;
 @Command(
     sortOptions = false,
     name = "groups",
-    synopsisSubcommandLabel = "[list|pause|resume]",
-    description = "Lists consumer groups, those that are furthest behind first; pauses them.",
-    footer = {"", "Examples:", "  blipmq groups", "  blipmq groups pause orders --group billing"})
+    synopsisSubcommandLabel = "[list|settings|pause|resume]",
+    description =
+        "Lists consumer groups, those that are furthest behind first; changes and pauses them.",
+    footer = {
+      "",
+      "Deadline, retries and backoff are the group's settings: how long an attempt may",
+      "take, how often a message comes again, and the wait before the first retry.",
+      "",
+      "Examples:",
+      "  blipmq groups",
+      "  blipmq groups settings orders --group billing --ack-deadline 5m",
+      "  blipmq groups pause orders --group billing"
+    })
 final class GroupsCommand implements Callable<Integer> {
   private final Blipmq blipmq;
 
@@ -34,7 +44,18 @@ final class GroupsCommand implements Callable<Integer> {
       groups.sort(Comparator.comparingLong((JsonNode group) -> -group.path("lag").asLong()));
     }
     var listing =
-        new Listing(blipmq, "topic", "group", "consumers", "lag", "in flight", "oldest", "");
+        new Listing(
+            blipmq,
+            "topic",
+            "group",
+            "consumers",
+            "lag",
+            "in flight",
+            "oldest",
+            "deadline",
+            "retries",
+            "backoff",
+            "");
     for (JsonNode group : groups) {
       Duration oldest = Duration.ofMillis(group.path("oldest_unsettled_ms").asLong());
       listing.add(
@@ -45,10 +66,18 @@ final class GroupsCommand implements Callable<Integer> {
           "%,d".formatted(group.path("lag").asLong()),
           "%,d".formatted(group.path("in_flight").asLong()),
           oldest.isZero() ? "-" : Units.text(oldest.truncatedTo(ChronoUnit.SECONDS)),
+          duration(group.path("ack_deadline_ms")),
+          group.path("max_retries").asString("-"),
+          duration(group.path("retry_backoff_ms")),
           group.path("paused").asBoolean() ? "paused" : "");
     }
     listing.finish("no groups yet; sub --group makes one");
     return ExitCode.OK;
+  }
+
+  /** An older broker does not send a group's settings. */
+  private static String duration(JsonNode millis) {
+    return millis.isNumber() ? Units.text(Duration.ofMillis(millis.asLong())) : "-";
   }
 
   @Command(

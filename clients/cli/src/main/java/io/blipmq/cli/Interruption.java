@@ -18,6 +18,7 @@ final class Interruption {
   private final boolean bySignals;
   private final Runnable onCtrlC;
   private volatile int signal;
+  private boolean closing;
 
   private Interruption(Thread target, boolean bySignals, Runnable onCtrlC) {
     this.target = target;
@@ -69,15 +70,28 @@ final class Interruption {
   }
 
   /** The first time interrupts the command, the second time ends the process. */
-  void raise(int number) {
+  synchronized void raise(int number) {
     if (number == SIGINT) {
       onCtrlC.run();
+    }
+    // Ctrl+C ends the reader of a pipe too, in either order; that is not a second request.
+    if (signal == SIGPIPE || (signal != 0 && number == SIGPIPE)) {
+      signal = signal == SIGPIPE ? number : signal;
+      return;
     }
     if (signal != 0) {
       Runtime.getRuntime().halt(ExitCode.SIGNAL_BASE + number);
     }
     signal = number;
-    target.interrupt();
+    if (!closing) {
+      target.interrupt();
+    }
+  }
+
+  /** Lets the command's thread close its connection undisturbed. A second signal still ends it. */
+  synchronized void beginClosing() {
+    closing = true;
+    var _ = Thread.interrupted();
   }
 
   /** By reflection: javac warns of {@code sun.misc.Signal} in a way that cannot be silenced. */

@@ -14,8 +14,12 @@ final class Listing {
   private boolean empty = true;
 
   Listing(Blipmq blipmq, String... heads) {
+    this(blipmq, new TextTable(heads));
+  }
+
+  Listing(Blipmq blipmq, TextTable table) {
     this.blipmq = blipmq;
-    this.table = new TextTable(heads);
+    this.table = table;
   }
 
   /** Adds an element as the broker sent it, with its row of the table. */

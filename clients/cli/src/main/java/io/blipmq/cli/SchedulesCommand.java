@@ -36,7 +36,8 @@ final class SchedulesCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var listing = new Listing(blipmq, "name", "cron", "zone", "topic", "next", "");
+    var table = new TextTable("name", "cron", "zone", "topic", "next", "").endingInText();
+    var listing = new Listing(blipmq, table);
     for (JsonNode each : blipmq.api().list(SCHEDULES, HttpApi.path(SCHEDULES))) {
       listing.add(
           each,

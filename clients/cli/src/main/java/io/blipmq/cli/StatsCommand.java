@@ -1,7 +1,13 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.SubscriptionStats;
+import io.blipmq.api.TopicStats;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -37,7 +43,8 @@ final class StatsCommand implements Callable<Integer> {
     var report = new StatsReport(blipmq.shell());
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
       if (topic != null) {
-        report.topic(broker.topics().describe(topic), blipmq.json());
+        TopicStats stats = broker.topics().describe(topic);
+        report.topic(stats, settings(broker, stats), blipmq.json());
       } else {
         report.broker(broker.stats(), blipmq.json());
         if (!blipmq.json()) {
@@ -46,5 +53,19 @@ final class StatsCommand implements Callable<Integer> {
       }
     }
     return ExitCode.OK;
+  }
+
+  private static Map<SubscriptionStats, GroupSettings> settings(BlipMQ broker, TopicStats topic) {
+    Map<SubscriptionStats, GroupSettings> settings = new HashMap<>();
+    for (SubscriptionStats one : topic.subscriptions()) {
+      try {
+        if (StatsReport.isGroup(one) && !one.pattern().isEmpty()) {
+          settings.put(one, broker.topics().groupSettings(one.pattern(), one.name()));
+        }
+      } catch (BlipException e) {
+        // The group is gone, the key may not see it, or the broker is older. The figures remain.
+      }
+    }
+    return settings;
   }
 }

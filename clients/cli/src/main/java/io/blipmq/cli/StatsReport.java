@@ -1,6 +1,7 @@
 package io.blipmq.cli;
 
 import io.blipmq.api.BrokerStats;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.PartitionStats;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
@@ -27,6 +28,8 @@ final class StatsReport {
   /** The broker's own group that tracks which dead letters have been resent. */
   private static final String RESENDING = "blip-resend";
 
+  private static final GroupSettings NONE = GroupSettings.unchanged();
+
   private final OutputStream out;
   private final boolean terminal;
 
@@ -43,9 +46,11 @@ final class StatsReport {
     new JsonWriter().beginObject().fields(StatsFields.of(stats)).endObject().writeLineTo(out);
   }
 
-  void topic(TopicStats stats, boolean json) throws IOException {
+  /** Prints a topic, with the settings of those of its groups that are in the map. */
+  void topic(TopicStats stats, Map<SubscriptionStats, GroupSettings> settings, boolean json)
+      throws IOException {
     if (json) {
-      topicsAsJson(List.of(stats));
+      topicsAsJson(List.of(stats), settings);
       return;
     }
     Map<String, Long> figures = StatsFields.of(stats);
@@ -60,6 +65,7 @@ final class StatsReport {
       StatsFields.of(subscription)
           .forEach(
               (name, value) -> text.append(String.format("  %-18s%,16d%n", words(name), value)));
+      text.append(GroupSettingsCommand.lines(settings.getOrDefault(subscription, NONE), "  "));
     }
     write(text.toString());
     if (stats.partitions().size() > 1) {
@@ -132,7 +138,7 @@ final class StatsReport {
   }
 
   /** Whether it is a user's and outlives its consumers; others have a number for a name. */
-  private static boolean isGroup(SubscriptionStats subscription) {
+  static boolean isGroup(SubscriptionStats subscription) {
     return !subscription.name().startsWith("#") && !subscription.name().equals(RESENDING);
   }
 
@@ -141,6 +147,11 @@ final class StatsReport {
   }
 
   void topicsAsJson(List<TopicStats> topics) throws IOException {
+    topicsAsJson(topics, Map.of());
+  }
+
+  private void topicsAsJson(List<TopicStats> topics, Map<SubscriptionStats, GroupSettings> settings)
+      throws IOException {
     var line = new JsonWriter();
     for (TopicStats topic : topics) {
       line.clear().beginObject().name("topic").value(topic.name());
@@ -155,6 +166,7 @@ final class StatsReport {
       line.endArray().name("subscriptions").beginArray();
       for (SubscriptionStats subscription : topic.subscriptions()) {
         line.beginObject().subscription(subscription);
+        GroupSettingsCommand.write(line, settings.getOrDefault(subscription, NONE));
         line.name("name").value(subscription.name()).endObject();
       }
       line.endArray().endObject().writeLineTo(out);

@@ -7,6 +7,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.spi.WorkTracker;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
@@ -111,8 +112,10 @@ final class SubCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "Maximum number of unacknowledged messages. Up to this many may come again if the "
-              + "broker or this command is killed. Default: ${DEFAULT-VALUE}.")
-  private int prefetch = SubscribeOptions.DEFAULT_PREFETCH;
+              + "broker or this command is killed. Default: follows the reader's speed, up to "
+              + SubscribeOptions.DEFAULT_PREFETCH
+              + ".")
+  private @Nullable Integer prefetch;
 
   @Option(
       names = "--filter",
@@ -143,10 +146,7 @@ final class SubCommand implements Callable<Integer> {
     long printed;
     try (BlipMQ broker = blipmq.connect(RECONNECT_LIMIT);
         Consumer consumer = subscribe(broker, options)) {
-      var acks = new AckBatcher(consumer, options.qos(), options.prefetch());
-      printed =
-          new DeliveryPrinter(consumer, acks, pace(), outputFormat(), shell)
-              .receive(count, patience);
+      printed = print(consumer, options);
     } catch (BlipException e) {
       if (shell.interruption().requested()) {
         return end(0); // while it was connecting
@@ -159,6 +159,23 @@ final class SubCommand implements Callable<Integer> {
       throw e;
     }
     return end(printed);
+  }
+
+  private long print(Consumer consumer, SubscribeOptions options)
+      throws IOException, InterruptedException {
+    if (consumer instanceof WorkTracker tracker) {
+      // A write that waits for a slow reader is no failed attempt, however long it takes.
+      tracker.extendUpTo(FOR_EVER);
+    }
+    Shell shell = blipmq.shell();
+    var acks = new AckBatcher(consumer, options.qos(), options.prefetch());
+    try {
+      return new DeliveryPrinter(consumer, acks, pace(), outputFormat(), shell)
+          .receive(count, patience);
+    } finally {
+      // A consumer that ends without unsubscribing counts as a worker that died.
+      shell.interruption().beginClosing();
+    }
   }
 
   private Consumer subscribe(BlipMQ broker, SubscribeOptions options) {
@@ -194,15 +211,17 @@ final class SubCommand implements Callable<Integer> {
     if (count < 1) {
       throw usage("--count is " + count + "; use 1 or more");
     }
-    if (prefetch < 1) {
+    if (prefetch != null && prefetch < 1) {
       throw usage("--prefetch is " + prefetch + "; use 1 or more");
     }
     SubscribeOptions options =
         (group == null ? SubscribeOptions.unnamed() : SubscribeOptions.group(group))
             .withQos(QoS.of(qos))
-            .withPrefetch(prefetch)
             .withLimit(count)
             .withPartitions(partitions);
+    if (prefetch != null) {
+      options = options.withPrefetch(prefetch);
+    }
     if (!filter.isEmpty()) {
       options = options.withFilter(filter);
     }

@@ -16,9 +16,16 @@ final class TextTable {
   private static final String UNITS = " KMGTPE";
 
   private final List<String[]> rows = new ArrayList<>();
+  private boolean endsInText;
 
   TextTable(String... heads) {
     rows.add(heads);
+  }
+
+  /** Sets the last column left and leaves it unpadded, for sentences. */
+  TextTable endingInText() {
+    endsInText = true;
+    return this;
   }
 
   /** A number of bytes, rounded, in at most five characters: 950, 1.5K, 64M. */
@@ -68,7 +75,11 @@ final class TextTable {
       }
       text.repeat(' ', Math.max(0, widths[0] - used));
       for (int i = 1; i < widths.length; i++) {
-        text.append(GAP).repeat(' ', widths[i] - row[i].length()).append(row[i]);
+        if (!endsInText || i < widths.length - 1) {
+          text.append(GAP).repeat(' ', widths[i] - row[i].length()).append(row[i]);
+        } else if (!row[i].isEmpty()) {
+          text.append(GAP).append(row[i]);
+        }
       }
       text.append('\n');
     }

@@ -9,6 +9,7 @@ import io.blipmq.api.DedupStats;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.DropStats;
 import io.blipmq.api.Durability;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.Position;
 import io.blipmq.api.PublishOptions;
@@ -195,6 +196,11 @@ final class FakeBroker implements BlipMQ {
   }
 
   private final class FakeTopics implements Topics {
+    @Override
+    public GroupSettings groupSettings(String topicOrPattern, String group) {
+      throw new BlipException.InvalidRequest("the broker is older than group settings");
+    }
+
     @Override
     public void create(String name, TopicOptions options) {
       calls.add("create " + name);

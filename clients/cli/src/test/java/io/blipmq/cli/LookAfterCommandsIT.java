@@ -96,6 +96,16 @@ final class LookAfterCommandsIT {
   }
 
   @Test
+  void aKeyThatMayWatchSeesFiguresAndChangesNothing() {
+    String key = run("keys add dashboard --watch").strip();
+    run("pub orders a");
+
+    assertThat(run("keys")).containsPattern("dashboard +- +- +yes +no +added");
+    assertThat(as(key).exit("stats", "orders")).isZero();
+    assertThat(as(key).exit("topics", "delete", "orders")).isEqualTo(ExitCode.DENIED);
+  }
+
+  @Test
   void connectionsAreShownAndClosed() throws InterruptedException {
     ConnectOptions options = ConnectOptions.to("127.0.0.1:" + server.port()).withApiKey("root");
     try (BlipMQ client = BlipMQ.connect(options)) {

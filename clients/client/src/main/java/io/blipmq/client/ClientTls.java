@@ -3,6 +3,7 @@ package io.blipmq.client;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.TlsOptions;
+import io.blipmq.api.internal.PemFiles;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -12,8 +13,8 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
 import java.util.Optional;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 
 /** Encrypts a client's connections, by the JDK. Any thread. */
@@ -48,18 +49,16 @@ final class ClientTls {
                       ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
                       ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
                       PROTOCOL));
-      tls.trust().ifPresent(file -> builder.trustManager(file.toFile()));
-      tls.certificate()
-          .ifPresent(file -> builder.keyManager(file.toFile(), tls.key().orElseThrow().toFile()));
+      if (tls.trust().isPresent()) {
+        builder.trustManager(PemFiles.certificates(tls.trust().get()));
+      }
+      if (tls.certificate().isPresent()) {
+        PemFiles.Identity own = PemFiles.identity(tls.certificate().get(), tls.key().orElseThrow());
+        builder.keyManager(own.key(), own.chain());
+      }
       return Optional.of(new ClientTls(builder.build()));
-    } catch (SSLException | IllegalArgumentException e) {
-      Throwable cause = e.getCause() == null ? e : e.getCause();
-      throw new BlipException.InvalidRequest(
-          "TLS: "
-              + e.getMessage()
-              + ": "
-              + cause.getMessage()
-              + "; give PEM files, keys in PKCS#8");
+    } catch (IOException | IllegalArgumentException e) {
+      throw new BlipException.InvalidRequest("TLS: " + e.getMessage());
     }
   }
 

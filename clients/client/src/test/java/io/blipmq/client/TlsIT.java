@@ -11,6 +11,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TlsOptions;
 import io.blipmq.gateway.TlsConfig;
 import io.blipmq.testkit.tls.CertificateFiles;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,6 +66,25 @@ final class TlsIT {
           .isInstanceOf(BlipException.Disconnected.class);
       BlipMQ.connect(to(broker, "127.0.0.1", with).withConnectTimeout(Duration.ofSeconds(20)))
           .close();
+    }
+  }
+
+  @Test
+  void readsFilesAsWindowsSavesThem() throws Exception {
+    TlsConfig both = tls("a.example", "EC");
+    Path certificate = both.certificates().getFirst();
+    String pem = Files.readString(both.keys().getFirst()) + Files.readString(certificate);
+    Path saved =
+        Files.writeString(
+            folder.resolve("saved.pem"), pem.replace("\n", "\r\n"), StandardCharsets.UTF_16);
+    TlsOptions tls = TlsOptions.defaults().withTrust(saved).withCertificate(saved, saved);
+    try (RunningBroker broker =
+            RunningBroker.withTls(
+                new TlsConfig(both.certificates(), both.keys(), Optional.of(certificate)));
+        BlipMQ client =
+            BlipMQ.connect(
+                to(broker, "127.0.0.1", tls).withConnectTimeout(Duration.ofSeconds(20)))) {
+      assertThat(client.stats().topics()).isZero();
     }
   }
 

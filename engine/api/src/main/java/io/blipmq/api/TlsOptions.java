@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * @param trust whose certificates are trusted; empty for those that Java trusts
  * @param certificate the client's own, with those that sign it, where the broker wants one
- * @param key its private key, PKCS#8 and not encrypted
+ * @param key its private key, not encrypted
  */
 public record TlsOptions(Optional<Path> trust, Optional<Path> certificate, Optional<Path> key) {
   public TlsOptions {

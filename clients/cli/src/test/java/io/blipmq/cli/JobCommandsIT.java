@@ -1,0 +1,159 @@
+package io.blipmq.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Settlement;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.SubscriptionStats;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** The command as a worker, and as the tool of somebody who looks after a job queue. */
+final class JobCommandsIT {
+  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final SubscribeOptions WORKERS = SubscribeOptions.group("workers");
+
+  @AutoClose private final ServedBroker served = new ServedBroker();
+  @AutoClose private final BlipMQ broker = served.connect();
+
+  private String run(String line) {
+    Run run = served.run();
+    assertThat(run.exit(line.split(" "))).as(run.errText()).isZero();
+    return run.outText();
+  }
+
+  private void publish(String... jobs) throws InterruptedException {
+    broker.subscribe("jobs", WORKERS.withPrefetch(0)).close();
+    for (String job : jobs) {
+      broker.topic("jobs").publish(job);
+    }
+  }
+
+  private SubscriptionStats workers() {
+    return broker.topics().describe("jobs").subscriptions().getFirst();
+  }
+
+  @Test
+  void settingsAreShownChangedAndReset() throws InterruptedException {
+    publish();
+    String settings = "groups settings jobs --group workers";
+    String defaults = run(settings + " --json");
+
+    run(settings + " --ack-deadline 5min --max-lost-workers 0");
+    assertThat(run(settings + " --max-retries 10 --retry-backoff 2s"))
+        .isEqualTo(
+            """
+            ack deadline                      5m
+            max retries                       10
+            retry backoff                     2s
+            max lost workers                   0
+            """);
+    assertThat(run("stats jobs")).containsPattern("  ack deadline +5m\n  max retries +10\n");
+    assertThat(run("stats jobs --json")).contains("\"ack_deadline_ms\":300000,");
+    assertThat(run("groups")).containsPattern("deadline +retries +backoff.*\njobs .* 5m +10 +2s");
+
+    assertThat(run(settings + " --reset --json"))
+        .isEqualTo(defaults)
+        .contains("\"ack_deadline_ms\":30000,");
+  }
+
+  @Test
+  void deadLettersShowWhyTheyFailed() throws InterruptedException {
+    publish("a", "b", "c");
+    try (Consumer worker = broker.subscribe("jobs", WORKERS.withMaxRetries(0))) {
+      worker.settle(new Settlement.Reject(next(worker))).join();
+      worker.settle(Settlement.Retry.withBackoff(next(worker)), "no disk\n\u001b[2J").join();
+      worker.settle(new Settlement.Reject(next(worker))).join();
+    }
+    run("dead-letters discard jobs --group workers --letter 0:0");
+
+    assertThat(run("dead-letters show jobs --group workers").lines())
+        .satisfiesExactly(
+            head -> assertThat(head).matches("letter +died +attempts +cause  detail"),
+            row -> assertThat(row).startsWith("0:1 ").endsWith("1    failed  no disk\\n\\u001b[2J"),
+            row -> assertThat(row).startsWith("0:2 ").endsWith("1  rejected"));
+  }
+
+  private static List<Delivery> next(Consumer consumer) throws InterruptedException {
+    return List.of(consumer.receive(SOON).orElseThrow());
+  }
+
+  @Test
+  void aWriteThatOutlastsTheDeadlineIsNoFailedAttempt() throws InterruptedException {
+    publish("a");
+    run("groups settings jobs --group workers --ack-deadline 50ms --max-retries 0");
+    Run run = served.run();
+    run.stdout =
+        new ByteArrayOutputStream() {
+          @Override
+          public void flush() throws IOException {
+            if (size() > 0) {
+              reset();
+              awaitADeadlineOf(Duration.ofMillis(300));
+            }
+          }
+        };
+
+    assertThat(run.exit("sub", "jobs", "--group", "workers", "--count", "1")).isZero();
+
+    assertThat(workers().deadLettered()).isZero();
+    assertThat(workers().acknowledged()).isEqualTo(1);
+  }
+
+  /** Returns when the broker has buried a message of another topic for that deadline. */
+  private void awaitADeadlineOf(Duration deadline) throws IOException {
+    SubscribeOptions silent = WORKERS.withAckDeadline(deadline).withMaxRetries(0);
+    try (Consumer letters = broker.subscribe("$dlq/clock/+", SubscribeOptions.group("g"));
+        Consumer worker = broker.subscribe("clock", silent)) {
+      broker.topic("clock").publish("tick");
+      next(worker);
+      next(letters);
+    } catch (InterruptedException e) {
+      throw new IOException(e);
+    }
+  }
+
+  @Test
+  void aSlowReaderLeavesTheOtherJobsToOtherWorkers() throws InterruptedException {
+    publish("1", "2", "3", "4", "5", "6", "7", "8");
+    Run run = served.run();
+    List<String> others = new ArrayList<>();
+    // It reads its first job at once, and works on it until another worker has done the rest.
+    final class SlowReader extends ByteArrayOutputStream implements Pipe {
+      @Override
+      public int unread() throws IOException {
+        if (size() == 2) {
+          return 0;
+        }
+        try (Consumer other = broker.subscribe("jobs", WORKERS)) {
+          while (others.size() < 6) {
+            Delivery job = next(other).getFirst();
+            others.add(job.text() + "/" + job.attempt());
+            other.settle(new Settlement.Accept(List.of(job))).join();
+          }
+        } catch (InterruptedException e) {
+          throw new IOException(e);
+        }
+        // Ctrl+C reaches both ends of a pipe.
+        run.interruption.raise(Interruption.SIGPIPE);
+        run.interruption.raise(2);
+        return 2;
+      }
+    }
+    run.stdout = new SlowReader();
+
+    assertThat(run.exit("sub", "jobs", "--group", "workers")).as(run.errText()).isZero();
+
+    assertThat(run.stdout).hasToString("1\n2\n");
+    assertThat(others).containsExactlyInAnyOrder("3/1", "4/1", "5/1", "6/1", "7/1", "8/1");
+    assertThat(workers().lag()).isZero();
+  }
+}
