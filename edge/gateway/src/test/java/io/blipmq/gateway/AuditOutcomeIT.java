@@ -8,13 +8,14 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.gateway.connection.Audit;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** The audit of the native protocol says what became of a change. */
 final class AuditOutcomeIT {
   @Test
-  void recordsWhatWasDoneAndWhatFailedButNotWhatChangedNothing() {
+  void recordsAsDoneNeitherWhatFailedNorWhatChangedNothing() {
     AtomicBoolean full = new AtomicBoolean();
     ScriptedLog log =
         new ScriptedLog() {
@@ -40,9 +41,14 @@ final class AuditOutcomeIT {
 
       peer.send(2, new ClientFrame.DelayedCancel("a", "none")).expect(2, ServerFrame.Ok.class);
       full.set(true);
-      peer.send(3, new ClientFrame.TopicDelete("a")).expect(3, ServerFrame.Nack.class);
-      assertThat(Push.deliveries(auditor, 1).getFirst())
-          .contains("topic.deleted", "\"outcome\":\"failed\"", "no room");
+      peer.send(3, new ClientFrame.TopicCreate("b", TopicOptions.defaults()))
+          .expect(3, ServerFrame.Nack.class);
+
+      // A journal that refused the change refused its event too; the log has that one.
+      full.set(false);
+      server.advance(Duration.ofSeconds(2));
+      peer.send(4, new ClientFrame.TopicDelete("a")).expect(4, ServerFrame.Ok.class);
+      assertThat(Push.deliveries(auditor, 1).getFirst()).contains("topic.deleted");
     }
   }
 }

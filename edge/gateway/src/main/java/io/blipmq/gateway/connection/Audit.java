@@ -47,7 +47,7 @@ public record Audit(Supplier<Broker> broker) {
     note(by, action, target, detail, Map.of("outcome", "done"));
   }
 
-  /** The journal has refused a change: it may be in effect now, but does not survive a restart. */
+  /** The journal has refused a change. While it refuses this event too, only the log has it. */
   public void failed(
       ClientConnection by, String action, String target, Map<String, ?> detail, BlipException why) {
     note(
