@@ -43,11 +43,15 @@ final class TlsFailures extends ChannelInboundHandlerAdapter {
   }
 
   private static void failed(ChannelHandlerContext ctx, Throwable reason) {
+    Throwable root = reason;
+    while (root.getCause() != null && root.getCause().getMessage() != null) {
+      root = root.getCause();
+    }
     // That exception quotes the client's bytes, which may hold a key.
     String detail =
         reason instanceof NotSslRecordException
             ? "the client does not speak TLS"
-            : String.valueOf(reason.getMessage());
+            : String.valueOf(root.getMessage());
     ClientConnection.of(ctx.channel()).closing(Cause.TLS_FAILED, detail);
   }
 }

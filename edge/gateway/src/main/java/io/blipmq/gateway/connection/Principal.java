@@ -19,6 +19,14 @@ public record Principal(String name, Permissions permissions, boolean changes, b
     this(name, permissions, true, true);
   }
 
+  /** Begins the name of a user with a password. The names of API keys have no colon. */
+  public static final String USER_PREFIX = "user:";
+
+  /** Whether it has logged in with a password. */
+  boolean isUser() {
+    return name.startsWith(USER_PREFIX);
+  }
+
   /** The first of the keys that have no name of their own and may do everything. */
   private static final String FIRST_KEY = "key-1";
 

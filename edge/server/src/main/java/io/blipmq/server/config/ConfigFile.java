@@ -17,6 +17,9 @@ import tools.jackson.dataformat.yaml.YAMLFactory;
 final class ConfigFile {
   private static final int MAX_BYTES = 1 << 20;
 
+  /** What comes with a copy from a web page or a word processor. */
+  private static final Pattern TYPOGRAPHY = Pattern.compile("[\\u00a0\\u2018-\\u201e]");
+
   private ConfigFile() {}
 
   /**
@@ -58,6 +61,9 @@ final class ConfigFile {
             .orElse("");
     List<String> near = text.lines().skip(Math.max(0, line - 2)).limit(3).toList();
     String safe = Printable.of(withoutWordsOf(near, what));
+    if (near.stream().anyMatch(each -> TYPOGRAPHY.matcher(each).find())) {
+      safe += "; near it is a no-break space or a curly quote, type a plain one";
+    }
     return yaml
         ? "not YAML: " + safe
         : "not TOML: " + safe + " (a name that ends in .yaml or .yml is read as YAML)";

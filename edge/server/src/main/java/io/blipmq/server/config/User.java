@@ -8,9 +8,6 @@ import java.util.List;
 
 /** A user with a password. Immutable; equal to another one with the same hash and rules. */
 public record User(String name, PasswordHash hash, Rules rules) {
-  /** Keeps users apart from API keys, whose names have no colon. */
-  public static final String PREFIX = "user:";
-
   static final String EXPECTED =
       "[[auth.user]] tables with name, password_hash, publish and subscribe (lists of patterns as"
           + " \"home/%u/#\"), or a list of texts as"
@@ -86,7 +83,7 @@ public record User(String name, PasswordHash hash, Rules rules) {
 
   /** Who the user is on a connection with that client ID. */
   public Principal principal(String clientId) {
-    return new Principal(PREFIX + name, rules.resolve(name, clientId));
+    return new Principal(Principal.USER_PREFIX + name, rules.resolve(name, clientId));
   }
 
   @Override

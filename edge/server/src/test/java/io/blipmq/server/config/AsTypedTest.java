@@ -80,6 +80,11 @@ final class AsTypedTest {
   }
 
   @Test
+  void namesANoBreakSpace() {
+    assertThatThrownBy(() -> yaml("server:~  port:\u00a07900~  bind_addr: localhost")).hasMessageContaining("no-break space");
+  }
+
+  @Test
   void ignoresTheLineEndOfAKey() throws Exception {
     ApiKeys keys = yaml("auth:~  key:~    - name: a~      key: |~        s3cret~").keys();
     assertThat(keys.find("s3cret")).isPresent();
