@@ -53,7 +53,8 @@ final class UsersIT {
     Map<String, String> options =
         Map.of(
             "server.port", "0",
-            "server.listeners", "mqtt://127.0.0.1:0?anonymous,mqtt://127.0.0.1:0?anonymous&ignore_unknown_logins",
+            "server.listeners",
+                "mqtt://127.0.0.1:0?anonymous,mqtt://127.0.0.1:0?anonymous&ignore_unknown_logins",
             "metrics.enabled", "false",
             "wal.enabled", "false",
             "auth.allowed_api_keys", "root",
@@ -66,7 +67,12 @@ final class UsersIT {
 
   private static int listener(BlipServer server, int index) throws Exception {
     String address =
-        new ApiClient(server.port(), "root").get("broker").get("listeners").get(index).get("address").asString();
+        new ApiClient(server.port(), "root")
+            .get("broker")
+            .get("listeners")
+            .get(index)
+            .get("address")
+            .asString();
     return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
   }
 
@@ -75,7 +81,9 @@ final class UsersIT {
     BlipServer server = start();
     int strict = server.port();
     assertThat(new Device(strict, "a", "anna", "pässwort").code).isEqualTo(ACCEPTED);
-    assertThat(new Device(strict, "b", "anna", "root").code).as("a key, as before").isEqualTo(ACCEPTED);
+    assertThat(new Device(strict, "b", "anna", "root").code)
+        .as("a key, as before")
+        .isEqualTo(ACCEPTED);
     assertThat(new Device(strict, "c", "anna", "s3cret").code).isEqualTo(BAD_LOGIN);
     assertThat(new Device(strict, "d", "anna").code).isEqualTo(BAD_LOGIN);
     assertThat(new Device(strict, "e").code).isEqualTo(NOT_AUTHORIZED);

@@ -137,7 +137,8 @@ public record Access(Principal principal, GatewayStats stats) {
 
   private BlipException refused(String what) {
     stats.countNotPermitted();
-    String remedy = principal.isUser() ? "give the user that permission" : "use an API key that may";
+    String remedy =
+        principal.isUser() ? "give the user that permission" : "use an API key that may";
     return new BlipException.NotPermitted(principal.name() + " may not " + what + "; " + remedy);
   }
 }

@@ -16,10 +16,10 @@
  * gives the reason for each close, refusal and drop to {@code ClientConnection}, and {@code
  * Incidents} counts and logs it.
  *
- * <p>A connection belongs to one event loop at a time, which never blocks: everything of a connection
- * runs there, but {@link io.blipmq.gateway.connection.Mailbox#post}. It may move to another loop
- * between two tasks, so nothing here keeps an event loop; {@code ChannelExecutor} finds the one
- * that is right.
+ * <p>A connection belongs to one event loop at a time, which never blocks: everything of a
+ * connection runs there, but {@link io.blipmq.gateway.connection.Mailbox#post}. It may move to
+ * another loop between two tasks, so nothing here keeps an event loop; {@code ChannelExecutor}
+ * finds the one that is right.
  *
  * <pre>
  *   EventLoops ── how busy is each? ──▶ LoopBalance (FewestLoops) ── so many go there ──▶ ChannelExecutor

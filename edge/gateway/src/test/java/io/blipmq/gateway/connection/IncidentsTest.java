@@ -32,6 +32,8 @@ final class IncidentsTest {
 
     nanos.addAndGet(Duration.ofMinutes(10).toNanos());
     assertThat(incidents.counts().getLast())
-        .isEqualTo(new Incidents.Count(Incidents.Action.REFUSED, Cause.TOO_LARGE, 2_000, 0, "client 2: why"));
+        .isEqualTo(
+            new Incidents.Count(
+                Incidents.Action.REFUSED, Cause.TOO_LARGE, 2_000, 0, "client 2: why"));
   }
 }

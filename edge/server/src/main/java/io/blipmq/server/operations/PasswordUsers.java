@@ -83,7 +83,8 @@ public final class PasswordUsers implements Users {
   @Override
   public Optional<Principal> named(String principalName, String clientId) {
     if (principalName.startsWith(Principal.USER_PREFIX)) {
-      return Optional.ofNullable(list.users().get(principalName.substring(Principal.USER_PREFIX.length())))
+      return Optional.ofNullable(
+              list.users().get(principalName.substring(Principal.USER_PREFIX.length())))
           .map(user -> user.principal(clientId));
     }
     return list.anonymous()
