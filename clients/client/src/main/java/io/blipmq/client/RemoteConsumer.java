@@ -8,7 +8,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.spi.WorkTracker;
+import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.wire.ClientFrame;
 import java.time.Duration;
 import java.util.ArrayList;

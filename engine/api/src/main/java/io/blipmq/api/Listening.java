@@ -1,6 +1,6 @@
 package io.blipmq.api;
 
-import io.blipmq.api.spi.WorkTracker;
+import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

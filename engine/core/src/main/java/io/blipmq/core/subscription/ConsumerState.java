@@ -70,6 +70,8 @@ public final class ConsumerState implements AutoCloseable {
   /** Whether one of its deadlines has passed, so that its acknowledgements may be late. */
   boolean wasOverdue;
 
+boolean oneRequest;
+
   long credit;
   long creditBytes;
   boolean byBytes;
@@ -118,7 +120,10 @@ public final class ConsumerState implements AutoCloseable {
     });
   }
 
-  /** Takes nothing back from it, however long it does not answer. */
+  /** Marks it as one request of a receiver that comes back. */
+public void forOneRequest() { subscription.inside(() -> { oneRequest = true; subscription.polled(true); }); }
+
+/** Takes nothing back from it, however long it does not answer. */
   public void disableDeadline() {
     subscription.inside(() -> inFlight.disabled = true);
   }

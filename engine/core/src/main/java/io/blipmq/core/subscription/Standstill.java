@@ -11,10 +11,17 @@ final class Standstill {
   /** Where deliveries are never taken back, as in MQTT, an answer is due after this. */
   private static final Duration MOST = Duration.ofMinutes(1);
 
-  private final Subscription subscription;
+  private static final long GRACE_NANOS = 10_000_000_000L;
+
+private final Subscription subscription;
   private long aloneSinceNanos;
   private long stuckSinceNanos;
   private boolean stuck;
+private long shownFromNanos;
+private boolean answered;
+
+/** Whether its consumers are single requests, so that having none for a moment is normal. */
+boolean polled;
 
   Standstill(Subscription subscription) {
     this.subscription = subscription;
@@ -23,7 +30,7 @@ final class Standstill {
 
   /** A consumer has said what becomes of something. */
   void end() {
-    stuck = false;
+    stuck = false; answered = true;
   }
 
   /** A consumer has gone. */
@@ -37,7 +44,12 @@ final class Standstill {
   void deadlinePassed(UnackedMessage unacked) {
     if (!stuck) {
       stuck = true;
-      stuckSinceNanos = unacked.sinceNanos;
+      // If others have answered meanwhile, only this consumer hangs: give them time to show it.
+long now = subscription.services().nanos();
+long deadline = subscription.settings().ackDeadline().toNanos();
+stuckSinceNanos = answered ? now : unacked.sinceNanos;
+shownFromNanos = answered ? now + Math.min(deadline, GRACE_NANOS) : now;
+answered = false;
     }
   }
 
@@ -60,12 +72,11 @@ final class Standstill {
         lag,
         inFlight,
         consumers.isEmpty() ? Duration.ofNanos(now - aloneSinceNanos) : Duration.ZERO,
-        abandoned ? Duration.ZERO : stuck(now, lag > inFlight, consumers));
+        abandoned ? Duration.ZERO : stuck(now, lag > inFlight, consumers), polled);
   }
 
   private Duration stuck(long now, boolean moreWaits, List<ConsumerState> consumers) {
-    if (stuck) {
-      return Duration.ofNanos(now - stuckSinceNanos);
+    if (stuck) { return now < shownFromNanos ? Duration.ZERO : Duration.ofNanos(now - stuckSinceNanos);
     }
     if (!moreWaits || consumers.isEmpty()) {
       return Duration.ZERO;

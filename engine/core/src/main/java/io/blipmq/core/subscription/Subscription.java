@@ -250,7 +250,9 @@ public final class Subscription {
     }
   }
 
-  void deliveredAgain() {
+  void polled(boolean byRequests) { standstill.polled = byRequests; }
+
+void deliveredAgain() {
     deliveredAgain++;
   }
 
@@ -272,6 +274,7 @@ public final class Subscription {
       consumer.ended = reason;
       consumers.remove(consumer);
       standstill.left(consumers.isEmpty());
+polled(consumer.oneRequest);
       services.budget().release(CONSUMER_BYTES);
       dispatcher.stopWaiting(consumer);
       services.timers().cancel(consumer.inFlight);

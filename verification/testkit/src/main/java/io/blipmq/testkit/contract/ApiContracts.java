@@ -33,6 +33,12 @@ public abstract class ApiContracts {
   }
 
   @Nested
+final class Jobs extends JobContract {
+@Override
+protected BlipMQ open() { return ApiContracts.this.open(); }
+}
+
+@Nested
   final class Positions extends PositionContract {
     @Override
     protected BlipMQ open() {

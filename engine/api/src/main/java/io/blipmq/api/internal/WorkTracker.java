@@ -1,4 +1,4 @@
-package io.blipmq.api.spi;
+package io.blipmq.api.internal;
 
 import io.blipmq.api.Delivery;
 import java.time.Duration;

@@ -1,0 +1,281 @@
+package io.blipmq.client;
+
+import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.assertThat;
+import java.io.IOException;
+import io.blipmq.api.Listening;
+import java.util.ArrayList;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.SubscriptionStats;
+import org.junit.jupiter.api.BeforeEach;
+import io.blipmq.core.EmbeddedBroker;
+import java.util.concurrent.Executors;
+import io.blipmq.core.BrokerConfig;
+import io.blipmq.api.Delivery;
+import java.util.Random;
+import io.blipmq.api.internal.WorkTracker;
+import java.util.concurrent.CountDownLatch;
+import io.blipmq.api.ConnectOptions;
+import java.util.concurrent.CompletableFuture;
+import io.blipmq.core.port.Environment;
+import org.junit.jupiter.api.AfterEach;
+import io.blipmq.core.Broker;
+import io.blipmq.api.ListenOptions;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.ExecutorService;
+import java.util.Set;
+import io.blipmq.api.BlipException;
+import java.util.HashSet;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.Topic;
+import io.blipmq.api.BlipMQ;
+import java.time.Duration;
+import io.blipmq.api.PublishOptions;
+import io.blipmq.api.Routing;
+import java.util.List;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.GatewayConfig;
+import io.blipmq.gateway.Gateway;
+import java.net.InetSocketAddress;
+import java.net.InetAddress;
+import java.time.InstantSource;
+/** Workers without options, on a clock that the test moves for the broker and the clients alike. */
+final class JobsIT {
+  private static final Duration LONG = Duration.ofSeconds(30);
+  private static final SubscribeOptions GROUP = SubscribeOptions.group("g");
+
+  private final ManualTiming timing = new ManualTiming();
+  private final Broker broker =
+      Broker.open(BrokerConfig.defaults(256 << 20), Optional.empty(), new Environment(timing::nanoTime, InstantSource.system(), new Random(1), true));
+  private final BlipMQ embedded = new EmbeddedBroker(broker);
+  private final List<BlipMQ> clients = new ArrayList<>();
+  private final List<Consumer> consumers = new ArrayList<>();
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private Gateway gateway;
+
+  @BeforeEach
+  void listen() throws IOException {
+    var anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    gateway = Gateway.start(GatewayConfig.on(anyPort).withEventLoops(1), broker, Authenticator.OPEN);
+  }
+
+  @AfterEach
+  void close() {
+    threads.shutdownNow();
+    clients.forEach(BlipMQ::close);
+    gateway.close();
+    broker.close();
+  }
+
+  private BlipMQ connect(String address, ClientConfig config) {
+    clients.add(RemoteBroker.connect(ConnectOptions.to(address), config));
+    return clients.getLast();
+  }
+
+  private Consumer worker(boolean remote, SubscribeOptions options) {
+    BlipMQ blip = remote ? connect("127.0.0.1:" + gateway.port(), ClientConfig.defaults().withTiming(timing)) : embedded;
+    consumers.add(blip.subscribe("t", options));
+    return consumers.getLast();
+  }
+
+  private void publish(int count) throws InterruptedException {
+    for (int i = 0; i < count; i++) {
+      embedded.topic("t").publish(Integer.toString(i));
+    }
+  }
+
+  /** Moves the clock in steps; after each, everybody has said and heard what was due. */
+  private void pass(int steps, int millisEach) {
+    for (int i = 0; i < steps; i++) {
+      timing.advance(Duration.ofMillis(millisEach));
+      consumers.forEach(Consumer::positions);
+      broker.runTimers();
+      consumers.forEach(Consumer::positions);
+    }
+  }
+
+  private SubscriptionStats stats() {
+    return embedded.topics().describe("t").subscriptions().getFirst();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void slowJobsRunOnceEachAndAreNotHoarded(boolean remote) throws InterruptedException {
+    publish(1_000);
+    Consumer worker = worker(remote, GROUP);
+    for (int i = 0; i < 1_000; i++) {
+      Delivery job = worker.receive(LONG).orElseThrow();
+      assertThat(List.of(job.offset(), job.attempt())).isEqualTo(List.of((long) i, 1));
+      pass(i < 5 ? 4 : 1, i < 5 ? 50 : 200);
+      assertThat(stats().inFlight()).isOne();
+      worker.ack(job);
+    }
+    worker.positions();
+    assertThat(stats()).extracting(SubscriptionStats::lag, SubscriptionStats::deadLettered, SubscriptionStats::delivered).containsExactly(0L, 0L, 1_000L);
+  }
+
+  @Test
+  void timeInAFixedBufferIsNoFailure() throws InterruptedException {
+    publish(100);
+    Consumer worker = worker(true, GROUP.withPrefetch(100).withMaxRetries(0));
+    for (int i = 0; i < 100; i++) {
+      Delivery job = worker.receive(LONG).orElseThrow();
+      assertThat(List.of(job.offset(), job.attempt())).isEqualTo(List.of((long) i, 1));
+      pass(2, 10_000);
+      worker.ack(job);
+    }
+    assertThat(stats().deadLettered()).isZero();
+  }
+
+  @Test
+  void aQuickWorkerGetsTheFullWindow() throws InterruptedException {
+    publish(5_000);
+    Consumer worker = worker(true, GROUP);
+    int most = 0;
+    for (int handled = 0; handled < 3_000; ) {
+      List<Delivery> batch = worker.receiveBatch(1, LONG);
+      worker.ack(batch);
+      handled += batch.size();
+      // It empties its buffer before the next deliveries come.
+      batch = worker.receiveBatch(2_000, LONG);
+      most = Math.max(most, (int) stats().inFlight());
+      worker.ack(batch);
+      handled += batch.size();
+    }
+    assertThat(most).isGreaterThan(SubscribeOptions.DEFAULT_PREFETCH / 4);
+  }
+
+  private Listening listenForEver(Consumer worker, AtomicInteger runs, CountDownLatch finish) {
+    Listening listening = worker.listen(threads, ListenOptions.concurrent(2), _ -> { runs.incrementAndGet(); finish.await(); });
+    await().atMost(LONG).until(() -> runs.get() == 1);
+    return listening;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aListenerMayTakeAnHourAndNoLonger(boolean remote) throws InterruptedException {
+    publish(1);
+    AtomicInteger runs = new AtomicInteger();
+    CountDownLatch finish = new CountDownLatch(1);
+    try (Listening _ = listenForEver(worker(remote, GROUP), runs, finish)) {
+      pass(359, 10_000);
+      assertThat(stats().redelivered()).isZero();
+      pass(4, 10_000);
+      await().atMost(LONG).until(() -> runs.get() == 2);
+      finish.countDown();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDeadlineOfItsOwnIsNotExtended(boolean remote) throws InterruptedException {
+    publish(1);
+    AtomicInteger runs = new AtomicInteger();
+    CountDownLatch finish = new CountDownLatch(1);
+    try (Listening _ = listenForEver(worker(remote, GROUP.withAckDeadline(Duration.ofSeconds(5))), runs, finish)) {
+      pass(8, 1_000);
+      await().atMost(LONG).until(() -> runs.get() == 2);
+      finish.countDown();
+    }
+  }
+
+  @Test
+  void aListenerThatFallsSilentLosesItsJobAtTheDeadline() throws InterruptedException {
+    publish(1);
+    ManualTiming frozen = new ManualTiming();
+    Consumer silent = connect("127.0.0.1:" + gateway.port(), ClientConfig.defaults().withTiming(frozen)).subscribe("t", GROUP);
+    CountDownLatch finish = new CountDownLatch(1);
+    try (Listening _ = listenForEver(silent, new AtomicInteger(), finish)) {
+      frozen.advance(Duration.ofMillis(10));
+      silent.positions();
+      pass(32, 1_000);
+      await().atMost(LONG).until(() -> stats().redelivered() == 1);
+      finish.countDown();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void fourWorkersThatStartOneAfterTheOtherDoTwoLongJobsEach(boolean remote) throws InterruptedException {
+    publish(8);
+    List<CompletableFuture<Delivery>> jobs = new ArrayList<>();
+    int[] worked = new int[4];
+    int[] done = new int[4];
+    for (int step = 0; step == 0 || stats().lag() > 0; step++) {
+      assertThat(step).isLessThan(400);
+      if (step < 4) {
+        jobs.add(worker(remote, GROUP).receiveAsync());
+      }
+      pass(1, 50);
+      for (int i = 0; i < jobs.size(); i++) {
+        if (jobs.get(i).isDone() && ++worked[i] % 60 == 0) {
+          consumers.get(i).ack(jobs.get(i).join());
+          done[i]++;
+          jobs.set(i, consumers.get(i).receiveAsync());
+        }
+      }
+    }
+    assertThat(done).containsOnly(2);
+  }
+
+  @Test
+  void oneDeadlyJobAmongAThousandIsBuriedAndTheOthersAreDone() throws Exception {
+    publish(1_000);
+    Set<String> done = new HashSet<>();
+    try (CuttingProxy proxy = new CuttingProxy()) {
+proxy.target(gateway.port());
+      Consumer worker = connect(proxy.address(), ClientConfig.defaults()).subscribe("t", GROUP);
+      while (done.size() < 999) {
+        Delivery job = worker.receive(LONG).orElseThrow();
+        if (job.text().equals("500")) {
+          proxy.cut();
+          await().pollInterval(Duration.ofMillis(5)).atMost(LONG).until(() -> !((WorkTracker) worker).isInFlight(job));
+        } else {
+          done.add(job.text());
+          worker.ack(job);
+        }
+      }
+    }
+    List<Delivery> letters = embedded.subscribe("$dlq/t/g", GROUP).receiveBatch(10, LONG);
+    assertThat(letters).extracting(Delivery::text).containsExactly("500");
+    assertThat(letters.getFirst().headers().get("blip-dead-cause")).contains("worker-lost");
+  }
+
+  @Test
+  void aReconnectedReaderDoesNotReplayAnotherPartitionsHistory() throws Exception {
+    embedded.topics().create("t", TopicOptions.defaults().withPartitions(2));
+    Topic first = embedded.topic("t", PublishOptions.defaults().withRouting(Routing.toPartition(0)));
+    Topic second = embedded.topic("t", PublishOptions.defaults().withRouting(Routing.toPartition(1)));
+    for (int i = 0; i < 5; i++) {
+      second.publish("history");
+    }
+    try (CuttingProxy proxy = new CuttingProxy()) {
+proxy.target(gateway.port());
+      Consumer reader = connect(proxy.address(), ClientConfig.defaults()).subscribe("t", SubscribeOptions.unnamed());
+      first.publish("before");
+      assertThat(reader.receive(LONG).orElseThrow().text()).isEqualTo("before");
+      proxy.cut();
+      first.publish("meanwhile");
+      assertThat(reader.receive(LONG).orElseThrow().text()).isEqualTo("meanwhile");
+      second.publish("after");
+      assertThat(reader.receive(LONG).orElseThrow().text()).isEqualTo("after");
+    }
+  }
+
+  @Test
+  void saysWhatAnOlderBrokerLacks() {
+    try (ScriptedPeer older = ScriptedPeer.open()) {
+      var connected = older.connect(older.options(), ClientConfig.defaults(), PeerConnection::welcome);
+      try (BlipMQ client = connected.client()) {
+        assertThatThrownBy(() -> client.subscribe("jobs/+", GROUP.withPriority("jobs/urgent"))).isInstanceOf(BlipException.InvalidRequest.class).hasMessageContaining("does not support priorities; upgrade the broker");
+        assertThatThrownBy(() -> client.topics().groupSettings("t", "g")).hasMessageContaining("does not support group.settings");
+      }
+    }
+  }
+}
