@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.random.RandomGenerator;
@@ -72,7 +73,11 @@ final class ClientSession implements ConnectionListener {
   private final LinkedHashMap<Address, String> failures = new LinkedHashMap<>();
 
   ClientSession(
-      EventLoop loop, ConnectOptions options, ClientConfig config, RandomGenerator random) {
+      EventLoop loop,
+      ConnectOptions options,
+      ClientConfig config,
+      Optional<ClientTls> tls,
+      RandomGenerator random) {
     this.loop = loop;
     this.options = options;
     this.config = config;
@@ -80,7 +85,7 @@ final class ClientSession implements ConnectionListener {
     List<Address> hosts = Address.parse(options.address());
     address = hosts.stream().map(Address::toString).collect(Collectors.joining(","));
     report = new ConnectionReport(options.listener());
-    dialer = new Dialer(loop, hosts, ClientTls.of(options));
+    dialer = new Dialer(loop, hosts, tls);
     backoff = new Backoff(config.firstBackoff(), config.longestBackoff(), random);
     SendQuota quota = new SendQuota(options.bufferBytes());
     publisher = new Publisher(loop, timing, config, quota, random);

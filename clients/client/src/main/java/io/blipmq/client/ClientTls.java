@@ -15,6 +15,8 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 
 /** Encrypts a client's connections, by the JDK. Any thread. */
@@ -22,10 +24,10 @@ final class ClientTls {
   /** What the broker calls the native protocol. */
   private static final String PROTOCOL = "native";
 
-  private final SslContext context;
+  private final Supplier<SslContext> contexts;
 
-  private ClientTls(SslContext context) {
-    this.context = context;
+  private ClientTls(Supplier<SslContext> contexts) {
+    this.contexts = contexts;
   }
 
   /**
@@ -39,37 +41,67 @@ final class ClientTls {
     }
     TlsOptions tls = options.tls().orElseGet(TlsOptions::defaults);
     try {
-      SslContextBuilder builder =
-          SslContextBuilder.forClient()
-              .sslProvider(SslProvider.JDK)
-              .endpointIdentificationAlgorithm("HTTPS")
-              .applicationProtocolConfig(
-                  new ApplicationProtocolConfig(
-                      ApplicationProtocolConfig.Protocol.ALPN,
-                      ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
-                      ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
-                      PROTOCOL));
-      if (tls.trust().isPresent()) {
+      SslContextBuilder builder = builder();
+if (tls.trust().isPresent()) {
         builder.trustManager(PemFiles.certificates(tls.trust().get()));
       }
       if (tls.certificate().isPresent()) {
         PemFiles.Identity own = PemFiles.identity(tls.certificate().get(), tls.key().orElseThrow());
         builder.keyManager(own.key(), own.chain());
       }
-      return Optional.of(new ClientTls(builder.build()));
+      SslContext context = builder.build();
+return Optional.of(new ClientTls(() -> context));
     } catch (IOException | IllegalArgumentException e) {
       throw new BlipException.InvalidRequest("TLS: " + e.getMessage());
     }
   }
 
+  /** Asks for the keys now, to fail early, and again for each connection. */
+  static ClientTls renewing(Supplier<BackgroundClient.Tls> source) {
+    var ignored = context(source.get());
+    return new ClientTls(() -> context(source.get()));
+  }
+
+  private static SslContext context(BackgroundClient.Tls tls) {
+    try {
+      return builder()
+          .keyManager(tls.keys())
+          .trustManager(tls.trust())
+          .protocols(tls.protocols().isEmpty() ? null : tls.protocols())
+          .ciphers(tls.ciphers().isEmpty() ? null : tls.ciphers())
+          .build();
+    } catch (SSLException e) {
+      throw new BlipException.InvalidRequest("TLS: " + e.getMessage());
+    }
+  }
+
+  private static SslContextBuilder builder() {
+    return SslContextBuilder.forClient()
+        .sslProvider(SslProvider.JDK)
+        .endpointIdentificationAlgorithm("HTTPS")
+        .applicationProtocolConfig(
+            new ApplicationProtocolConfig(
+                ApplicationProtocolConfig.Protocol.ALPN,
+                ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+                ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+                PROTOCOL));
+  }
+
   /** Encrypts sockets without Netty. */
   SSLSocketFactory socketFactory() {
-    return ((JdkSslContext) context).context().getSocketFactory();
+    return ((JdkSslContext) contexts.get()).context().getSocketFactory();
   }
 
   /** Encrypts a channel to that address; tells on the event loop how that went. */
   void encrypt(Channel channel, Address address, int timeoutMillis, Dialer.Outcome outcome) {
-    SslHandler handler = context.newHandler(channel.alloc(), address.host(), address.port());
+    SslHandler handler;
+    try {
+      handler = contexts.get().newHandler(channel.alloc(), address.host(), address.port());
+    } catch (RuntimeException e) {
+      var ignored = channel.close();
+      outcome.failed("no TLS with " + address + ": " + reason(e));
+      return;
+    }
     handler.setHandshakeTimeoutMillis(timeoutMillis);
     // What fails is told by the future; nobody else is there yet to take the exception.
     ChannelInboundHandlerAdapter failures =

@@ -19,6 +19,7 @@ import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import java.security.SecureRandom;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -39,20 +40,29 @@ final class RemoteBroker implements BlipMQ {
   private final Topics topics;
   private volatile @Nullable Thread thread;
 
-  private RemoteBroker(ConnectOptions options, ClientConfig config) {
+  private RemoteBroker(ConnectOptions options, ClientConfig config, Optional<ClientTls> tls) {
     this.config = config;
     loop = new SingleThreadIoEventLoop(null, this::thread, NioIoHandler.newFactory());
-    clientSession = new ClientSession(loop, options, config, new SecureRandom());
+    clientSession = new ClientSession(loop, options, config, tls, new SecureRandom());
     topics = new RemoteTopics(clientSession);
   }
 
   /** Connects, and waits until the broker has welcomed this client. */
   static BlipMQ connect(ConnectOptions options, ClientConfig config) {
+    return connect(options, config, ClientTls.of(options), new CompletableFuture<>());
+  }
+
+  /** Connects, and waits until the broker has welcomed this client or {@code enough} completes. */
+  static BlipMQ connect(
+      ConnectOptions options,
+      ClientConfig config,
+      Optional<ClientTls> tls,
+      CompletableFuture<Void> enough) {
     Address.parse(options.address());
-    RemoteBroker broker = new RemoteBroker(options, config);
+    RemoteBroker broker = new RemoteBroker(options, config, tls);
     boolean connected = false;
     try {
-      broker.clientSession.await(broker.clientSession.start());
+      broker.clientSession.await(CompletableFuture.anyOf(broker.clientSession.start(), enough));
       connected = true;
       return broker;
     } finally {

@@ -2,6 +2,7 @@ package io.blipmq.codecs;
 
 import io.blipmq.api.codec.Codec;
 import io.blipmq.api.codec.GenericType;
+import java.lang.reflect.Type;
 import tools.jackson.databind.ObjectMapper;
 
 /**
@@ -19,6 +20,11 @@ public final class JacksonCodecs {
   /** Values of a generic type in the format that the mapper writes, with that media type. */
   public static <T> Codec<T> of(ObjectMapper mapper, String contentType, GenericType<T> type) {
     return MappedCodec.of(new Syntax(contentType, mapper, false), type.type());
+  }
+
+  /** Values of a type that is known only at run time, in the format that the mapper writes. */
+  public static Codec<Object> of(ObjectMapper mapper, String contentType, Type type) {
+    return MappedCodec.of(new Syntax(contentType, mapper, false), type);
   }
 
   /** Values of a class in MessagePack, mapped by that mapper, whatever format it is for. */
