@@ -173,18 +173,16 @@ final class Attachment {
       return false;
     }
     unacked.delivered(cursorState, deliveries);
-    inbox.add(deliveries);
     if (!reportDue && connection != null && connection.isTagged() && unacked.count() > 0) {
       setTimer(REPORT_NANOS);
     }
     if (prefetch != null) {
       prefetch.arrived(deliveries.size(), session.nanoTime());
       inbox.onTheWay(creditLeft);
-      if (creditLeft == 0) {
-        flush();
-      }
-    }
-    return true;
+}
+inbox.add(deliveries);
+if (prefetch != null && creditLeft == 0) { flush(); }
+return true;
   }
 
   private void setTimer(long nanos) {

@@ -135,7 +135,8 @@ final class JobsIT {
 
   @Test
   void aQuickWorkerGetsTheFullWindow() throws InterruptedException {
-    publish(5_000);
+    embedded.subscribe("t", GROUP).close();
+publish(5_000);
     Consumer worker = worker(true, GROUP);
     int most = 0;
     for (int handled = 0; handled < 3_000; ) {
@@ -228,8 +229,7 @@ final class JobsIT {
   void oneDeadlyJobAmongAThousandIsBuriedAndTheOthersAreDone() throws Exception {
     publish(1_000);
     Set<String> done = new HashSet<>();
-    try (CuttingProxy proxy = new CuttingProxy()) {
-proxy.target(gateway.port());
+    try (CuttingProxy proxy = new CuttingProxy(gateway.port())) {
       Consumer worker = connect(proxy.address(), ClientConfig.defaults()).subscribe("t", GROUP);
       while (done.size() < 999) {
         Delivery job = worker.receive(LONG).orElseThrow();
@@ -255,8 +255,7 @@ proxy.target(gateway.port());
     for (int i = 0; i < 5; i++) {
       second.publish("history");
     }
-    try (CuttingProxy proxy = new CuttingProxy()) {
-proxy.target(gateway.port());
+    try (CuttingProxy proxy = new CuttingProxy(gateway.port())) {
       Consumer reader = connect(proxy.address(), ClientConfig.defaults()).subscribe("t", SubscribeOptions.unnamed());
       first.publish("before");
       assertThat(reader.receive(LONG).orElseThrow().text()).isEqualTo("before");

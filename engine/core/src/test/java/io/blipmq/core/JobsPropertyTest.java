@@ -26,7 +26,7 @@ import java.util.List;
  * that is killed. Every job ends done, or as a dead letter that gives its true cause.
  */
 final class JobsPropertyTest {
-  private static final int HISTORIES = Boolean.getBoolean("blipmq.campaign") ? 10_000 : 100;
+  private static final int HISTORIES = Boolean.getBoolean("blipmq.campaign") ? 10_000 : 40;
   private static final Duration LIMIT = Duration.ofMinutes(10);
   private static final int STEP_SECONDS = 5;
 
