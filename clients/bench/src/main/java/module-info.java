@@ -1,4 +1,5 @@
 /** Load for brokers, and how they bear it. */
+@SuppressWarnings("module") // internal: exported only to modules that are compiled later
 module io.blipmq.bench {
   requires transitive io.blipmq.api;
   requires io.blipmq.wire;
@@ -6,5 +7,6 @@ module io.blipmq.bench {
   requires static org.jspecify;
   requires transitive HdrHistogram;
 
-  exports io.blipmq.bench;
+  exports io.blipmq.bench to
+      io.blipmq.cli;
 }

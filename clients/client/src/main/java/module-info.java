@@ -1,4 +1,5 @@
 /** The broker's interface over a socket. */
+@SuppressWarnings("module") // internal: exported only to modules that are compiled later
 module io.blipmq.client {
   requires transitive io.blipmq.api;
   requires io.blipmq.wire;
@@ -9,7 +10,9 @@ module io.blipmq.client {
   requires jdk.net;
   requires static org.jspecify;
 
-  exports io.blipmq.client;
+  exports io.blipmq.client to
+      io.blipmq.cli,
+      io.blipmq.spring;
 
   provides io.blipmq.api.spi.BrokerProvider with
       io.blipmq.client.ClientProvider;

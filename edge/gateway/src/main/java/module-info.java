@@ -1,4 +1,5 @@
 /** The gateway: one package per protocol, each maps its sessions onto the engine. */
+@SuppressWarnings("module") // internal: exported only to modules that are compiled later
 module io.blipmq.gateway {
   requires transitive io.blipmq.core;
   requires transitive io.blipmq.wire;
@@ -13,7 +14,19 @@ module io.blipmq.gateway {
   requires flatbuffers.java;
   requires transitive tools.jackson.core;
 
-  exports io.blipmq.gateway;
-  exports io.blipmq.gateway.connection;
-  exports io.blipmq.gateway.http;
+  exports io.blipmq.gateway to
+      io.blipmq.cli,
+      io.blipmq.console,
+      io.blipmq.junit,
+      io.blipmq.server;
+  exports io.blipmq.gateway.connection to
+      io.blipmq.cli,
+      io.blipmq.console,
+      io.blipmq.junit,
+      io.blipmq.server;
+  exports io.blipmq.gateway.http to
+      io.blipmq.cli,
+      io.blipmq.console,
+      io.blipmq.junit,
+      io.blipmq.server;
 }

@@ -1,4 +1,5 @@
 /** The daemon: configuration, listeners, lifecycle, limits, health and metrics. */
+@SuppressWarnings("module") // internal: exported only to modules that are compiled later
 module io.blipmq.server {
   requires transitive io.blipmq.api;
   requires transitive io.blipmq.cluster;
@@ -17,8 +18,10 @@ module io.blipmq.server {
   requires tools.jackson.dataformat.toml;
   requires tools.jackson.dataformat.yaml;
 
-  exports io.blipmq.server;
-  exports io.blipmq.server.config;
+  exports io.blipmq.server to
+      io.blipmq.cli;
+  exports io.blipmq.server.config to
+      io.blipmq.cli;
 
   provides ch.qos.logback.classic.spi.Configurator with
       io.blipmq.server.log.LogSetup;

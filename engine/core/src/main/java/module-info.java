@@ -1,16 +1,81 @@
 /** The engine: topics, subscriptions, messages, and the broker embedded in a program. */
+@SuppressWarnings("module") // internal: exported only to modules that are compiled later
 module io.blipmq.core {
   requires transitive io.blipmq.api;
   requires static org.jspecify;
 
-  exports io.blipmq.core;
-  exports io.blipmq.core.explain;
-  exports io.blipmq.core.port;
-  exports io.blipmq.core.schedule;
-  exports io.blipmq.core.subscription;
-  exports io.blipmq.core.table;
-  exports io.blipmq.core.timer;
-  exports io.blipmq.core.topic;
+  exports io.blipmq.core to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.core.explain to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.core.port to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.core.schedule to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.core.subscription to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.core.table to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.core.timer to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.core.topic to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
 
   uses io.blipmq.core.port.MessageLogProvider;
 

@@ -7,7 +7,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
-import io.blipmq.api.spi.WorkTracker;
+import io.blipmq.api.internal.WorkTracker;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;

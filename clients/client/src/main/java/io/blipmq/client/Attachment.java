@@ -179,10 +179,12 @@ final class Attachment {
     if (prefetch != null) {
       prefetch.arrived(deliveries.size(), session.nanoTime());
       inbox.onTheWay(creditLeft);
-}
-inbox.add(deliveries);
-if (prefetch != null && creditLeft == 0) { flush(); }
-return true;
+    }
+    inbox.add(deliveries);
+    if (prefetch != null && creditLeft == 0) {
+      flush();
+    }
+    return true;
   }
 
   private void setTimer(long nanos) {

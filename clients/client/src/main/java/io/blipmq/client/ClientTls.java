@@ -42,7 +42,7 @@ final class ClientTls {
     TlsOptions tls = options.tls().orElseGet(TlsOptions::defaults);
     try {
       SslContextBuilder builder = builder();
-if (tls.trust().isPresent()) {
+      if (tls.trust().isPresent()) {
         builder.trustManager(PemFiles.certificates(tls.trust().get()));
       }
       if (tls.certificate().isPresent()) {
@@ -50,7 +50,7 @@ if (tls.trust().isPresent()) {
         builder.keyManager(own.key(), own.chain());
       }
       SslContext context = builder.build();
-return Optional.of(new ClientTls(() -> context));
+      return Optional.of(new ClientTls(() -> context));
     } catch (IOException | IllegalArgumentException e) {
       throw new BlipException.InvalidRequest("TLS: " + e.getMessage());
     }

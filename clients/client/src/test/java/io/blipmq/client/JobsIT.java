@@ -1,50 +1,52 @@
 package io.blipmq.client;
 
-import static org.awaitility.Awaitility.await;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
-import java.io.IOException;
-import io.blipmq.api.Listening;
-import java.util.ArrayList;
-import java.util.Optional;
-import org.junit.jupiter.api.Test;
-import io.blipmq.api.Consumer;
-import io.blipmq.api.SubscriptionStats;
-import org.junit.jupiter.api.BeforeEach;
-import io.blipmq.core.EmbeddedBroker;
-import java.util.concurrent.Executors;
-import io.blipmq.core.BrokerConfig;
-import io.blipmq.api.Delivery;
-import java.util.Random;
-import io.blipmq.api.internal.WorkTracker;
-import java.util.concurrent.CountDownLatch;
-import io.blipmq.api.ConnectOptions;
-import java.util.concurrent.CompletableFuture;
-import io.blipmq.core.port.Environment;
-import org.junit.jupiter.api.AfterEach;
-import io.blipmq.core.Broker;
-import io.blipmq.api.ListenOptions;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.ExecutorService;
-import java.util.Set;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
 import io.blipmq.api.BlipException;
-import java.util.HashSet;
-import io.blipmq.api.TopicOptions;
-import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.Topic;
 import io.blipmq.api.BlipMQ;
-import java.time.Duration;
+import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.ListenOptions;
+import io.blipmq.api.Listening;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Routing;
-import java.util.List;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.blipmq.gateway.connection.Authenticator;
-import io.blipmq.gateway.GatewayConfig;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.SubscriptionStats;
+import io.blipmq.api.Topic;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.internal.WorkTracker;
+import io.blipmq.core.Broker;
+import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.EmbeddedBroker;
+import io.blipmq.core.port.Environment;
 import io.blipmq.gateway.Gateway;
-import java.net.InetSocketAddress;
+import io.blipmq.gateway.GatewayConfig;
+import io.blipmq.gateway.connection.Authenticator;
+import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 /** Workers without options, on a clock that the test moves for the broker and the clients alike. */
 final class JobsIT {
   private static final Duration LONG = Duration.ofSeconds(30);
@@ -52,7 +54,10 @@ final class JobsIT {
 
   private final ManualTiming timing = new ManualTiming();
   private final Broker broker =
-      Broker.open(BrokerConfig.defaults(256 << 20), Optional.empty(), new Environment(timing::nanoTime, InstantSource.system(), new Random(1), true));
+      Broker.open(
+          BrokerConfig.defaults(256 << 20),
+          Optional.empty(),
+          new Environment(timing::nanoTime, InstantSource.system(), new Random(1), true));
   private final BlipMQ embedded = new EmbeddedBroker(broker);
   private final List<BlipMQ> clients = new ArrayList<>();
   private final List<Consumer> consumers = new ArrayList<>();
@@ -62,7 +67,8 @@ final class JobsIT {
   @BeforeEach
   void listen() throws IOException {
     var anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    gateway = Gateway.start(GatewayConfig.on(anyPort).withEventLoops(1), broker, Authenticator.OPEN);
+    gateway =
+        Gateway.start(GatewayConfig.on(anyPort).withEventLoops(1), broker, Authenticator.OPEN);
   }
 
   @AfterEach
@@ -79,7 +85,10 @@ final class JobsIT {
   }
 
   private Consumer worker(boolean remote, SubscribeOptions options) {
-    BlipMQ blip = remote ? connect("127.0.0.1:" + gateway.port(), ClientConfig.defaults().withTiming(timing)) : embedded;
+    BlipMQ blip =
+        remote
+            ? connect("127.0.0.1:" + gateway.port(), ClientConfig.defaults().withTiming(timing))
+            : embedded;
     consumers.add(blip.subscribe("t", options));
     return consumers.getLast();
   }
@@ -117,7 +126,10 @@ final class JobsIT {
       worker.ack(job);
     }
     worker.positions();
-    assertThat(stats()).extracting(SubscriptionStats::lag, SubscriptionStats::deadLettered, SubscriptionStats::delivered).containsExactly(0L, 0L, 1_000L);
+    assertThat(stats())
+        .extracting(
+            SubscriptionStats::lag, SubscriptionStats::deadLettered, SubscriptionStats::delivered)
+        .containsExactly(0L, 0L, 1_000L);
   }
 
   @Test
@@ -136,7 +148,7 @@ final class JobsIT {
   @Test
   void aQuickWorkerGetsTheFullWindow() throws InterruptedException {
     embedded.subscribe("t", GROUP).close();
-publish(5_000);
+    publish(5_000);
     Consumer worker = worker(true, GROUP);
     int most = 0;
     for (int handled = 0; handled < 3_000; ) {
@@ -153,7 +165,14 @@ publish(5_000);
   }
 
   private Listening listenForEver(Consumer worker, AtomicInteger runs, CountDownLatch finish) {
-    Listening listening = worker.listen(threads, ListenOptions.concurrent(2), _ -> { runs.incrementAndGet(); finish.await(); });
+    Listening listening =
+        worker.listen(
+            threads,
+            ListenOptions.concurrent(2),
+            _ -> {
+              runs.incrementAndGet();
+              finish.await();
+            });
     await().atMost(LONG).until(() -> runs.get() == 1);
     return listening;
   }
@@ -179,7 +198,8 @@ publish(5_000);
     publish(1);
     AtomicInteger runs = new AtomicInteger();
     CountDownLatch finish = new CountDownLatch(1);
-    try (Listening _ = listenForEver(worker(remote, GROUP.withAckDeadline(Duration.ofSeconds(5))), runs, finish)) {
+    try (Listening _ =
+        listenForEver(worker(remote, GROUP.withAckDeadline(Duration.ofSeconds(5))), runs, finish)) {
       pass(8, 1_000);
       await().atMost(LONG).until(() -> runs.get() == 2);
       finish.countDown();
@@ -190,7 +210,9 @@ publish(5_000);
   void aListenerThatFallsSilentLosesItsJobAtTheDeadline() throws InterruptedException {
     publish(1);
     ManualTiming frozen = new ManualTiming();
-    Consumer silent = connect("127.0.0.1:" + gateway.port(), ClientConfig.defaults().withTiming(frozen)).subscribe("t", GROUP);
+    Consumer silent =
+        connect("127.0.0.1:" + gateway.port(), ClientConfig.defaults().withTiming(frozen))
+            .subscribe("t", GROUP);
     CountDownLatch finish = new CountDownLatch(1);
     try (Listening _ = listenForEver(silent, new AtomicInteger(), finish)) {
       frozen.advance(Duration.ofMillis(10));
@@ -203,7 +225,8 @@ publish(5_000);
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void fourWorkersThatStartOneAfterTheOtherDoTwoLongJobsEach(boolean remote) throws InterruptedException {
+  void fourWorkersThatStartOneAfterTheOtherDoTwoLongJobsEach(boolean remote)
+      throws InterruptedException {
     publish(8);
     List<CompletableFuture<Delivery>> jobs = new ArrayList<>();
     int[] worked = new int[4];
@@ -235,7 +258,10 @@ publish(5_000);
         Delivery job = worker.receive(LONG).orElseThrow();
         if (job.text().equals("500")) {
           proxy.cut();
-          await().pollInterval(Duration.ofMillis(5)).atMost(LONG).until(() -> !((WorkTracker) worker).isInFlight(job));
+          await()
+              .pollInterval(Duration.ofMillis(5))
+              .atMost(LONG)
+              .until(() -> !((WorkTracker) worker).isInFlight(job));
         } else {
           done.add(job.text());
           worker.ack(job);
@@ -250,13 +276,17 @@ publish(5_000);
   @Test
   void aReconnectedReaderDoesNotReplayAnotherPartitionsHistory() throws Exception {
     embedded.topics().create("t", TopicOptions.defaults().withPartitions(2));
-    Topic first = embedded.topic("t", PublishOptions.defaults().withRouting(Routing.toPartition(0)));
-    Topic second = embedded.topic("t", PublishOptions.defaults().withRouting(Routing.toPartition(1)));
+    Topic first =
+        embedded.topic("t", PublishOptions.defaults().withRouting(Routing.toPartition(0)));
+    Topic second =
+        embedded.topic("t", PublishOptions.defaults().withRouting(Routing.toPartition(1)));
     for (int i = 0; i < 5; i++) {
       second.publish("history");
     }
     try (CuttingProxy proxy = new CuttingProxy(gateway.port())) {
-      Consumer reader = connect(proxy.address(), ClientConfig.defaults()).subscribe("t", SubscribeOptions.unnamed());
+      Consumer reader =
+          connect(proxy.address(), ClientConfig.defaults())
+              .subscribe("t", SubscribeOptions.unnamed());
       first.publish("before");
       assertThat(reader.receive(LONG).orElseThrow().text()).isEqualTo("before");
       proxy.cut();
@@ -270,10 +300,14 @@ publish(5_000);
   @Test
   void saysWhatAnOlderBrokerLacks() {
     try (ScriptedPeer older = ScriptedPeer.open()) {
-      var connected = older.connect(older.options(), ClientConfig.defaults(), PeerConnection::welcome);
+      var connected =
+          older.connect(older.options(), ClientConfig.defaults(), PeerConnection::welcome);
       try (BlipMQ client = connected.client()) {
-        assertThatThrownBy(() -> client.subscribe("jobs/+", GROUP.withPriority("jobs/urgent"))).isInstanceOf(BlipException.InvalidRequest.class).hasMessageContaining("does not support priorities; upgrade the broker");
-        assertThatThrownBy(() -> client.topics().groupSettings("t", "g")).hasMessageContaining("does not support group.settings");
+        assertThatThrownBy(() -> client.subscribe("jobs/+", GROUP.withPriority("jobs/urgent")))
+            .isInstanceOf(BlipException.InvalidRequest.class)
+            .hasMessageContaining("does not support priorities; upgrade the broker");
+        assertThatThrownBy(() -> client.topics().groupSettings("t", "g"))
+            .hasMessageContaining("does not support group.settings");
       }
     }
   }

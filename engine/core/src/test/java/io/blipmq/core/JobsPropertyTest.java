@@ -1,29 +1,31 @@
 package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.blipmq.api.Headers;
-import java.util.Map;
-import java.util.ArrayList;
-import java.util.Objects;
-import io.blipmq.core.subscription.Worker;
-import org.junit.jupiter.api.Test;
-import java.util.Random;
-import io.blipmq.core.subscription.DeliverySink;
-import io.blipmq.core.subscription.DeadLetters;
-import java.util.Set;
-import io.blipmq.core.subscription.AttemptStore;
-import java.util.HashSet;
 import io.blipmq.api.Message;
-import io.blipmq.core.subscription.Cursor;
-import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.QoS;
-import java.util.HashMap;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.subscription.AttemptStore;
+import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.DeliverySink;
+import io.blipmq.core.subscription.Worker;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
 /**
- * Jobs that are quick, slow, hang, throw or kill their worker, with workers that buffer, and a broker
- * that is killed. Every job ends done, or as a dead letter that gives its true cause.
+ * Jobs that are quick, slow, hang, throw or kill their worker, with workers that buffer, and a
+ * broker that is killed. Every job ends done, or as a dead letter that gives its true cause.
  */
 final class JobsPropertyTest {
   private static final int HISTORIES = Boolean.getBoolean("blipmq.campaign") ? 10_000 : 40;
@@ -49,7 +51,9 @@ final class JobsPropertyTest {
   @Test
   void everyJobEndsDoneOrBuriedForItsTrueCause() {
     Long only = Long.getLong("blipmq.seed");
-    for (long seed = only == null ? 0 : only; seed < (only == null ? HISTORIES : only + 1); seed++) {
+    for (long seed = only == null ? 0 : only;
+        seed < (only == null ? HISTORIES : only + 1);
+        seed++) {
       new History(seed).run();
     }
   }
@@ -81,9 +85,16 @@ final class JobsPropertyTest {
     void run() {
       engine.reader("t", SubscribeOptions.group("g")).close();
       for (int i = 0; i < 40; i++) {
-        Kind kind = random.nextInt(3) > 0 ? Kind.QUICK : Kind.values()[random.nextInt(Kind.values().length)];
+        Kind kind =
+            random.nextInt(3) > 0
+                ? Kind.QUICK
+                : Kind.values()[random.nextInt(Kind.values().length)];
         kinds.add(kind);
-        engine.publish("t", random.nextBoolean() ? Message.of("job") : Engine.keyed("k" + random.nextInt(5), "job"));
+        engine.publish(
+            "t",
+            random.nextBoolean()
+                ? Message.of("job")
+                : Engine.keyed("k" + random.nextInt(5), "job"));
       }
       int count = 1 + random.nextInt(4);
       int brokerKills = random.nextInt(5);
@@ -97,7 +108,8 @@ final class JobsPropertyTest {
         if (brokerKills > 0 && random.nextInt(30) == 0) {
           brokerKills--;
           workers.clear();
-          engine = Engine.on(engine.config, Objects.requireNonNull(engine.log).crash(0), engine.time);
+          engine =
+              Engine.on(engine.config, Objects.requireNonNull(engine.log).crash(0), engine.time);
         }
       }
       check();
@@ -107,7 +119,9 @@ final class JobsPropertyTest {
       Map<Long, String> causes = new HashMap<>();
       for (Engine.Got letter : engine.reader("$dlq/t/g", SubscribeOptions.group("check")).poll()) {
         Headers headers = letter.message().headers();
-        causes.put(Long.parseLong(headers.get(DeadLetters.OFFSET).orElseThrow()), headers.get(DeadLetters.CAUSE).orElseThrow());
+        causes.put(
+            Long.parseLong(headers.get(DeadLetters.OFFSET).orElseThrow()),
+            headers.get(DeadLetters.CAUSE).orElseThrow());
       }
       for (int i = 0; i < kinds.size(); i++) {
         Kind kind = kinds.get(i);
@@ -121,7 +135,8 @@ final class JobsPropertyTest {
     /** A remote listener with a buffer. A handler that hangs does not use up its concurrency. */
     private final class Process implements DeliverySink {
       private final Worker worker = Worker.remote();
-      private final Engine.Reader reader = engine.reader("t", SubscribeOptions.group("g").withPrefetch(1 + random.nextInt(30)));
+      private final Engine.Reader reader =
+          engine.reader("t", SubscribeOptions.group("g").withPrefetch(1 + random.nextInt(30)));
       private final int concurrency = 1 + random.nextInt(3);
       private final ArrayDeque<Engine.Got> buffer = new ArrayDeque<>();
       private final List<Job> running = new ArrayList<>();
@@ -148,7 +163,11 @@ final class JobsPropertyTest {
         reader.consumer.alive();
         reader.consumer.poll(this, Integer.MAX_VALUE);
         for (Engine.Got got : List.copyOf(buffer)) {
-          if (running.size() < concurrency && running.stream().noneMatch(job -> got.message().key().isPresent() && job.got.message().key().equals(got.message().key()))) {
+          if (running.size() < concurrency
+              && running.stream()
+                  .noneMatch(job ->
+                      got.message().key().isPresent()
+                          && job.got.message().key().equals(got.message().key()))) {
             buffer.remove(got);
             running.add(new Job(got, kinds.get((int) got.offset())));
             reader.consumer.started(got.cursor(), got.offset(), got.offset());

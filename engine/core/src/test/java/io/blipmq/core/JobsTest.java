@@ -1,24 +1,26 @@
 package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import io.blipmq.api.Headers;
-import java.util.ArrayList;
-import java.util.Objects;
-import io.blipmq.api.Consumer;
-import io.blipmq.core.subscription.Worker;
-import io.blipmq.api.StartPosition;
-import org.junit.jupiter.api.Test;
-import io.blipmq.api.BrokerSettings;
-import io.blipmq.api.GroupSettings;
-import io.blipmq.core.subscription.DeadLetters;
-import io.blipmq.core.subscription.AttemptStore;
-import io.blipmq.api.Message;
-import io.blipmq.api.EmbeddedOptions;
-import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.BlipMQ;
-import java.time.Duration;
-import java.util.List;
 import static org.assertj.core.api.Assertions.tuple;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrokerSettings;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.EmbeddedOptions;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Headers;
+import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.subscription.AttemptStore;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.Worker;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
 /** What a group remembers about its jobs and its settings, and whom it blames for a lost worker. */
 final class JobsTest {
   private static final SubscribeOptions GROUP = SubscribeOptions.group("g");
@@ -32,7 +34,9 @@ final class JobsTest {
   }
 
   private List<Headers> deadLetters(String topic) {
-    Engine.Reader reader = engine.reader("$dlq/" + topic + "/g", SubscribeOptions.unnamed().from(new StartPosition.Earliest()));
+    Engine.Reader reader =
+        engine.reader(
+            "$dlq/" + topic + "/g", SubscribeOptions.unnamed().from(new StartPosition.Earliest()));
     List<Headers> all = reader.poll().stream().map(got -> got.message().headers()).toList();
     reader.close();
     return all;
@@ -61,7 +65,9 @@ final class JobsTest {
     assertThat(again).extracting(Engine.Got::text).containsExactly("first", "second");
     assertThat(again.getFirst().attempt()).isEqualTo(3);
     reader.nack(again.getFirst(), 0);
-    assertThat(deadLetters("t")).singleElement().satisfies(headers -> assertThat(headers.get(DeadLetters.ATTEMPTS)).contains("3"));
+    assertThat(deadLetters("t"))
+        .singleElement()
+        .satisfies(headers -> assertThat(headers.get(DeadLetters.ATTEMPTS)).contains("3"));
     assertThat(engine.broker.table(AttemptStore.TABLE).entries()).isEmpty();
   }
 
@@ -117,7 +123,10 @@ final class JobsTest {
     engine.advance(Duration.ofSeconds(99));
     assertThat(reader.consumer.unsettled()).isOne();
     engine.advance(Duration.ofSeconds(1));
-    assertThat(deadLetters("t")).extracting(headers -> headers.get(DeadLetters.OFFSET).orElseThrow(), headers -> headers.get(DeadLetters.CAUSE).orElseThrow())
+    assertThat(deadLetters("t"))
+        .extracting(
+            headers -> headers.get(DeadLetters.OFFSET).orElseThrow(),
+            headers -> headers.get(DeadLetters.CAUSE).orElseThrow())
         .containsExactly(tuple("1", "deadline"), tuple("0", "deadline"));
   }
 
@@ -154,10 +163,13 @@ final class JobsTest {
       deaths++;
     }
     assertThat(deaths).isEqualTo(5);
-    assertThat(deadLetters("t")).singleElement().satisfies(headers -> {
-      assertThat(headers.get(DeadLetters.REASON)).contains("worker-lost");
-      assertThat(headers.get(DeadLetters.DETAIL)).contains("5 workers died while they had this message, 3 of them while it ran alone");
-    });
+    assertThat(deadLetters("t"))
+        .singleElement()
+        .satisfies(headers -> {
+          assertThat(headers.get(DeadLetters.REASON)).contains("worker-lost");
+          assertThat(headers.get(DeadLetters.DETAIL))
+              .contains("5 workers died while they had this message, 3 of them while it ran alone");
+        });
     assertThat(worker("t", Worker.remote()).texts()).containsExactly("behind");
     assertThat(worker("other", Worker.remote()).texts()).containsExactly("long");
   }
@@ -185,7 +197,9 @@ final class JobsTest {
     int deaths = 0;
     while (!done.contains("behind")) {
       Engine.Reader reader = worker("t", Worker.embedded());
-      for (List<Engine.Got> one = reader.poll(1); !one.isEmpty() || reader.consumer.unsettled() == 0; one = reader.poll(1)) {
+      for (List<Engine.Got> one = reader.poll(1);
+          !one.isEmpty() || reader.consumer.unsettled() == 0;
+          one = reader.poll(1)) {
         if (one.isEmpty() && engine.broker.lag("t", "g") == 0) {
           break;
         } else if (!one.isEmpty() && one.getFirst().text().equals("deadly")) {
@@ -200,14 +214,19 @@ final class JobsTest {
     }
     assertThat(deaths).isEqualTo(6);
     assertThat(done).containsExactly("before", "behind");
-    assertThat(deadLetters("t")).singleElement().satisfies(headers -> assertThat(headers.get(DeadLetters.CAUSE)).contains("worker-lost"));
+    assertThat(deadLetters("t"))
+        .singleElement()
+        .satisfies(headers -> assertThat(headers.get(DeadLetters.CAUSE)).contains("worker-lost"));
   }
 
   @Test
   void aDaemonsRestartIsNoLostWorker() {
     engine.publish("t", "a");
     for (int i = 0; i < 10; i++) {
-      assertThat(worker("t", Worker.remote()).poll()).singleElement().extracting(Engine.Got::attempt).isEqualTo(1);
+      assertThat(worker("t", Worker.remote()).poll())
+          .singleElement()
+          .extracting(Engine.Got::attempt)
+          .isEqualTo(1);
       restart();
     }
   }
@@ -236,7 +255,10 @@ final class JobsTest {
 
   @Test
   void newGroupsStartAtLatestWhereTheBrokerSaysSo() throws InterruptedException {
-    var settings = BrokerSettings.defaults().withNewGroupsAtLatest(true).withGroups(GroupSettings.unchanged().withMaxRetries(7));
+    var settings =
+        BrokerSettings.defaults()
+            .withNewGroupsAtLatest(true)
+            .withGroups(GroupSettings.unchanged().withMaxRetries(7));
     try (BlipMQ broker = BlipMQ.open(EmbeddedOptions.inMemory(), settings)) {
       broker.topic("t").publish("old");
       Consumer consumer = broker.topic("t").subscribe("g");

@@ -1,15 +1,17 @@
 package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.core.subscription.Worker;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import io.blipmq.api.TopicOptions;
-import java.time.Duration;
-import io.blipmq.core.subscription.Worker;
-import java.util.List;
-import io.blipmq.api.Message;
+
 /**
  * Consumers that poll only when they are signalled, and often not even then. Whatever they do, no
  * message may wait beside a consumer that is idle and has not been signalled.
@@ -89,7 +91,8 @@ final class WakeUpPropertyTest {
       this.seed = seed;
       random = new Random(seed);
       engine = random.nextBoolean() ? Engine.inMemory() : Engine.journaled();
-      TOPICS.forEach(topic -> engine.broker.admin().create(topic, TopicOptions.defaults().withPartitions(2)));
+      TOPICS.forEach(
+          topic -> engine.broker.admin().create(topic, TopicOptions.defaults().withPartitions(2)));
     }
 
     void run() {
@@ -99,7 +102,9 @@ final class WakeUpPropertyTest {
           join();
         } else if (dice < 35) {
           String topic = TOPICS.get(random.nextInt(TOPICS.size()));
-          engine.publish(topic, random.nextBoolean() ? Message.of("m") : Engine.keyed("k" + random.nextInt(3), "m"));
+          engine.publish(
+              topic,
+              random.nextBoolean() ? Message.of("m") : Engine.keyed("k" + random.nextInt(3), "m"));
         } else if (dice < 85) {
           act(members.get(random.nextInt(members.size())));
         } else {

@@ -1,12 +1,14 @@
 package io.blipmq.journal;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import java.util.Map;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.blipmq.core.port.LogRecord;
-import java.nio.ByteOrder;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
 /** What a broker does with the options that a newer one has added to a record. */
 final class RecordTailTest {
   private static final LogRecord RECORD = new LogRecord.SubscriptionPaused(1, true);
@@ -25,6 +27,8 @@ final class RecordTailTest {
 
   @Test
   void anUnknownRequiredOptionIsRefusedByName() {
-    assertThatThrownBy(() -> decode(Map.of("!colour", "blue"))).isInstanceOf(NewerRecordException.class).hasMessageContaining("the option colour");
+    assertThatThrownBy(() -> decode(Map.of("!colour", "blue")))
+        .isInstanceOf(NewerRecordException.class)
+        .hasMessageContaining("the option colour");
   }
 }

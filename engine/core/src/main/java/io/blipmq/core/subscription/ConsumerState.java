@@ -70,7 +70,7 @@ public final class ConsumerState implements AutoCloseable {
   /** Whether one of its deadlines has passed, so that its acknowledgements may be late. */
   boolean wasOverdue;
 
-boolean oneRequest;
+  boolean oneRequest;
 
   long credit;
   long creditBytes;
@@ -121,9 +121,14 @@ boolean oneRequest;
   }
 
   /** Marks it as one request of a receiver that comes back. */
-public void forOneRequest() { subscription.inside(() -> { oneRequest = true; subscription.polled(true); }); }
+  public void forOneRequest() {
+    subscription.inside(() -> {
+      oneRequest = true;
+      subscription.polled(true);
+    });
+  }
 
-/** Takes nothing back from it, however long it does not answer. */
+  /** Takes nothing back from it, however long it does not answer. */
   public void disableDeadline() {
     subscription.inside(() -> inFlight.disabled = true);
   }

@@ -12,4 +12,5 @@ import java.time.Duration;
  * @param stuck how long no consumer has answered although something is due; zero if that is not so
  * @param polled whether its consumers are single requests, which come and go
  */
-public record Progress(int consumers, long lag, long inFlight, Duration alone, Duration stuck, boolean polled) {}
+public record Progress(
+    int consumers, long lag, long inFlight, Duration alone, Duration stuck, boolean polled) {}

@@ -13,15 +13,15 @@ final class Standstill {
 
   private static final long GRACE_NANOS = 10_000_000_000L;
 
-private final Subscription subscription;
+  private final Subscription subscription;
   private long aloneSinceNanos;
   private long stuckSinceNanos;
   private boolean stuck;
-private long shownFromNanos;
-private boolean answered;
+  private long shownFromNanos;
+  private boolean answered;
 
-/** Whether its consumers are single requests, so that having none for a moment is normal. */
-boolean polled;
+  /** Whether its consumers are single requests, so that having none for a moment is normal. */
+  boolean polled;
 
   Standstill(Subscription subscription) {
     this.subscription = subscription;
@@ -30,7 +30,8 @@ boolean polled;
 
   /** A consumer has said what becomes of something. */
   void end() {
-    stuck = false; answered = true;
+    stuck = false;
+    answered = true;
   }
 
   /** A consumer has gone. */
@@ -45,11 +46,11 @@ boolean polled;
     if (!stuck) {
       stuck = true;
       // If others have answered meanwhile, only this consumer hangs: give them time to show it.
-long now = subscription.services().nanos();
-long deadline = subscription.settings().ackDeadline().toNanos();
-stuckSinceNanos = answered ? now : unacked.sinceNanos;
-shownFromNanos = answered ? now + Math.min(deadline, GRACE_NANOS) : now;
-answered = false;
+      long now = subscription.services().nanos();
+      long deadline = subscription.settings().ackDeadline().toNanos();
+      stuckSinceNanos = answered ? now : unacked.sinceNanos;
+      shownFromNanos = answered ? now + Math.min(deadline, GRACE_NANOS) : now;
+      answered = false;
     }
   }
 
@@ -72,11 +73,13 @@ answered = false;
         lag,
         inFlight,
         consumers.isEmpty() ? Duration.ofNanos(now - aloneSinceNanos) : Duration.ZERO,
-        abandoned ? Duration.ZERO : stuck(now, lag > inFlight, consumers), polled);
+        abandoned ? Duration.ZERO : stuck(now, lag > inFlight, consumers),
+        polled);
   }
 
   private Duration stuck(long now, boolean moreWaits, List<ConsumerState> consumers) {
-    if (stuck) { return now < shownFromNanos ? Duration.ZERO : Duration.ofNanos(now - stuckSinceNanos);
+    if (stuck) {
+      return now < shownFromNanos ? Duration.ZERO : Duration.ofNanos(now - stuckSinceNanos);
     }
     if (!moreWaits || consumers.isEmpty()) {
       return Duration.ZERO;

@@ -250,9 +250,11 @@ public final class Subscription {
     }
   }
 
-  void polled(boolean byRequests) { standstill.polled = byRequests; }
+  void polled(boolean byRequests) {
+    standstill.polled = byRequests;
+  }
 
-void deliveredAgain() {
+  void deliveredAgain() {
     deliveredAgain++;
   }
 
@@ -274,7 +276,7 @@ void deliveredAgain() {
       consumer.ended = reason;
       consumers.remove(consumer);
       standstill.left(consumers.isEmpty());
-polled(consumer.oneRequest);
+      polled(consumer.oneRequest);
       services.budget().release(CONSUMER_BYTES);
       dispatcher.stopWaiting(consumer);
       services.timers().cancel(consumer.inFlight);

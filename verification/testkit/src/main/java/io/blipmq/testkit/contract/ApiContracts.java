@@ -33,12 +33,14 @@ public abstract class ApiContracts {
   }
 
   @Nested
-final class Jobs extends JobContract {
-@Override
-protected BlipMQ open() { return ApiContracts.this.open(); }
-}
+  final class Jobs extends JobContract {
+    @Override
+    protected BlipMQ open() {
+      return ApiContracts.this.open();
+    }
+  }
 
-@Nested
+  @Nested
   final class Positions extends PositionContract {
     @Override
     protected BlipMQ open() {

@@ -1,25 +1,27 @@
 package io.blipmq.testkit.contract;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
-import io.blipmq.api.Headers;
-import io.blipmq.api.Listening;
-import java.util.ArrayList;
-import java.util.Map;
-import io.blipmq.api.StartPosition;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Consumer;
-import org.junit.jupiter.api.Test;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Headers;
 import io.blipmq.api.ListenOptions;
-import java.util.Set;
-import io.blipmq.api.BlipException;
-import java.util.HashSet;
+import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
-import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.QoS;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
 /** What workers are promised, whichever broker is behind them. */
 public abstract class JobContract extends BrokerContract {
   private static final SubscribeOptions GROUP = SubscribeOptions.group("g");
@@ -34,12 +36,20 @@ public abstract class JobContract extends BrokerContract {
   void aDeadLetterHasTheListenersExceptionCutToItsLimit() throws InterruptedException {
     ListenOptions quiet = ListenOptions.inTurn().withFailures((_, _) -> {});
     try (Consumer one = blip.subscribe("t", GROUP.withMaxRetries(0));
-        Listening _ = one.listen(task -> Thread.ofVirtual().start(task), quiet, _ -> { throw new IllegalStateException("no such customer " + "x".repeat(100_000)); })) {
+        Listening _ =
+            one.listen(
+                task -> Thread.ofVirtual().start(task),
+                quiet,
+                _ -> {
+                  throw new IllegalStateException("no such customer " + "x".repeat(100_000));
+                })) {
       blip.topic("t").publish("a");
       Headers letter = deadLetter();
       assertThat(letter.get("blip-dead-reason")).contains("max-retries");
       assertThat(letter.get("blip-dead-cause")).contains("failed");
-      assertThat(letter.get("blip-dead-detail").orElseThrow()).startsWith("java.lang.IllegalStateException: no such customer").hasSize(Consumer.MAX_REASON_LENGTH);
+      assertThat(letter.get("blip-dead-detail").orElseThrow())
+          .startsWith("java.lang.IllegalStateException: no such customer")
+          .hasSize(Consumer.MAX_REASON_LENGTH);
     }
   }
 
@@ -58,11 +68,30 @@ public abstract class JobContract extends BrokerContract {
     blip.subscribe("t", GROUP).close();
     blip.topics().alterGroup("t", "g", GroupSettings.unchanged().withMaxRetries(10));
     assertThat(blip.topics().groupSettings("t", "g").toMap())
-        .isEqualTo(Map.of("ack_deadline_ms", "120000", "max_retries", "10", "retry_backoff_ms", "100", "max_lost_workers", "3"));
+        .isEqualTo(
+            Map.of(
+                "ack_deadline_ms",
+                "120000",
+                "max_retries",
+                "10",
+                "retry_backoff_ms",
+                "100",
+                "max_lost_workers",
+                "3"));
     blip.topics().alterGroup("t", "g", GroupSettings.defaults().withMaxLostWorkers(0));
     assertThat(blip.topics().groupSettings("t", "g").toMap())
-        .isEqualTo(Map.of("ack_deadline_ms", "30000", "max_retries", "3", "retry_backoff_ms", "100", "max_lost_workers", "0"));
-    assertThatThrownBy(() -> blip.topics().groupSettings("t", "other")).isInstanceOf(BlipException.SubscriptionNotFound.class);
+        .isEqualTo(
+            Map.of(
+                "ack_deadline_ms",
+                "30000",
+                "max_retries",
+                "3",
+                "retry_backoff_ms",
+                "100",
+                "max_lost_workers",
+                "0"));
+    assertThatThrownBy(() -> blip.topics().groupSettings("t", "other"))
+        .isInstanceOf(BlipException.SubscriptionNotFound.class);
   }
 
   @Test
@@ -71,9 +100,11 @@ public abstract class JobContract extends BrokerContract {
       blip.topic("t").publish("a");
       Delivery delivery = next(one);
       one.extend(delivery, Duration.ofHours(1)).join();
-      assertThat(cause(one.extend(delivery, Duration.ZERO))).isInstanceOf(BlipException.InvalidRequest.class);
+      assertThat(cause(one.extend(delivery, Duration.ZERO)))
+          .isInstanceOf(BlipException.InvalidRequest.class);
       one.ack(delivery);
-      assertThat(cause(one.extend(delivery, Duration.ofHours(1)))).isInstanceOf(BlipException.InvalidRequest.class);
+      assertThat(cause(one.extend(delivery, Duration.ofHours(1))))
+          .isInstanceOf(BlipException.InvalidRequest.class);
     }
   }
 
@@ -83,7 +114,8 @@ public abstract class JobContract extends BrokerContract {
     publish(blip.topic("jobs/normal"), "n1", "n2");
     publish(blip.topic("jobs/urgent"), "u1", "u2");
     List<String> order = new ArrayList<>();
-    try (Consumer one = blip.subscribe("jobs/+", GROUP.withPriority("jobs/urgent", "jobs/normal"))) {
+    try (Consumer one =
+        blip.subscribe("jobs/+", GROUP.withPriority("jobs/urgent", "jobs/normal"))) {
       for (int i = 0; i < 6; i++) {
         Delivery delivery = next(one);
         order.add(delivery.text());
@@ -91,7 +123,9 @@ public abstract class JobContract extends BrokerContract {
       }
     }
     assertThat(order).containsExactly("u1", "u2", "n1", "n2", "o1", "o2");
-    assertThatThrownBy(() -> blip.subscribe("jobs/+", GROUP.withPriority("mail"))).isInstanceOf(BlipException.InvalidRequest.class).hasMessageContaining("mail");
+    assertThatThrownBy(() -> blip.subscribe("jobs/+", GROUP.withPriority("mail")))
+        .isInstanceOf(BlipException.InvalidRequest.class)
+        .hasMessageContaining("mail");
   }
 
   @Test
@@ -118,7 +152,9 @@ public abstract class JobContract extends BrokerContract {
   @Test
   void aConsumerWithALimitGoesOnAfterASeek() throws InterruptedException {
     publish(blip.topic("t"), "a", "b", "c");
-    try (Consumer one = blip.subscribe("t", SubscribeOptions.unnamed().from(new StartPosition.Earliest()).withLimit(3))) {
+    try (Consumer one =
+        blip.subscribe(
+            "t", SubscribeOptions.unnamed().from(new StartPosition.Earliest()).withLimit(3))) {
       assertThat(next(one).text()).isEqualTo("a");
       one.seek(new StartPosition.Earliest()).join();
       assertThat(next(one).text()).isEqualTo("a");
@@ -128,7 +164,12 @@ public abstract class JobContract extends BrokerContract {
   @Test
   void aSeekDropsWhatWasFetchedAheadAtMostOnce() throws InterruptedException {
     publish(blip.topic("t"), "a", "b", "c");
-    try (Consumer one = blip.subscribe("t", SubscribeOptions.unnamed().from(new StartPosition.Earliest()).withQos(QoS.AT_MOST_ONCE))) {
+    try (Consumer one =
+        blip.subscribe(
+            "t",
+            SubscribeOptions.unnamed()
+                .from(new StartPosition.Earliest())
+                .withQos(QoS.AT_MOST_ONCE))) {
       assertThat(next(one).text()).isEqualTo("a");
       one.seek(new StartPosition.Offset(2)).join();
       assertThat(next(one).text()).isEqualTo("c");

@@ -69,7 +69,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
         broker.subscribe(exchange.request().path("topic"), options, () -> exchange.post(this));
     consumer = attached;
     String address = exchange.connection().address();
-attached.forOneRequest();
+    attached.forOneRequest();
     attached.peer(() -> address);
     exchange.hold(this);
     broker.afterRecorded(attached, exchange.whenRecorded(() -> take(wait)));
