@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * published in between is missed. If nothing was ever delivered it starts as it did the first time.
  *
  * <p>While deliveries are unsettled, a timer tells the broker which ones the program has started
- * on, so that time in the inbox does not count towards their deadline. A delivery that is settled
- * before the timer fires costs no report.
+ * on, so that time in the inbox does not count towards their deadline. The first start after a
+ * pause is reported at once; others cost no report if they are settled before the timer fires.
  */
 final class Attachment {
   /** More can't have been in flight. */
@@ -210,13 +210,10 @@ final class Attachment {
       releasing = true;
       inbox.hold();
     }
-    List<Ranges> started = unacked.inFlight(inbox.takeStarted());
-    // Acknowledgements first: a release must not take back a delivery that has been handled.
-    flush();
-    boolean silent = now - reportedNanos >= SIGN_OF_LIFE_NANOS && !extendUpTo.isZero();
-    for (Ranges some : started.isEmpty() && silent ? List.of(new Ranges()) : started) {
-      reportedNanos = now;
-      to.tell(progress(ClientFrame.Progress.Kind.STARTED, Duration.ZERO, some));
+    inbox.tellNextStart();
+    reportStarts();
+    if (now - reportedNanos >= SIGN_OF_LIFE_NANOS && !extendUpTo.isZero()) {
+      tellStarted(to, new Ranges());
     }
     if (stale) {
       release(to);
@@ -225,6 +222,25 @@ final class Attachment {
     if (unacked.count() > 0 && (buffered > 0 || !extendUpTo.isZero())) {
       setTimer(buffered > 0 ? REPORT_NANOS : SIGN_OF_LIFE_NANOS);
     }
+  }
+
+  /**
+   * Tells the broker which deliveries the program has taken and not settled since the last time.
+   */
+  void reportStarts() {
+    Connection to = connection;
+    if (to != null && attached && !ended) {
+      List<Ranges> started = unacked.inFlight(inbox.takeStarted());
+      // Acknowledgements first: a release must not take back a delivery that has been handled.
+      flush();
+      started.forEach(some -> tellStarted(to, some));
+      to.flush();
+    }
+  }
+
+  private void tellStarted(Connection to, Ranges ranges) {
+    reportedNanos = session.nanoTime();
+    to.tell(progress(ClientFrame.Progress.Kind.STARTED, Duration.ZERO, ranges));
   }
 
   private void release(Connection to) {

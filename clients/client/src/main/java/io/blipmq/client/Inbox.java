@@ -34,6 +34,10 @@ final class Inbox {
   private final long limit;
   private final IntConsumer taken;
   private final Runnable wantsMore;
+  private final Runnable firstStart;
+
+  /** Whether the next start is worth a report of its own. */
+  private volatile boolean tellNextStart = true;
 
   /** The deliveries at QoS 1 that were taken since {@link #takeStarted}; null if nobody asks. */
   private @Nullable List<Delivery> started;
@@ -64,8 +68,10 @@ final class Inbox {
    * @param limit how many may be taken in all; after the last one it ends by itself
    * @param taken told how many deliveries at QoS 0, which nobody settles, were taken
    * @param wantsMore called when receivers want more than is on the way; must not block
+   * @param firstStart called for the first start after {@link #tellNextStart}; must not block
    */
-  Inbox(long limit, IntConsumer taken, Runnable wantsMore) {
+  Inbox(long limit, IntConsumer taken, Runnable wantsMore, Runnable firstStart) {
+    this.firstStart = firstStart;
     this.wantsMore = wantsMore;
     this.limit = limit;
     this.taken = taken;
@@ -153,6 +159,11 @@ final class Inbox {
     } finally {
       lock.unlock();
     }
+  }
+
+  /** Has the next start reported at once. Event loop. */
+  void tellNextStart() {
+    tellNextStart = true;
   }
 
   /** Returns how many deliveries wait to be taken. */
@@ -374,6 +385,10 @@ final class Inbox {
     takenOut++;
     if (started != null && delivery.message().qos() == QoS.AT_LEAST_ONCE) {
       started.add(delivery);
+      if (tellNextStart) {
+        tellNextStart = false;
+        firstStart.run();
+      }
     }
     resumeAt = Math.max(resumeAt, delivery.offset() + 1);
     return delivery;

@@ -37,7 +37,7 @@ final class RemoteConsumer implements Consumer, WorkTracker {
     this.options = options;
     this.clientSession = clientSession;
     unacked = new UnackedDeliveries(options.prefetch(), this::wake, this::superseded);
-    inbox = new Inbox(options.limit(), unacked::taken, this::wake);
+    inbox = new Inbox(options.limit(), unacked::taken, this::wake, this::started);
     attachment = new Attachment(pattern, options, inbox, unacked, clientSession);
   }
 
@@ -61,6 +61,10 @@ final class RemoteConsumer implements Consumer, WorkTracker {
 
   private void superseded(Delivery settled) {
     inbox.removeRetryOf(settled);
+  }
+
+  private void started() {
+    clientSession.execute(attachment::reportStarts);
   }
 
   private void wake() {

@@ -146,6 +146,20 @@ final class JobsIT {
   }
 
   @Test
+  void aBufferThatExpiresBehindALongJobKeepsItsOrderAndItsAttempts() throws InterruptedException {
+    publish(20);
+    Consumer worker = worker(true, GROUP.withPrefetch(20));
+    Delivery first = worker.receive(LONG).orElseThrow();
+    worker.extend(first, Duration.ofHours(1)).join();
+    pass(20, 10_000);
+    worker.ack(first);
+    for (long offset = 1; offset < 20; offset++) {
+      Delivery job = worker.receive(LONG).orElseThrow();
+      assertThat(List.of(job.offset(), job.attempt())).isEqualTo(List.of(offset, 1));
+    }
+  }
+
+  @Test
   void aQuickWorkerGetsTheFullWindow() throws InterruptedException {
     embedded.subscribe("t", GROUP).close();
     publish(5_000);

@@ -74,7 +74,7 @@ final class JobsPropertyTest {
     private final Random random;
     private final List<Kind> kinds = new ArrayList<>();
     private final Set<Long> done = new HashSet<>();
-    private final List<Process> workers = new ArrayList<>();
+    private final List<Listener> workers = new ArrayList<>();
     private Engine engine = Engine.journaled();
 
     History(long seed) {
@@ -88,7 +88,7 @@ final class JobsPropertyTest {
         Kind kind =
             random.nextInt(3) > 0
                 ? Kind.QUICK
-                : Kind.values()[random.nextInt(Kind.values().length)];
+                : List.of(Kind.values()).get(random.nextInt(Kind.values().length));
         kinds.add(kind);
         engine.publish(
             "t",
@@ -101,9 +101,9 @@ final class JobsPropertyTest {
       for (int step = 0; engine.broker.lag("t", "g") > 0; step++) {
         assertThat(step).as("seed %d does not end", seed).isLessThan(20_000);
         while (workers.size() < count) {
-          workers.add(new Process());
+          workers.add(new Listener());
         }
-        List.copyOf(workers).forEach(Process::step);
+        List.copyOf(workers).forEach(Listener::step);
         engine.advance(Duration.ofSeconds(STEP_SECONDS));
         if (brokerKills > 0 && random.nextInt(30) == 0) {
           brokerKills--;
@@ -133,7 +133,7 @@ final class JobsPropertyTest {
     }
 
     /** A remote listener with a buffer. A handler that hangs does not use up its concurrency. */
-    private final class Process implements DeliverySink {
+    private final class Listener implements DeliverySink {
       private final Worker worker = Worker.remote();
       private final Engine.Reader reader =
           engine.reader("t", SubscribeOptions.group("g").withPrefetch(1 + random.nextInt(30)));
@@ -141,7 +141,7 @@ final class JobsPropertyTest {
       private final ArrayDeque<Engine.Got> buffer = new ArrayDeque<>();
       private final List<Job> running = new ArrayList<>();
 
-      Process() {
+      Listener() {
         reader.consumer.join(worker);
         reader.consumer.refill();
         reader.consumer.expectReports();

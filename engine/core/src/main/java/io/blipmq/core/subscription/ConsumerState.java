@@ -200,13 +200,7 @@ public final class ConsumerState implements AutoCloseable {
       if (followed != null && !followed.started) {
         return;
       }
-      List<UnackedMessage> untouched = inFlight.all();
-      untouched.removeIf(unacked -> unacked.started);
-      for (UnackedMessage unacked : untouched) {
-        unacked.attempt--;
-        unacked.released = true;
-        unacked.cursor.taken.giveBackIfInFlight(unacked);
-      }
+      giveBackBuffer(true);
     });
   }
 
@@ -388,6 +382,25 @@ public final class ConsumerState implements AutoCloseable {
       Objects.requireNonNull(worker)
           .suspectLeft()
           .forEach(other -> subscription.later(other::signal));
+    }
+  }
+
+  /** The deadline of a message in its buffer has passed: the whole buffer goes back, in order. */
+  void bufferExpired(UnackedMessage first) {
+    // Unless it has shown that it is busy, its report of a start may just be on the way.
+    giveBackBuffer(
+        inFlight.lastReportNanos > first.sinceNanos
+            || inFlight.all().stream().anyMatch(unacked -> unacked.started));
+  }
+
+  /** Takes back the messages that it has not started; if untouched, that is no attempt. */
+  private void giveBackBuffer(boolean untouched) {
+    List<UnackedMessage> buffer = inFlight.all();
+    buffer.removeIf(unacked -> unacked.started);
+    for (UnackedMessage unacked : buffer) {
+      unacked.attempt -= untouched ? 1 : 0;
+      unacked.released = untouched;
+      unacked.cursor.taken.giveBackIfInFlight(unacked);
     }
   }
 

@@ -389,7 +389,7 @@ public final class Subscription {
           consumer.wasOverdue = true;
           unacked.cursor.taken.fail(unacked, DeadLetters.Cause.DEADLINE, "", -1);
         } else {
-          unacked.cursor.taken.giveBackIfInFlight(unacked);
+          consumer.bufferExpired(unacked);
         }
         unacked = consumer.inFlight.overdue(now);
       }
