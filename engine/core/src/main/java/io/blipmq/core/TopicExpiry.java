@@ -299,7 +299,8 @@ final class TopicExpiry {
   }
 
   private boolean sleep(BrokerTopic topic, long end) {
-    if (topic.origin() != TopicOrigin.IMPLICIT) {
+    // One that has to stay would wake for good when its history goes.
+    if (topic.origin() != TopicOrigin.IMPLICIT || (!recovering && mustStay(topic.name()))) {
       return false;
     }
     Collection<Subscription> readers =

@@ -70,7 +70,19 @@ final class TopicRegistry {
     if (topic != null || !sorted.containsKey(name)) {
       return topic;
     }
-    return broker.locked(() -> woken(sorted.get(name))).orElse(null);
+    return broker.locked(() -> woken(refuseIfOverdrawn(sorted.get(name)))).orElse(null);
+  }
+
+  /**
+   * A topic may wake although memory for state is full, for that is how it is read or deleted. But
+   * not without bounds: it may never become dormant again.
+   */
+  private @Nullable TopicEntry refuseIfOverdrawn(@Nullable TopicEntry entry) {
+    MemoryBudget budget = services.budget();
+    if (entry instanceof DormantTopic && budget.stateBytes() > budget.stateLimitBytes() / 8 * 9) {
+      budget.checkState(PARTITION_BYTES, "topic " + entry.name());
+    }
+    return entry;
   }
 
   BrokerTopic require(String name) {

@@ -2,15 +2,21 @@ package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.Topic;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.explain.Finding;
+import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.table.Table;
@@ -18,8 +24,16 @@ import io.blipmq.core.table.Tables;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.Publication;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -298,6 +312,78 @@ class TopicExpiryTest {
 
     assertThat(needs.need(id, 0, 0, 1)).isEqualTo(LogNeeds.Need.NONE);
     assertThat(publish("t", QoS.AT_LEAST_ONCE)).isGreaterThanOrEqualTo(2);
+  }
+
+  @Test
+  void dormantTopicsThatWakeForGoodCannotExhaustMemory() {
+    useOnce(1_400, QoS.AT_LEAST_ONCE);
+    Message later = message(QoS.AT_LEAST_ONCE).delay(Duration.ofDays(1)).build();
+
+    assertThatThrownBy(
+            () -> IntStream.range(0, 1_400).forEach(i -> engine.publish("reply/" + i, later)))
+        .isInstanceOf(BlipException.QueueFull.class);
+
+    assertThat(engine.broker.budget().stateBytes()).isLessThan(600 << 10);
+  }
+
+  @Test
+  void subscribersThatCameAndWentLeaveNothingOnAQuietTopic() {
+    publish("commands", QoS.AT_MOST_ONCE);
+    Engine.Reader stays = engine.reader("commands", SubscribeOptions.unnamed());
+    WeakReference<Object> first = comeAndGo();
+    IntStream.range(0, 3).forEach(i -> comeAndGo());
+
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> {
+          System.gc();
+          return first.get() == null;
+        });
+    publish("commands", QoS.AT_MOST_ONCE);
+    assertThat(stays.poll()).hasSize(1);
+  }
+
+  private WeakReference<Object> comeAndGo() {
+    Engine.Reader device = engine.reader("commands", SubscribeOptions.unnamed());
+    assertThat(device.poll()).isEmpty();
+    device.close();
+    return new WeakReference<>(device.consumer.subscription());
+  }
+
+  @Test
+  void publishersWhoRaceWithTheRemovalOfTheirTopicsLoseNothing() throws Exception {
+    int each = 1_500;
+    Semaphore window = new Semaphore(20);
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+        BlipMQ blip =
+            new EmbeddedBroker(Broker.open(config, Optional.empty(), Environment.system()));
+        Consumer all = blip.subscribe("#", SubscribeOptions.group("all"))) {
+      List<Topic> handles = IntStream.range(0, 230).mapToObj(i -> blip.topic("t/" + i)).toList();
+      for (int seed = 0; seed < 3; seed++) {
+        Random random = new Random(seed);
+        var _ =
+            threads.submit(() -> {
+              for (int i = 0; i < each; i++) {
+                window.acquire();
+                handles.get(random.nextInt(handles.size())).publish("m");
+              }
+              return each;
+            });
+      }
+      Map<String, Long> offsets = new HashMap<>();
+      try {
+        for (int i = 0; i < 3 * each; i++) {
+          Delivery got = all.receive(Duration.ofSeconds(30)).orElseThrow();
+          assertThat(got.offset()).isGreaterThan(offsets.getOrDefault(got.topic(), -1L));
+          offsets.put(got.topic(), got.offset());
+          all.ack(got);
+          window.release();
+        }
+      } finally {
+        threads.shutdownNow();
+      }
+      assertThat(blip.stats().topics()).isLessThan(handles.size());
+    }
   }
 
   @Test

@@ -243,6 +243,7 @@ public final class Partition {
 
   /** Removes a follower; publishers that waited for it go on. */
   public void unfollow(PartitionReader partitionReader) {
+    boolean sweep;
     lock.lock();
     try {
       backpressure.leaves(partitionReader);
@@ -252,8 +253,12 @@ public final class Partition {
         orderedReaders = null;
       }
       followed = !followers.isEmpty();
+      sweep = waitingReaders.left(partitionReader, followers.size());
     } finally {
       lock.unlock();
+    }
+    if (sweep) {
+      waitingReaders.wakeAll();
     }
     roomMade();
   }

@@ -14,6 +14,9 @@ public abstract class PartitionReader {
 
   @Nullable PartitionReader nextWaiting;
 
+  /** Whether it has stopped following; owned by Partition. */
+  volatile boolean gone;
+
   /**
    * Whether it is one of the {@link OrderedReaders}, and an idle one; under the partition's lock.
    */

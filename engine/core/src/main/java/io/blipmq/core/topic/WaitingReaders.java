@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitingReaders {
   private final AtomicReference<@Nullable PartitionReader> top = new AtomicReference<>();
+  private int departures;
 
   void add(PartitionReader reader) {
     if (reader.waiting.compareAndSet(false, true)) {
@@ -22,6 +23,18 @@ final class WaitingReaders {
     }
   }
 
+  /**
+   * Notes that a reader has stopped following. Under the partition's lock.
+   *
+   * @return whether to {@link #wakeAll}, because more are gone than are left: on a quiet topic
+   *     nothing else would take them off the stack
+   */
+  boolean left(PartitionReader reader, int followers) {
+    reader.gone = true;
+    departures = departures < followers ? departures + 1 : 0;
+    return departures == 0;
+  }
+
   void wakeAll() {
     if (top.get() == null) {
       return;
@@ -31,7 +44,9 @@ final class WaitingReaders {
       PartitionReader following = reader.nextWaiting;
       reader.nextWaiting = null;
       reader.waiting.set(false);
-      reader.wake();
+      if (!reader.gone) {
+        reader.wake();
+      }
       reader = following;
     }
   }
