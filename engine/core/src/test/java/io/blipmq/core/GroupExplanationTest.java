@@ -6,6 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.explain.Finding;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -41,6 +42,57 @@ final class GroupExplanationTest {
     assertThat(group().getLast().why())
         .isEqualTo(
             "It has had the oldest for 10 seconds, and takes no more until it settles some.");
+  }
+
+  /** Receives one message as a request over HTTP does. */
+  private Engine.Reader request() {
+    var reader = engine.reader("orders", SubscribeOptions.group("billing").withPrefetch(1));
+    reader.consumer.forOneRequest();
+    return reader;
+  }
+
+  @Test
+  void aHealthyGroupOfRequestsHasOneCauseBetweenThemToo() {
+    for (int i = 0; i < 20; i++) {
+      engine.publish("orders", "m");
+    }
+    for (int i = 0; i < 10; i++) {
+      var request = request();
+      var got = request.poll();
+      assertThat(group().getFirst().code()).isEqualTo("group-moving");
+      request.ackAll(got);
+      request.close();
+      engine.advance(Duration.ofSeconds(20));
+      assertThat(group().getFirst().code()).isEqualTo("group-moving");
+    }
+
+    engine.advance(Duration.ofMinutes(1));
+    assertThat(group().getFirst().code()).isEqualTo("group-without-consumers");
+  }
+
+  @Test
+  void requestsThatNeverAcknowledgeAreStuckBetweenThemToo() {
+    List<Engine.Reader> requests = new ArrayList<>();
+    for (int i = 0; i < 7; i++) {
+      engine.publish("orders", "m");
+      requests.add(request());
+      requests.getLast().poll();
+    }
+    assertThat(group())
+        .extracting(Finding::title)
+        .containsExactly(
+            "Group billing of orders is being delivered",
+            "7 consumers hold 7 unacknowledged messages");
+
+    engine.advance(Duration.ofSeconds(31));
+    requests.forEach(Engine.Reader::close);
+
+    assertThat(group()).extracting(Finding::code).containsExactly("group-stuck");
+    assertThat(group().getFirst().remedy()).contains("acknowledge what they receive");
+    assertThat(request().poll()).isEmpty();
+    assertThat(engine.broker.explainer().broker().findings())
+        .extracting(Finding::code)
+        .containsExactly("group-stuck");
   }
 
   @Test

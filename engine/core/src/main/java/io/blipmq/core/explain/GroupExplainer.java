@@ -46,6 +46,9 @@ record GroupExplainer(Subscription subscription) {
     if (!progress.stuck().isZero()) {
       return GroupCheck.stuck(subscription, progress);
     }
+    if (progress.polled() && progress.alone().compareTo(GroupCheck.PATIENCE) < 0) {
+      return polled(progress);
+    }
     if (progress.consumers() == 0) {
       return GroupCheck.left(subscription, progress);
     }
@@ -65,6 +68,19 @@ record GroupExplainer(Subscription subscription) {
         Severity.INFO,
         Names.of(subscription) + " is being delivered",
         "%s, and its consumers take them.".formatted(GroupCheck.waiting(progress)),
+        "");
+  }
+
+  /** A request is a consumer only while it has messages: their number and credit say nothing. */
+  private Finding polled(Progress progress) {
+    return new Finding(
+        "group-moving",
+        Severity.INFO,
+        Names.of(subscription) + " is being delivered",
+        "%s. Its consumers ask for them by request, and hold %s."
+            .formatted(
+                GroupCheck.waiting(progress),
+                Amounts.count(progress.inFlight(), "unacknowledged message")),
         "");
   }
 
