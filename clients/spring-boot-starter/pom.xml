@@ -17,6 +17,7 @@
 
   <properties>
     <publish.skip>false</publish.skip>
+    <reactor.version>3.9.0</reactor.version>
   </properties>
 
   <dependencies>
@@ -48,6 +49,13 @@
       <version>${spring-boot.version}</version>
       <optional>true</optional>
     </dependency>
+    <!-- With listeners that return a Mono or another Publisher. -->
+    <dependency>
+      <groupId>org.reactivestreams</groupId>
+      <artifactId>reactive-streams</artifactId>
+      <version>${reactive-streams.version}</version>
+      <optional>true</optional>
+    </dependency>
 
     <dependency>
       <groupId>io.blipmq</groupId>
@@ -58,6 +66,22 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-test</artifactId>
       <version>${spring-boot.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-gateway</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.projectreactor</groupId>
+      <artifactId>reactor-core</artifactId>
+      <version>${reactor.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

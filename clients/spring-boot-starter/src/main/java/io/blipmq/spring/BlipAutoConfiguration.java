@@ -1,43 +1,60 @@
 package io.blipmq.spring;
 
 import io.blipmq.api.BlipMQ;
-import io.blipmq.api.ConnectOptions;
 import io.blipmq.micrometer.BlipMetrics;
-import java.time.Duration;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 
 /** The broker, the listeners, and what Actuator shows of them. */
 @AutoConfiguration
-@EnableConfigurationProperties(BlipProperties.class)
+@EnableConfigurationProperties({
+  BlipProperties.class,
+  SslProperties.class,
+  ListenerProperties.class
+})
 public final class BlipAutoConfiguration {
   /** For Spring. */
   public BlipAutoConfiguration() {}
 
-  /** The broker of the properties, unless the application has its own. */
+  @Bean
+  @ConditionalOnMissingBean
+  BlipConnectionDetails blipConnectionDetails(
+      BlipProperties properties, SslProperties ssl, ObjectProvider<SslBundles> bundles) {
+    return new PropertiesConnectionDetails(properties, ssl, bundles);
+  }
+
+  @Bean
+  BrokerConnection blipBrokerConnection() {
+    return new BrokerConnection();
+  }
+
+  /** The broker of the connection details, unless the application has its own. */
   @Bean(destroyMethod = "close")
   @ConditionalOnMissingBean
-  BlipMQ blipmq(BlipProperties properties) {
-    String url = properties.url();
-    if (url.equals("mem:") || url.startsWith("journal:")) {
-      return BlipMQ.at(url);
-    }
-    // Nothing would replace a bean that has given up.
-    ConnectOptions options = ConnectOptions.to(url).withReconnectLimit(Duration.ofDays(36_500));
-    String key = properties.apiKey();
-    return BlipMQ.connect(key == null ? options : options.withApiKey(key));
+  BlipMQ blipmq(BrokerConnection connection, BlipConnectionDetails details) {
+    return connection.open(details);
   }
 
   /** Static, so that it is there before the beans that it looks at. */
   @Bean
-  static BlipListeners blipListeners(ObjectProvider<BlipMQ> broker, Environment environment) {
-    return new BlipListeners(broker, environment);
+  static BlipListeners blipListeners(BeanFactory beans, Environment environment) {
+    return new BlipListeners(beans, environment);
+  }
+
+  /** Nothing asks for a bean that only listens, so lazy initialization would never create it. */
+  @Bean
+  static LazyInitializationExcludeFilter blipEagerListeners() {
+    return (name, definition, type) -> !BlipListeners.of(type).isEmpty();
   }
 
   /** Meters, which Actuator binds to its registry. */
@@ -53,8 +70,10 @@ public final class BlipAutoConfiguration {
   static class WithHealth {
     @Bean
     @ConditionalOnMissingBean(name = "blipmqHealthIndicator")
-    BlipHealth blipmqHealthIndicator(BlipMQ broker) {
-      return new BlipHealth(broker);
+    @ConditionalOnEnabledHealthIndicator("blipmq")
+    BlipHealth blipmqHealthIndicator(
+        BlipMQ broker, BrokerConnection connection, BlipListeners listeners) {
+      return new BlipHealth(broker, connection, listeners);
     }
   }
 }

@@ -3,26 +3,36 @@ package io.blipmq.spring;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 
-/** Whether the broker answers within two seconds. */
+/** Whether the broker answers within two seconds, and has refused no listener. */
 final class BlipHealth extends AbstractHealthIndicator {
   private static final long SECONDS = 2;
 
   private final BlipMQ broker;
+  private final BrokerConnection connection;
+  private final BlipListeners listeners;
 
-  BlipHealth(BlipMQ broker) {
+  BlipHealth(BlipMQ broker, BrokerConnection connection, BlipListeners listeners) {
     super("the broker does not answer");
     this.broker = broker;
+    this.connection = connection;
+    this.listeners = listeners;
   }
 
   // What it throws is what is wrong, as the class above has it.
   @Override
   protected void doHealthCheck(Health.Builder builder) throws Exception {
+    Optional<String> problem = listeners.failures().stream().findFirst().or(connection::outage);
+    if (problem.isPresent()) {
+      builder.down().withDetail("error", problem.get());
+      return;
+    }
     CompletableFuture<BrokerStats> answer = new CompletableFuture<>();
     Thread.ofVirtual()
         .name("blipmq-health")

@@ -13,7 +13,8 @@ import java.lang.annotation.Target;
  *
  * <p>When the method returns, the message is acknowledged. When it throws, the message is retried
  * with backoff, and at last becomes a dead letter. A payload that can't be read becomes one at
- * once. Texts may have placeholders: <code>${orders.topic}</code>.
+ * once. If the method returns a future or a publisher, such as a {@code Mono}, its outcome counts.
+ * Texts may have placeholders: <code>${orders.topic}</code>.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -33,6 +34,27 @@ public @interface BlipListener {
 
   /** The wait before the second attempt, for example {@code 500ms}; empty is the default. */
   String retryBackoff() default "";
+
+  /**
+   * How long one attempt may take, for example {@code 2m}. If it is empty, the group's deadline is
+   * extended while the method runs; if it is set, only {@link #maxProcessingTime} extends it.
+   */
+  String ackDeadline() default "";
+
+  /**
+   * How long the deadline is extended while the method runs, for example {@code 6h}. Empty is one
+   * hour, or not at all if {@link #ackDeadline} is set.
+   */
+  String maxProcessingTime() default "";
+
+  /**
+   * The most unsettled messages that the listener holds, those being handled included. With −1, it
+   * follows the speed of the method.
+   */
+  int prefetch() default -1;
+
+  /** Topics of the pattern, the most urgent first. Topics that are not named come last. */
+  String[] priority() default {};
 
   /** Only messages that match, for example {@code header.kind == 'order'}. */
   String filter() default "";

@@ -2,10 +2,11 @@
  * BlipMQ in applications with Spring Boot.
  *
  * <pre>
- *   BlipProperties ─▶ BlipAutoConfiguration ─▶ the bean BlipMQ
- *                          ├─ BlipListeners ─── methods with BlipListener
- *                          │      └─ ListenerMethod
- *                          └─ BlipHealth
+ *   BlipAutoConfiguration
+ *     ├─ BlipProperties, SslProperties ─▶ BlipConnectionDetails ─▶ BrokerConnection ─▶ BlipMQ
+ *     ├─ BlipListeners ─── methods with BlipListener
+ *     │      └─ RunningListener ─▶ ListenerMethod ─▶ AsyncResults
+ *     └─ BlipHealth
  * </pre>
  *
  * <p>Listeners begin when the application has started, and end before its beans do. They run on

@@ -7,15 +7,29 @@ import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.codec.Codec;
 import io.blipmq.micrometer.BlipMetrics;
+import java.io.IOException;
+import java.lang.reflect.RecordComponent;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.annotation.MergedAnnotations;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.dataformat.cbor.CBORMapper;
 
 /** An application context with a broker inside. */
 final class BlipAutoConfigurationTest {
@@ -87,6 +101,95 @@ final class BlipAutoConfigurationTest {
       assertThat(health.health().getStatus()).isEqualTo(Status.UP);
       context.getBean(BlipMQ.class).close();
     });
+  }
+
+  @Test
+  void theHealthSwitchesApply() {
+    application
+        .withPropertyValues("management.health.blipmq.enabled=false")
+        .run(context -> assertThat(context).doesNotHaveBean(BlipHealth.class));
+    ApplicationContextRunner none =
+        application.withPropertyValues("management.health.defaults.enabled=false");
+    none.run(context -> assertThat(context).doesNotHaveBean(BlipHealth.class));
+    none.withPropertyValues("management.health.blipmq.enabled=true")
+        .run(context -> assertThat(context).hasSingleBean(BlipHealth.class));
+  }
+
+  @Test
+  void listenersSubscribeWithLazyInitialization() {
+    application
+        .withInitializer(context ->
+            context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+        .withBean(Billing.class)
+        .run(context ->
+            assertThat(context.getBean(BlipMQ.class).stats().subscriptions()).isEqualTo(3));
+  }
+
+  record Person(@Nullable String firstName) {}
+
+  static class Greeter {
+    final BlockingQueue<List<Person>> got = new LinkedBlockingQueue<>();
+
+    @BlipListener(topic = "people")
+    void greet(List<Person> people) {
+      got.add(people);
+    }
+  }
+
+  private void assertReads(ApplicationContextRunner runner, String expected) {
+    runner
+        .withBean(Greeter.class)
+        .run(context -> {
+          context
+              .getBean(BlipMQ.class)
+              .topic("people")
+              .publish("[{\"first_name\":\"snake\",\"firstName\":\"camel\"}]");
+          assertThat(context.getBean(Greeter.class).got.poll(LONG.toSeconds(), TimeUnit.SECONDS))
+              .containsExactly(new Person(expected));
+        });
+  }
+
+  @Test
+  void listenersReadJsonWithTheApplicationsMapper() {
+    JsonMapper snake =
+        JsonMapper.builder().propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE).build();
+    ApplicationContextRunner withCbor = application.withBean(CBORMapper.class, CBORMapper::new);
+    ApplicationContextRunner withBoth = withCbor.withBean(JsonMapper.class, () -> snake);
+    assertReads(withBoth, "snake");
+    assertReads(
+        withBoth.withPropertyValues("blipmq.listener.use-application-mapper=false"), "camel");
+    assertReads(withCbor, "camel");
+  }
+
+  static class Wrong {
+    @BlipListener(topic = "t", ackDeadline = "soon")
+    void work(String job) {}
+  }
+
+  @Test
+  void aWrongSettingStopsTheStartAndNamesTheMethod() {
+    application
+        .withBean(Wrong.class)
+        .run(context ->
+            assertThat(context).getFailure().hasMessageContainingAll("Wrong.work", "soon"));
+  }
+
+  @Test
+  void theMetadataDescribesEveryProperty() throws IOException {
+    List<String> expected = new ArrayList<>(List.of("management.health.blipmq.enabled"));
+    for (Class<?> type :
+        BlipAutoConfiguration.class.getAnnotation(EnableConfigurationProperties.class).value()) {
+      String prefix =
+          MergedAnnotations.from(type).get(ConfigurationProperties.class).getString("prefix");
+      for (RecordComponent property : type.getRecordComponents()) {
+        expected.add(prefix + "." + DataObjectPropertyName.toDashedForm(property.getName()));
+      }
+    }
+    // Spring's own jars have such a file too.
+    Path metadata = Path.of("target/classes/META-INF/spring-configuration-metadata.json");
+    assertThat(new JsonMapper().readTree(Files.readString(metadata)).get("properties").values())
+        .extracting(property -> property.get("name").asString())
+        .containsExactlyInAnyOrderElementsOf(expected);
   }
 
   @Test

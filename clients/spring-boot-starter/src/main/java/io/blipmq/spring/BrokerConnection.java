@@ -1,0 +1,77 @@
+package io.blipmq.spring;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.ConnectionEvent;
+import io.blipmq.client.BackgroundClient;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ssl.SslBundle;
+
+/** Opens the application's broker, and knows and logs when it is out of reach. Any thread. */
+final class BrokerConnection {
+  private static final Log LOG = LogFactory.getLog(BrokerConnection.class);
+
+  private volatile Optional<String> outage = Optional.empty();
+
+  /** Returns a client that keeps trying if its broker is down, or an embedded broker. */
+  BlipMQ open(BlipConnectionDetails details) {
+    String url = details.url();
+    if (url.equals("mem:") || url.startsWith("journal:")) {
+      return BlipMQ.at(url);
+    }
+    ConnectOptions options = ConnectOptions.to(url).withListener(this::changed);
+    String key = details.apiKey();
+    Supplier<BackgroundClient.Tls> tls = () -> tls(Objects.requireNonNull(details.sslBundle()));
+    return BackgroundClient.open(
+        key == null ? options : options.withApiKey(key),
+        details.sslBundle() == null ? Optional.empty() : Optional.of(tls));
+  }
+
+  /** Returns why there is no connection; empty too if the application opened the broker itself. */
+  Optional<String> outage() {
+    return outage;
+  }
+
+  private static BackgroundClient.Tls tls(SslBundle bundle) {
+    return new BackgroundClient.Tls(
+        bundle.getManagers().getKeyManagerFactory(),
+        bundle.getManagers().getTrustManagerFactory(),
+        list(bundle.getOptions().getEnabledProtocols()),
+        list(bundle.getOptions().getCiphers()));
+  }
+
+  private static List<String> list(String @Nullable [] names) {
+    return names == null ? List.of() : List.of(names);
+  }
+
+  private void changed(ConnectionEvent event) {
+    switch (event) {
+      case ConnectionEvent.Connected(String address) -> {
+        outage = Optional.empty();
+        LOG.info("event=connected address=" + address);
+      }
+      case ConnectionEvent.Disconnected(String address, String why) -> {
+        String reason = withoutCommandLineAdvice(why);
+        outage = Optional.of(reason);
+        LOG.warn(
+            "event=broker_unreachable address=%s reason=\"%s\" retrying; check the broker and blipmq.url"
+                .formatted(address, reason));
+      }
+    }
+  }
+
+  /** The client words its advice for the {@code blipmq} command. */
+  private static String withoutCommandLineAdvice(String why) {
+    return Arrays.stream(why.split("; ", -1))
+        .filter(part -> !part.contains("--addr"))
+        .collect(Collectors.joining("; "));
+  }
+}

@@ -1,0 +1,145 @@
+package io.blipmq.spring;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Listening;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+
+/** A method that listens, or waits for the broker in order to, until it is closed. Any thread. */
+final class RunningListener implements AutoCloseable {
+  private static final Log LOG = LogFactory.getLog(RunningListener.class);
+  private static final long RETRY_SECONDS = 1;
+
+  private final ListenerMethod method;
+  private final BlipMQ broker;
+  private final Function<Consumer, Listening> listen;
+  private volatile Optional<String> failure = Optional.empty();
+
+  /** The rest is guarded by this. */
+  private @Nullable Subscribed subscribed;
+
+  private @Nullable Thread waiter;
+  private boolean closed;
+
+  private record Subscribed(Consumer consumer, Listening listening) {}
+
+  RunningListener(ListenerMethod method, BlipMQ broker, Function<Consumer, Listening> listen) {
+    this.method = method;
+    this.broker = broker;
+    this.listen = listen;
+  }
+
+  /**
+   * Subscribes before it returns, so that a listener without a group misses nothing that the
+   * application publishes. If the broker does not answer, it goes on in the background.
+   *
+   * @throws IllegalStateException if the broker refuses the subscription
+   */
+  void start() {
+    try {
+      if (!subscribe()) {
+        startInBackground();
+      }
+    } catch (BlipException e) {
+      throw new IllegalStateException(refusal(e), e);
+    }
+  }
+
+  /** Subscribes as soon as the broker answers. */
+  synchronized void startInBackground() {
+    if (!closed) {
+      waiter = Thread.ofVirtual().name("blipmq-subscriber").start(this::keepTrying);
+    }
+  }
+
+  /** Returns why the broker refused the subscription after the application had started. */
+  Optional<String> failure() {
+    return failure;
+  }
+
+  private void keepTrying() {
+    try {
+      if (!subscribe()) {
+        CompletableFuture.delayedExecutor(RETRY_SECONDS, TimeUnit.SECONDS)
+            .execute(this::startInBackground);
+      }
+    } catch (RuntimeException e) {
+      if (!isClosed()) {
+        LOG.error("event=listener_not_subscribed method=" + method.name(), e);
+        failure = Optional.of(refusal(e));
+      }
+    }
+  }
+
+  private String refusal(RuntimeException e) {
+    return "@BlipListener " + method.name() + " cannot subscribe: " + e.getMessage();
+  }
+
+  /** Returns false if the broker has not answered. */
+  private boolean subscribe() {
+    Consumer consumer;
+    try {
+      consumer = broker.subscribe(method.topic(), method.subscription());
+    } catch (BlipException.TimedOut
+        | BlipException.Disconnected
+        | BlipException.NotLeader
+        | BlipException.ShuttingDown e) {
+      return false;
+    }
+    boolean listens = false;
+    try {
+      listens = listenUnlessClosed(consumer);
+    } finally {
+      if (!listens) {
+        consumer.close();
+      }
+    }
+    return true;
+  }
+
+  private synchronized boolean listenUnlessClosed(Consumer consumer) {
+    waiter = null;
+    if (closed) {
+      return false;
+    }
+    Listening listening = listen.apply(consumer);
+    var ignored = listening.ended().whenComplete((end, reason) -> ended(reason));
+    subscribed = new Subscribed(consumer, listening);
+    return true;
+  }
+
+  /** For example because the topic was deleted; a lost connection is not the end. */
+  private void ended(@Nullable Throwable reason) {
+    if (reason != null) {
+      LOG.error("event=listener_ended method=" + method.name(), reason);
+    }
+  }
+
+  private synchronized boolean isClosed() {
+    return closed;
+  }
+
+  /** Waits for the messages that are being handled. */
+  @Override
+  public void close() {
+    Subscribed last;
+    synchronized (this) {
+      closed = true;
+      last = subscribed;
+      if (waiter != null) {
+        waiter.interrupt();
+      }
+    }
+    if (last != null) {
+      last.listening().close();
+      last.consumer().close();
+    }
+  }
+}
