@@ -41,5 +41,15 @@
       <version>${opentelemetry.version}</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-gateway</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

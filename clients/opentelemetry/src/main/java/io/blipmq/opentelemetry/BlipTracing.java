@@ -7,6 +7,7 @@ import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.Topic;
 import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.api.common.Attributes;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanBuilder;
 import io.opentelemetry.api.trace.SpanKind;
@@ -36,15 +37,30 @@ public final class BlipTracing {
 
   private final Tracer tracer;
   private final TextMapPropagator propagator;
+  private final Attributes server;
 
-  private BlipTracing(OpenTelemetry telemetry) {
-    this.tracer = telemetry.getTracer(SCOPE);
-    this.propagator = telemetry.getPropagators().getTextMapPropagator();
+  private BlipTracing(Tracer tracer, TextMapPropagator propagator, Attributes server) {
+    this.tracer = tracer;
+    this.propagator = propagator;
+    this.server = server;
   }
 
   /** Spans that go where that one's go. */
   public static BlipTracing of(OpenTelemetry telemetry) {
-    return new BlipTracing(telemetry);
+    return new BlipTracing(
+        telemetry.getTracer(SCOPE),
+        telemetry.getPropagators().getTextMapPropagator(),
+        Attributes.empty());
+  }
+
+  /**
+   * Returns a copy whose spans name the broker in {@code server.address} and {@code server.port}.
+   */
+  public BlipTracing withServer(String host, int port) {
+    return new BlipTracing(
+        tracer,
+        propagator,
+        Attributes.builder().put("server.address", host).put("server.port", port).build());
   }
 
   /**
@@ -66,8 +82,7 @@ public final class BlipTracing {
     var ignored =
         confirmed.whenComplete((confirmation, thrown) -> {
           if (confirmation != null && confirmation.offset() != Confirmation.UNKNOWN_OFFSET) {
-            span.setAttribute(
-                "messaging.destination.partition.id", Integer.toString(confirmation.partition()));
+            span.setAllAttributes(place(confirmation.partition(), confirmation.offset()));
           }
           end(span, thrown);
         });
@@ -117,19 +132,32 @@ public final class BlipTracing {
         builder("process", delivery.topic(), SpanKind.CONSUMER, delivery.message())
             .setParent(publisher)
             .setAttribute("messaging.operation.type", "process")
-            .setAttribute(
-                "messaging.destination.partition.id", Integer.toString(delivery.partition()))
-            .setAttribute("messaging.message.id", Long.toString(delivery.offset()));
+            .setAllAttributes(place(delivery.partition(), delivery.offset()));
+    Context creation =
+        propagator.extract(Context.root(), delivery.headers(), HeadersGetter.INSTANCE);
+    // It ignores the invalid context of a message without a trace.
+    span.addLink(Span.fromContext(creation).getSpanContext());
     if (!group.isEmpty()) {
       span.setAttribute("messaging.consumer.group.name", group);
     }
     return span.startSpan();
   }
 
+  /** Each partition counts its offsets from 0, so an id names any partition but the first. */
+  private static Attributes place(int partition, long offset) {
+    return Attributes.builder()
+        .put("messaging.destination.partition.id", Integer.toString(partition))
+        .put(
+            "messaging.message.id",
+            partition == 0 ? Long.toString(offset) : partition + ":" + offset)
+        .build();
+  }
+
   private SpanBuilder builder(String operation, String topic, SpanKind kind, Message message) {
     return tracer
         .spanBuilder(operation + " " + topic)
         .setSpanKind(kind)
+        .setAllAttributes(server)
         .setAttribute("messaging.system", SYSTEM)
         .setAttribute("messaging.operation.name", operation)
         .setAttribute("messaging.destination.name", topic)
