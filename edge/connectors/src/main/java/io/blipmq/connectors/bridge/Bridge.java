@@ -10,6 +10,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.connectors.group.ConnectorGroups;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ public final class Bridge implements AutoCloseable {
   /** A connection that lasted so long was a good one. */
   private static final Duration GOOD = Duration.ofSeconds(5);
 
-  /** Nothing is given back because it takes long: the other broker may be away. */
+  /** For an older broker, which does not extend deadlines while the other one is away. */
   private static final Duration ACK_DEADLINE = Duration.ofHours(1);
 
   private static final int MANY_RETRIES = 1_000_000;
@@ -196,7 +197,7 @@ public final class Bridge implements AutoCloseable {
 
   private Consumer consume(
       BlipMQ from, String pattern, Forwarder forwarder, CompletableFuture<Throwable> failed) {
-    Consumer consumer = from.subscribe(pattern, group);
+    Consumer consumer = ConnectorGroups.join(from, pattern, group);
     Thread.ofVirtual()
         .name("blipmq-bridge-" + options.name())
         .start(() -> {
@@ -207,7 +208,7 @@ public final class Bridge implements AutoCloseable {
                       delivery.topic(),
                       delivery.message(),
                       () -> consumer.ack(delivery),
-                      () -> consumer.reject(delivery)));
+                      reason -> consumer.reject(delivery, reason)));
             }
             failed.complete(new BlipException.Closed("the group of " + pattern + " has ended"));
           } catch (BlipException e) {

@@ -79,7 +79,7 @@ final class Forwarder {
     }
     int bytes = incoming.message().memoryBytes();
     if (held.addAndGet(bytes) > MOST_HELD_BYTES && incoming.message().qos() == QoS.AT_MOST_ONCE) {
-      refuse(incoming);
+      refuse(incoming, "the other broker is too slow for QoS 0");
       return;
     }
     Order order = new Order(incoming.topic(), incoming.message().keyOrNull());
@@ -138,7 +138,7 @@ final class Forwarder {
       stop(reason);
       return;
     } else if (run.size() == 1) {
-      refuse(run.getFirst());
+      refuse(run.getFirst(), String.valueOf(reason.getMessage()));
     } else {
       oneByOne(order, run);
     }
@@ -148,10 +148,10 @@ final class Forwarder {
     }
   }
 
-  private void refuse(Incoming incoming) {
+  private void refuse(Incoming incoming, String reason) {
     held.addAndGet(-incoming.message().memoryBytes());
     tally.refused().increment();
-    incoming.refused().run();
+    incoming.refused().accept(reason);
   }
 
   /** Whether the same message would be refused again. */

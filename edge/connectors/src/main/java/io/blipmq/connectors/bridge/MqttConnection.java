@@ -341,7 +341,7 @@ final class MqttConnection implements Sink, AutoCloseable {
     }
     Message message = MqttMessages.message(properties, payload, qos);
     Runnable settled = () -> settle(one);
-    received.accept(new Incoming(topic, message, settled, settled));
+    received.accept(new Incoming(topic, message, settled, reason -> settled.run()));
   }
 
   private void settle(Unsettled one) {

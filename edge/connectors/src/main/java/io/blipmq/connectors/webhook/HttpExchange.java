@@ -7,9 +7,12 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSocketFactory;
@@ -43,15 +46,15 @@ final class HttpExchange {
    */
   Answer send(byte[] request) throws IOException {
     Duration timeout = endpoint.timeout();
-    InetAddress[] addresses = InetAddress.getAllByName(endpoint.host());
+    List<InetSocketAddress> addresses = allowed(InetAddress.getAllByName(endpoint.host()));
+    long deadlineNanos = System.nanoTime() + TimeUnit.NANOSECONDS.convert(timeout);
     CompletableFuture<Void> timer = new CompletableFuture<>();
-    try (Socket socket = new Socket()) {
+    try (Socket socket = connect(addresses, deadlineNanos)) {
       // Below TLS: that would wait for a writer that waits for the server.
       var ignored =
           timer
-              .completeOnTimeout(null, timeout.toMillis(), TimeUnit.MILLISECONDS)
+              .completeOnTimeout(null, deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
               .thenRun(() -> abort(socket));
-      socket.connect(new InetSocketAddress(allowed(addresses), endpoint.port()));
       socket.setTcpNoDelay(true);
       try (Socket spoken =
           endpoint.isEncrypted() ? PemTls.handshake(tls, socket, endpoint.host()) : socket) {
@@ -60,7 +63,7 @@ final class HttpExchange {
         return answer(spoken);
       }
     } catch (IOException e) {
-      if (timer.isDone()) {
+      if (timer.isDone() || e instanceof SocketTimeoutException) {
         throw new IOException("no answer within " + timeout.toMillis() + " ms", e);
       }
       throw e;
@@ -77,11 +80,31 @@ final class HttpExchange {
     }
   }
 
-  private InetAddress allowed(InetAddress[] addresses) throws IOException {
-    for (InetAddress address : addresses) {
-      if (endpoint.allowPrivate() || PublicAddresses.contains(address)) {
-        return address;
+  /** Tries the addresses in turn, each for its share of the time that is left. */
+  static Socket connect(List<InetSocketAddress> addresses, long deadlineNanos) throws IOException {
+    for (int i = 0; ; i++) {
+      long millis = (deadlineNanos - System.nanoTime()) / 1_000_000 / (addresses.size() - i);
+      Socket socket = new Socket();
+      try {
+        socket.connect(addresses.get(i), Math.clamp(millis, 1, Integer.MAX_VALUE));
+        return socket;
+      } catch (IOException e) {
+        abort(socket);
+        if (i == addresses.size() - 1) {
+          throw e;
+        }
       }
+    }
+  }
+
+  private List<InetSocketAddress> allowed(InetAddress[] addresses) throws IOException {
+    List<InetSocketAddress> allowed =
+        Arrays.stream(addresses)
+            .filter(address -> endpoint.allowPrivate() || PublicAddresses.contains(address))
+            .map(address -> new InetSocketAddress(address, endpoint.port()))
+            .toList();
+    if (!allowed.isEmpty()) {
+      return allowed;
     }
     throw new IOException(
         endpoint.host()

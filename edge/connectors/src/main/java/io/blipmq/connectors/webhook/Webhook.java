@@ -8,6 +8,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.tls.PemTls;
 import java.io.IOException;
 import java.net.UnknownHostException;
@@ -20,6 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A message is acknowledged when the server answers with a status from 200 to 299. Whatever else
  * happens is a failed attempt: the group's backoff, retries and dead letters apply, and the
  * messages of one key stay in order. Only if the server answers 429 or 503 with {@code Retry-After}
- * no attempt is counted, and it gets nothing until then. Messages at QoS 0 are sent once.
+ * no attempt is counted, and it gets nothing until then. Messages at QoS 0 are sent once. The
+ * endpoint's timeout limits a request; the ack deadline is extended while a message is here.
  */
 public final class Webhook implements AutoCloseable {
   private static final Logger LOG = Logger.of(Webhook.class);
@@ -83,11 +86,11 @@ public final class Webhook implements AutoCloseable {
     int requests = endpoint.concurrency();
     SubscribeOptions options = group.withPrefetch(requests);
     if (group.ackDeadline().isZero()) {
-      // All of them may have one key, and wait for one another.
+      // For an older broker, which does not extend it: all may have one key, and wait in turn.
       options = options.withAckDeadline(endpoint.timeout().multipliedBy(requests + 1L));
     }
     Webhook webhook = new Webhook(broker, topicOrPattern, options, endpoint, tls(endpoint));
-    Consumer first = broker.subscribe(topicOrPattern, options);
+    Consumer first = ConnectorGroups.join(broker, topicOrPattern, options);
     webhook.threads.newThread(() -> webhook.run(first)).start();
     return webhook;
   }
@@ -121,10 +124,10 @@ public final class Webhook implements AutoCloseable {
 
   private Optional<Consumer> join() {
     try {
-      return Optional.of(broker.subscribe(topic, group));
+      return Optional.of(ConnectorGroups.join(broker, topic, group));
     } catch (BlipException.ShuttingDown | BlipException.Closed e) {
       closed.complete(null);
-    } catch (BlipException e) {
+    } catch (RuntimeException e) {
       failed("the group can't be joined: " + e.getMessage());
     }
     return Optional.empty();
@@ -152,6 +155,10 @@ public final class Webhook implements AutoCloseable {
         CompletableFuture.anyOf(next, nextFailure, pause, closed)
             .handle((done, thrown) -> null)
             .join();
+        // From here on it is done, one way or another, so no later failure can be missed.
+        if (next.cancel(false)) {
+          continue;
+        }
         if (next.isCompletedExceptionally()) {
           // The broker may end while this does.
           if (!closed.isDone()) {
@@ -162,23 +169,38 @@ public final class Webhook implements AutoCloseable {
           }
           return;
         }
-        if (next.cancel(false)) {
-          continue;
-        }
-        Delivery delivery = next.join();
-        tasks.run(
-            lane(delivery),
-            () -> !ends(pause) && deliver(consumer, delivery, pause),
-            () -> {
-              // Else it comes again when the consumer has ended, and no attempt is counted.
-              if (!ends(pause)) {
-                // Once this is answered, the broker has taken back what followed it.
-                var retried = consumer.settle(Settlement.Retry.withBackoff(List.of(delivery)));
-                CompletableFuture.anyOf(retried, closed).handle((done, thrown) -> null).join();
-              }
-            });
+        start(tasks, consumer, next.join(), pause);
       }
+    } catch (RuntimeException e) {
+      // Whatever it is, it is seen, and the webhook joins again.
+      failed(e.toString());
     }
+  }
+
+  private void start(
+      KeyedTasks tasks, Consumer consumer, Delivery delivery, CompletableFuture<Void> pause) {
+    AtomicReference<String> reason = new AtomicReference<>("");
+    tasks.run(
+        lane(delivery),
+        () -> {
+          if (ends(pause)) {
+            return false;
+          }
+          Optional<String> problem = deliver(consumer, delivery, pause);
+          problem.ifPresent(reason::set);
+          problem.ifPresent(this::failed);
+          // At QoS 0 nothing comes again, so the next message of its key need not wait.
+          return problem.isEmpty() || delivery.message().qos() == QoS.AT_MOST_ONCE;
+        },
+        () -> {
+          // Else it comes again when the consumer has ended, and no attempt is counted.
+          if (!ends(pause)) {
+            // Once this is answered, the broker has taken back what followed it.
+            Settlement retry = Settlement.Retry.withBackoff(List.of(delivery));
+            var retried = consumer.settle(retry, String.valueOf(reason.get()));
+            CompletableFuture.anyOf(retried, closed).handle((done, thrown) -> null).join();
+          }
+        });
   }
 
   /** What the broker keeps in order, and takes back together when one of it fails. */
@@ -193,28 +215,32 @@ public final class Webhook implements AutoCloseable {
     return pause.isDone() || closed.isDone();
   }
 
-  private boolean deliver(Consumer consumer, Delivery delivery, CompletableFuture<Void> pause) {
+  /**
+   * Returns why the attempt failed, or empty. Readers of dead letters see the text, so it has
+   * nothing of the URL's path, the headers or the answer's body.
+   */
+  private Optional<String> deliver(
+      Consumer consumer, Delivery delivery, CompletableFuture<Void> pause) {
     try {
       long now = Instant.now().getEpochSecond();
       Answer answer = server.send(WebhookRequest.of(endpoint, delivery, now));
       if (answer.isSuccess()) {
         consumer.ack(delivery);
         succeeded();
-        return true;
+        return Optional.empty();
       }
       if (answer.retryAfter().isPresent()) {
         pausedUntil = answer.retryAfter().map(Instant.now()::plus);
         pause.complete(null);
       }
-      failed("the server answered " + answer.status());
+      return Optional.of("the server answered " + answer.status());
+    } catch (UnknownHostException e) {
+      return Optional.of("unknown host " + endpoint.host());
     } catch (IOException e) {
-      failed(
-          e instanceof UnknownHostException ? "unknown host " + endpoint.host() : e.getMessage());
+      return Optional.of(e.getMessage() == null ? e.toString() : e.getMessage());
     } catch (RuntimeException e) {
-      failed(e.toString());
+      return Optional.of(e.toString());
     }
-    // At QoS 0 nothing comes again, so the next message of its key need not wait.
-    return delivery.message().qos() == QoS.AT_MOST_ONCE;
   }
 
   private void succeeded() {
@@ -225,12 +251,12 @@ public final class Webhook implements AutoCloseable {
     }
   }
 
-  private void failed(@Nullable String problem) {
+  private void failed(String problem) {
     failed.increment();
     if (failure.isEmpty()) {
       LOG.warn("event=webhook_fails topic={} endpoint={} reason={}", topic, endpoint, problem);
     }
-    failure = Optional.of(String.valueOf(problem));
+    failure = Optional.of(problem);
   }
 
   /** Waits for the requests on their way, and leaves the group. Idempotent. */

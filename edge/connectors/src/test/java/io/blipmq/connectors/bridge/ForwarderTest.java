@@ -30,7 +30,7 @@ final class ForwarderTest {
 
   private void forward(QoS qos) {
     Message message = Message.builder(new byte[1 << 20]).qos(qos).build();
-    forwarder.forward(new Incoming("t", message, () -> settled++, () -> refused++));
+    forwarder.forward(new Incoming("t", message, () -> settled++, reason -> refused++));
   }
 
   @Test

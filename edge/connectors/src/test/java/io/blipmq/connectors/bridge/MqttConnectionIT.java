@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TlsOptions;
 import io.blipmq.connectors.tls.PemTls;
 import io.blipmq.testkit.tls.CertificateFiles;
@@ -99,6 +103,50 @@ final class MqttConnectionIT {
     Remote.Mqtt remote =
         new Remote.Mqtt(host, server.getLocalPort(), tls, Optional.empty(), Optional.empty());
     return MqttConnection.open(remote, "c", List.of(patterns), received::add, failure -> {});
+  }
+
+  @Test
+  void aBridgeWaitsForASlowBrokerWithoutFailingAndItsDeadLetterSaysWhy() throws Exception {
+    CompletableFuture<Void> arrived = new CompletableFuture<>();
+    CompletableFuture<Void> answer = new CompletableFuture<>();
+    broker(
+        Optional.empty(),
+        (client, in) -> {
+          in.readByte();
+          byte[] publish = in.readNBytes(in.readUnsignedByte());
+          arrived.complete(null);
+          answer.join();
+          // PUBACK "not authorized", with the packet id that follows the topic "t".
+          client.getOutputStream().write(new byte[] {0x40, 3, publish[3], publish[4], (byte) 0x87});
+          in.readAllBytes();
+        });
+    Remote remote = Remote.Mqtt.at("127.0.0.1", server.getLocalPort());
+    Duration deadline = Duration.ofMillis(50);
+    try (BlipMQ local = BlipMQ.open();
+        Bridge bridge =
+            Bridge.start(local, new BridgeOptions("b", remote, List.of("t"), List.of()));
+        Consumer dead = local.topic("$dlq/t/bridge-b").subscribe("reader");
+        Consumer clock =
+            local.subscribe("clock", SubscribeOptions.group("g").withAckDeadline(deadline))) {
+      await().atMost(LONG).until(() -> bridge.stats().connected());
+      assertThat(local.topics().groupSettings("t", "bridge-b").maxLostWorkers()).contains(0);
+      local
+          .topics()
+          .alterGroup(
+              "t",
+              "bridge-b",
+              GroupSettings.unchanged().withAckDeadline(deadline).withMaxRetries(0));
+      local.topic("t").publish("m");
+      arrived.join();
+      local.topic("clock").publish("tick");
+      assertThat(clock.receiveMatching(tick -> tick.attempt() == 2, LONG)).isPresent();
+      answer.complete(null);
+      Headers letter = dead.receive(LONG).orElseThrow().headers();
+      assertThat(letter.get("blip-dead-cause")).contains("rejected");
+      assertThat(letter.get("blip-dead-detail").orElseThrow()).contains("87");
+    } finally {
+      answer.complete(null);
+    }
   }
 
   @Test

@@ -13,9 +13,12 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,12 +26,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -157,7 +162,9 @@ final class WebhookIT {
     publish("a", "bad", "b");
     try (Webhook _ = Webhook.start(broker, "t", GROUP, endpoint);
         Consumer dead = broker.topic("$dlq/t/hook").subscribe("reader")) {
-      assertThat(dead.receive(LONG).map(Delivery::text)).contains("bad");
+      Delivery letter = dead.receive(LONG).orElseThrow();
+      assertThat(letter.text()).isEqualTo("bad");
+      assertThat(letter.headers().get("blip-dead-detail")).contains("the server answered 307");
       await().atMost(LONG).until(() -> bodies.size() == 2);
       assertThat(bodies).containsExactlyInAnyOrder("a", "b");
       assertThat(attempts.get("bad")).hasValue(4);
@@ -205,6 +212,95 @@ final class WebhookIT {
       assertThat(webhook.stats().failed()).isEqualTo(1);
     } finally {
       end.countDown();
+    }
+  }
+
+  @Test
+  void waitingBehindAMessageOfTheSameKeyIsNoAttempt() throws Exception {
+    CountDownLatch end = new CountDownLatch(1);
+    Endpoint endpoint =
+        endpoint((exchange, body, attempt) -> {
+          awaitQuietly(end);
+          return 200;
+        });
+    for (String text : List.of("a", "b", "c")) {
+      broker.topic("t").publish(Message.builder(text).key("k").build());
+    }
+    SubscribeOptions hasty = GROUP.withAckDeadline(Duration.ofMillis(50));
+    try (Webhook webhook = Webhook.start(broker, "t", hasty.withMaxRetries(0), endpoint);
+        Consumer clock = broker.subscribe("clock", hasty)) {
+      try {
+        await().atMost(LONG).until(() -> attempts.containsKey("a"));
+        broker.topic("clock").publish("tick");
+        assertThat(clock.receiveMatching(tick -> tick.attempt() == 3, LONG)).isPresent();
+        assertThat(broker.topics().describe("t").subscriptions().getFirst().deadLettered())
+            .isZero();
+      } finally {
+        end.countDown();
+      }
+      await().atMost(LONG).until(() -> webhook.stats().delivered() == 3);
+      assertThat(bodies).containsExactly("a", "b", "c");
+      assertThat(broker.topics().groupSettings("t", "hook").maxLostWorkers()).contains(0);
+    }
+  }
+
+  @Test
+  void joinsAgainIfItsConsumerFailsJustWhenAWaitIsGivenUp() throws Exception {
+    CompletableFuture<Delivery> failsLate =
+        new CompletableFuture<>() {
+          @Override
+          public boolean cancel(boolean interrupt) {
+            completeExceptionally(new BlipException.TopicNotFound("deleted"));
+            return false;
+          }
+        };
+    // The first consumer gives one message; its failure ends the wait for the second.
+    AtomicInteger receives = new AtomicInteger();
+    BlipMQ racing =
+        intercepted(
+            BlipMQ.class,
+            broker,
+            "subscribe",
+            consumer ->
+                intercepted(
+                    Consumer.class,
+                    (Consumer) consumer,
+                    "receiveAsync",
+                    next -> receives.incrementAndGet() == 2 ? failsLate : next));
+    Endpoint endpoint =
+        endpoint((exchange, body, attempt) -> {
+          await().atMost(LONG).until(() -> receives.get() >= 2);
+          return attempt == 1 ? 500 : 200;
+        });
+    publish("a");
+    try (Webhook _ = Webhook.start(racing, "t", GROUP, endpoint)) {
+      await().atMost(LONG).until(() -> bodies.contains("a"));
+      assertThat(failsLate).isCompletedExceptionally();
+    }
+  }
+
+  /** The real object, except that the results of one method are replaced. */
+  private static <T> T intercepted(
+      Class<T> type, T real, String name, UnaryOperator<Object> replace) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          Object result = method.invoke(real, arguments);
+          return method.getName().equals(name) ? replace.apply(result) : result;
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+  }
+
+  @Test
+  void triesTheNextAddressIfOneRefuses() throws IOException {
+    try (Socket notListening = new Socket()) {
+      notListening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      List<InetSocketAddress> addresses =
+          List.of((InetSocketAddress) notListening.getLocalSocketAddress(), server.getAddress());
+      try (Socket socket =
+          io.blipmq.connectors.webhook.HttpExchange.connect(
+              addresses, System.nanoTime() + LONG.toNanos())) {
+        assertThat(socket.getRemoteSocketAddress()).isEqualTo(server.getAddress());
+      }
     }
   }
 

@@ -1,0 +1,5 @@
+/** How bridges and webhooks join their groups. The module does not export it. */
+@NullMarked
+package io.blipmq.connectors.group;
+
+import org.jspecify.annotations.NullMarked;
