@@ -87,7 +87,7 @@ final class ConfigLayer {
       ConfigKeys.find(entry.path())
           .ifPresentOrElse(
               key -> takeRaw(key, origin, entry.value()),
-              () -> problems.add(origin + ": " + problemWith(entry)));
+              () -> problems.add(origin + ": " + problemWith(file, entry)));
     } catch (WrongEntriesException e) {
       e.problems()
           .forEach(each ->
@@ -98,7 +98,12 @@ final class ConfigLayer {
     }
   }
 
-  private static String problemWith(RawEntry entry) {
+  private static String problemWith(Path file, RawEntry entry) {
+    if (ConfigKeys.tables().contains(entry.path()) && ConfigFile.isYaml(file)) {
+      return entry.path()
+          + " is a table; write its keys indented below it, each with a colon and a plain space"
+          + " (not a no-break space)";
+    }
     if (ConfigKeys.tables().contains(entry.path())) {
       return "%s is a table, write [%s] and its keys below; got %s"
           .formatted(

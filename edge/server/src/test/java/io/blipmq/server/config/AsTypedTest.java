@@ -81,6 +81,8 @@ final class AsTypedTest {
 
   @Test
   void namesANoBreakSpace() {
+    assertThatThrownBy(() -> yaml("server:~  port:\u00a07900"))
+        .hasMessageContaining("no-break space");
     assertThatThrownBy(() -> yaml("server:~  port:\u00a07900~  bind_addr: localhost"))
         .hasMessageContaining("no-break space");
   }
