@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * when the cursor has gone over it. Where pages take all that they may, none is read ahead. Fires
  * to try again after the disk could not be read.
  *
+ * <p>A page has at least one message, however large. So where pages take twice what they may, a
+ * reader without one waits, and one whose cursor has not moved for a second gives its pages up.
+ *
  * <p>The cursors of an {@link ArrivalMerge} all need their next message at once. Their pages are
  * smaller the more of them are behind, and a reader gives up its turn as soon as its page has come.
  */
@@ -36,7 +39,9 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   private static final int LARGEST_PAGE = 1 << 20;
   private static final long RETRY_NANOS = 1_000_000_000;
 
-  private final Cursor cursor;
+  private static final long CROWDED_RETRY_NANOS = 50_000_000;
+
+private final Cursor cursor;
   private final Subscription subscription;
   private final Partition partition;
 
@@ -62,6 +67,9 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   private boolean closed;
   private boolean failing;
+
+/** Where the cursor stood when the timer last fired. */
+private long restingAt = -1;
 
   /** A page that was read. */
   private record Page(Chunk chunks, long nextOffset, int charged) {}
@@ -140,7 +148,8 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     if (free == 0 && current != null) {
       return;
     }
-    int bytes = Math.clamp(free / 8, SMALLEST_PAGE, LARGEST_PAGE);
+    if (waitsForMemory()) { return; }
+int bytes = Math.clamp(free / 8, SMALLEST_PAGE, LARGEST_PAGE);
     if (cursor.head != null) {
       long share = pages.limitBytes() / MERGE_SHARE / subscription.backlogs().readers();
       bytes = Math.clamp(share, SMALLEST_MERGED_PAGE, bytes);
@@ -191,11 +200,14 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
       ask();
       return;
     }
-    next = page.nextOffset();
+    charge(-charged);
+if (waitsForMemory()) { return; }
+next = page.nextOffset();
     place = page.place();
     // Small messages take more than in the log, and a large one more than was asked for.
     int taken = memoryBytes(page);
-    charge(taken - charged);
+    charge(taken);
+watch();
     ahead = new Page(partition.chunks(page), page.nextOffset(), taken);
     if (cursor.head != null) {
       subscription.backlogs().hold(this);
@@ -212,9 +224,34 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   }
 
   @Override
-  protected void fire() {
-    subscription.inside(this::ask);
+protected void fire() {
+subscription.inside(() -> {
+  MemoryBudget pages = subscription.services().pages();
+  boolean holds = !closed && cursor.head == null && (current != null || ahead != null);
+  boolean idle = holds && asked == 0 && cursor.position() == restingAt;
+  restingAt = cursor.position();
+  if (idle && pages.usedBytes() > pages.limitBytes()) {
+    dropPages();
+// If the cursor is ready, only the next poll asks for its page again.
+subscription.look(cursor);
+    return;
   }
+  if (holds) { watch(); }
+  ask();
+});
+}
+
+private void watch() {
+if (cursor.head == null) { subscription.services().timers().schedule(this, subscription.services().nanos() + RETRY_NANOS); }
+}
+
+/** Returns whether other readers' pages leave no memory; then the timer asks again. */
+private boolean waitsForMemory() {
+MemoryBudget pages = subscription.services().pages();
+if (cursor.head != null || pages.usedBytes() < 2 * pages.limitBytes()) { return false; }
+subscription.services().timers().schedule(this, subscription.services().nanos() + CROWDED_RETRY_NANOS);
+return true;
+}
 
   /** Lets go of its pages, with nobody there to read for; goes on from here another time. */
   void rest() {
