@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import io.blipmq.api.Settlement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -312,6 +313,18 @@ final class JobsIT {
   }
 
   @Test
+void aPatternGoesOnWhenItsTopicIsDeletedAndUsedAgain() throws InterruptedException {
+Consumer reader = connect("127.0.0.1:" + gateway.port(), ClientConfig.defaults()).subscribe("r/+", GROUP.withPrefetch(1));
+for (int i = 0; i < 5; i++) {
+  embedded.topic("r/a").publish("m" + i);
+  Delivery delivery = reader.receive(LONG).orElseThrow();
+  assertThat(delivery.text()).isEqualTo("m" + i);
+  if (i % 2 == 0) { reader.settle(new Settlement.Accept(List.of(delivery))).join(); }
+  embedded.topics().delete("r/a");
+}
+}
+
+@Test
   void saysWhatAnOlderBrokerLacks() {
     try (ScriptedPeer older = ScriptedPeer.open()) {
       var connected =

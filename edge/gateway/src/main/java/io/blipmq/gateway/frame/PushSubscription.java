@@ -72,7 +72,15 @@ final class PushSubscription extends Feed {
     revoked.add(new ClientFrame.Range(cursor.id(), offset, offset));
   }
 
-  /** Tells the client now what is in flight no more. */
+  @Override
+public void gone(Cursor cursor) {
+if (announced.get(cursor.id())) {
+  tellRevoked();
+  ServerFrameEncoder.encode(outbound.buffer(), 0, new ServerFrame.Cursor(id, cursor.id(), 0, ""));
+}
+}
+
+/** Tells the client now what is in flight no more. */
   void tellOfRevoked() {
     consumer().showRevoked(this);
     tellRevoked();

@@ -79,7 +79,10 @@ public final class ConsumerState implements AutoCloseable {
   /** Written under the lock. */
   volatile @Nullable BlipException ended;
 
-  private record Revocation(Cursor cursor, long offset) {}
+  private record Revocation(Cursor cursor, long offset) {
+/** Stands for the whole cursor. */
+static final long GONE = -1;
+}
 
   /** Creates one without credit. */
   ConsumerState(Subscription subscription, SubscribeOptions options, Runnable ready) {
@@ -478,14 +481,19 @@ public final class ConsumerState implements AutoCloseable {
       throttled = false;
       subscription.refilled(this);
     }
-    if (!byItself) {
-      revoked.add(new Revocation(unacked.cursor, unacked.offset));
-      if (!wasRevoked) {
-        wasRevoked = true;
-        subscription.later(this::signal);
-      }
-    }
-  }
+    if (!byItself) { revoke(unacked.cursor, unacked.offset); }
+}
+
+private void revoke(Cursor cursor, long offset) {
+revoked.add(new Revocation(cursor, offset));
+if (!wasRevoked) { wasRevoked = true; subscription.later(this::signal); }
+}
+
+/** A cursor has gone with its topic. */
+void cursorGone(Cursor cursor) {
+owed.remove(cursor);
+if (inFlight.reported && cursor.counters.delivered > 0) { revoke(cursor, Revocation.GONE); }
+}
 
   private void attemptOver(UnackedMessage unacked, Attempts attempts) {
     suspectLeft();
@@ -501,7 +509,9 @@ public final class ConsumerState implements AutoCloseable {
   public void showRevoked(DeliverySink sink) {
     if (wasRevoked) {
       subscription.inside(() -> {
-        revoked.forEach(one -> sink.revoked(one.cursor(), one.offset()));
+        for (Revocation one : revoked) {
+if (one.offset() == Revocation.GONE) { sink.gone(one.cursor()); } else { sink.revoked(one.cursor(), one.offset()); }
+}
         revoked.clear();
         wasRevoked = false;
       });

@@ -22,4 +22,7 @@ public interface DeliverySink {
    * somebody has settled it. Comes before anything that was delivered since.
    */
   default void revoked(Cursor cursor, long offset) {}
+
+/** Nothing more comes from a cursor: its topic is gone. Only for consumers that report. */
+default void gone(Cursor cursor) {}
 }

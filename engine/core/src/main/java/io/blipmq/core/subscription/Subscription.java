@@ -549,7 +549,7 @@ public final class Subscription {
       cursors.remove(cursor);
       cursor.forget();
       dispatcher.forget(cursor);
-      consumers.forEach(consumer -> consumer.owed.remove(cursor));
+      consumers.forEach(consumer -> consumer.cursorGone(cursor));
       if (recorder != null) {
         recorder.forget(cursor);
       }
