@@ -156,7 +156,9 @@ final class Attachment {
   void cursor(ServerFrame.Cursor cursor) {
     if (cursor.isMoved()) {
       unacked.forget(inbox.restart());
-    } else if (cursor.topic().isEmpty()) { unacked.cursorGone(cursor.cursor()); } else {
+    } else if (cursor.topic().isEmpty()) {
+      unacked.cursorGone(cursor.cursor());
+    } else {
       unacked.cursor(new CursorState(cursor.cursor(), cursor.topic(), cursor.partition()));
     }
   }

@@ -74,20 +74,20 @@ final class UnackedDeliveries {
   /** A cursor of this connection. Event loop. */
   synchronized void cursor(CursorState cursor) {
     byName.put(new Name(cursor.topic(), cursor.partition()), cursor);
-byCursor.put(cursor.cursor(), cursor);
+    byCursor.put(cursor.cursor(), cursor);
     lastUsed = cursor;
   }
 
   /** The broker has dropped a cursor, after revoking what was in flight from it. Event loop. */
-synchronized void cursorGone(int id) {
-CursorState gone = byCursor.remove(id);
-if (gone != null) {
-  byName.remove(new Name(gone.topic(), gone.partition()), gone);
-  lastUsed = null;
-}
-}
+  synchronized void cursorGone(int id) {
+    CursorState gone = byCursor.remove(id);
+    if (gone != null) {
+      byName.remove(new Name(gone.topic(), gone.partition()), gone);
+      lastUsed = null;
+    }
+  }
 
-/** The place of a cursor, or null if the broker has not told it. Event loop. */
+  /** The place of a cursor, or null if the broker has not told it. Event loop. */
   synchronized @Nullable CursorState place(int cursor) {
     return byCursor.get(cursor);
   }

@@ -1,6 +1,5 @@
 package io.blipmq.client;
 
-import io.blipmq.api.Settlement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -14,6 +13,7 @@ import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Routing;
+import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.Topic;
@@ -313,18 +313,22 @@ final class JobsIT {
   }
 
   @Test
-void aPatternGoesOnWhenItsTopicIsDeletedAndUsedAgain() throws InterruptedException {
-Consumer reader = connect("127.0.0.1:" + gateway.port(), ClientConfig.defaults()).subscribe("r/+", GROUP.withPrefetch(1));
-for (int i = 0; i < 5; i++) {
-  embedded.topic("r/a").publish("m" + i);
-  Delivery delivery = reader.receive(LONG).orElseThrow();
-  assertThat(delivery.text()).isEqualTo("m" + i);
-  if (i % 2 == 0) { reader.settle(new Settlement.Accept(List.of(delivery))).join(); }
-  embedded.topics().delete("r/a");
-}
-}
+  void aPatternGoesOnWhenItsTopicIsDeletedAndUsedAgain() throws InterruptedException {
+    Consumer reader =
+        connect("127.0.0.1:" + gateway.port(), ClientConfig.defaults())
+            .subscribe("r/+", GROUP.withPrefetch(1));
+    for (int i = 0; i < 5; i++) {
+      embedded.topic("r/a").publish("m" + i);
+      Delivery delivery = reader.receive(LONG).orElseThrow();
+      assertThat(delivery.text()).isEqualTo("m" + i);
+      if (i % 2 == 0) {
+        reader.settle(new Settlement.Accept(List.of(delivery))).join();
+      }
+      embedded.topics().delete("r/a");
+    }
+  }
 
-@Test
+  @Test
   void saysWhatAnOlderBrokerLacks() {
     try (ScriptedPeer older = ScriptedPeer.open()) {
       var connected =

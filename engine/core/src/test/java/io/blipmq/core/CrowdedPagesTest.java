@@ -1,12 +1,14 @@
 package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.time.Duration;
-import org.junit.jupiter.api.Test;
+
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
-import java.util.List;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
 /** Many groups that are behind on different large messages. */
 final class CrowdedPagesTest {
   private static final int LIMIT = 16 << 20;
@@ -24,9 +26,10 @@ final class CrowdedPagesTest {
     List<Engine.Reader> readers = new ArrayList<>();
     for (int i = 0; i < GROUPS; i++) {
       readers.add(engine.reader("t" + i, SubscribeOptions.group("g")));
-readers.getLast().consumer.poll((_, _, _, _, _) -> false, 1);
+      readers.getLast().consumer.poll((_, _, _, _, _) -> false, 1);
     }
-    assertThat(engine.broker.services().pages().usedBytes()).isBetween(LIMIT / 8L, LIMIT / 4L + 600_000);
+    assertThat(engine.broker.services().pages().usedBytes())
+        .isBetween(LIMIT / 8L, LIMIT / 4L + 600_000);
     // Only every tenth reads; the others hold whatever they were given.
     int received = 0;
     for (int step = 0; step < 2_000 && received < GROUPS / 10; step++) {

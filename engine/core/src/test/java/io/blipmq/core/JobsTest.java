@@ -131,6 +131,19 @@ final class JobsTest {
   }
 
   @Test
+  void aStartThatIsReportedAfterAShortDeadlineStillCounts() {
+    Engine.Reader reader =
+        engine.reader("t", GROUP.withAckDeadline(Duration.ofMillis(5)).withMaxRetries(0));
+    reader.consumer.expectReports();
+    engine.publish("t", "hangs");
+    Engine.Got got = reader.poll().getFirst();
+    engine.advance(Duration.ofMillis(20));
+    assertThat(reader.consumer.started(got.cursor(), 0, 0)).isZero();
+    engine.advance(Duration.ofMillis(6));
+    assertThat(deadLetters("t")).hasSize(1);
+  }
+
+  @Test
   void aLateAcknowledgementSettlesWhatNobodyElseHas() {
     Engine.Reader slow = engine.reader("t", GROUP);
     engine.publish("t", "a");

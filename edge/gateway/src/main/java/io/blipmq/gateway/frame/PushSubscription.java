@@ -73,14 +73,15 @@ final class PushSubscription extends Feed {
   }
 
   @Override
-public void gone(Cursor cursor) {
-if (announced.get(cursor.id())) {
-  tellRevoked();
-  ServerFrameEncoder.encode(outbound.buffer(), 0, new ServerFrame.Cursor(id, cursor.id(), 0, ""));
-}
-}
+  public void gone(Cursor cursor) {
+    if (announced.get(cursor.id())) {
+      tellRevoked();
+      ServerFrameEncoder.encode(
+          outbound.buffer(), 0, new ServerFrame.Cursor(id, cursor.id(), 0, ""));
+    }
+  }
 
-/** Tells the client now what is in flight no more. */
+  /** Tells the client now what is in flight no more. */
   void tellOfRevoked() {
     consumer().showRevoked(this);
     tellRevoked();

@@ -21,6 +21,9 @@ final class AckDeadlines extends Timeout {
   /** A remote listener sends a sign of life each second, so a shorter silence means nothing. */
   private static final long MIN_SILENCE_NANOS = 5_000_000_000L;
 
+  /** A report of a start may take this long, however short the deadline is. */
+  private static final long MIN_BUFFER_NANOS = 1_000_000_000;
+
   private final ConsumerState consumer;
 
   /** Whether nothing is ever taken back. */
@@ -76,7 +79,7 @@ final class AckDeadlines extends Timeout {
     long deadline = deadlineNanos();
     if (!unacked.started) {
       // A buffer keeps its messages as long as its consumer gets on.
-      return Math.max(unacked.sinceNanos, lastStartNanos) + deadline;
+      return Math.max(unacked.sinceNanos, lastStartNanos) + Math.max(deadline, MIN_BUFFER_NANOS);
     }
     long extended = unacked.sinceNanos + extendUpToNanos;
     if (reported) {

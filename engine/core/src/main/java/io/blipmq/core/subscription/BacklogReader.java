@@ -41,7 +41,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   private static final long CROWDED_RETRY_NANOS = 50_000_000;
 
-private final Cursor cursor;
+  private final Cursor cursor;
   private final Subscription subscription;
   private final Partition partition;
 
@@ -68,8 +68,8 @@ private final Cursor cursor;
   private boolean closed;
   private boolean failing;
 
-/** Where the cursor stood when the timer last fired. */
-private long restingAt = -1;
+  /** Where the cursor stood when the timer last fired. */
+  private long restingAt = -1;
 
   /** A page that was read. */
   private record Page(Chunk chunks, long nextOffset, int charged) {}
@@ -148,8 +148,10 @@ private long restingAt = -1;
     if (free == 0 && current != null) {
       return;
     }
-    if (waitsForMemory()) { return; }
-int bytes = Math.clamp(free / 8, SMALLEST_PAGE, LARGEST_PAGE);
+    if (waitsForMemory()) {
+      return;
+    }
+    int bytes = Math.clamp(free / 8, SMALLEST_PAGE, LARGEST_PAGE);
     if (cursor.head != null) {
       long share = pages.limitBytes() / MERGE_SHARE / subscription.backlogs().readers();
       bytes = Math.clamp(share, SMALLEST_MERGED_PAGE, bytes);
@@ -201,13 +203,15 @@ int bytes = Math.clamp(free / 8, SMALLEST_PAGE, LARGEST_PAGE);
       return;
     }
     charge(-charged);
-if (waitsForMemory()) { return; }
-next = page.nextOffset();
+    if (waitsForMemory()) {
+      return;
+    }
+    next = page.nextOffset();
     place = page.place();
     // Small messages take more than in the log, and a large one more than was asked for.
     int taken = memoryBytes(page);
     charge(taken);
-watch();
+    watch();
     ahead = new Page(partition.chunks(page), page.nextOffset(), taken);
     if (cursor.head != null) {
       subscription.backlogs().hold(this);
@@ -224,34 +228,46 @@ watch();
   }
 
   @Override
-protected void fire() {
-subscription.inside(() -> {
-  MemoryBudget pages = subscription.services().pages();
-  boolean holds = !closed && cursor.head == null && (current != null || ahead != null);
-  boolean idle = holds && asked == 0 && cursor.position() == restingAt;
-  restingAt = cursor.position();
-  if (idle && pages.usedBytes() > pages.limitBytes()) {
-    dropPages();
-// If the cursor is ready, only the next poll asks for its page again.
-subscription.look(cursor);
-    return;
+  protected void fire() {
+    subscription.inside(() -> {
+      MemoryBudget pages = subscription.services().pages();
+      boolean holds = !closed && cursor.head == null && (current != null || ahead != null);
+      boolean idle = holds && asked == 0 && cursor.position() == restingAt;
+      restingAt = cursor.position();
+      if (idle && pages.usedBytes() > pages.limitBytes()) {
+        dropPages();
+        // If the cursor is ready, only the next poll asks for its page again.
+        subscription.look(cursor);
+        return;
+      }
+      if (holds) {
+        watch();
+      }
+      ask();
+    });
   }
-  if (holds) { watch(); }
-  ask();
-});
-}
 
-private void watch() {
-if (cursor.head == null) { subscription.services().timers().schedule(this, subscription.services().nanos() + RETRY_NANOS); }
-}
+  private void watch() {
+    if (cursor.head == null) {
+      subscription
+          .services()
+          .timers()
+          .schedule(this, subscription.services().nanos() + RETRY_NANOS);
+    }
+  }
 
-/** Returns whether other readers' pages leave no memory; then the timer asks again. */
-private boolean waitsForMemory() {
-MemoryBudget pages = subscription.services().pages();
-if (cursor.head != null || pages.usedBytes() < 2 * pages.limitBytes()) { return false; }
-subscription.services().timers().schedule(this, subscription.services().nanos() + CROWDED_RETRY_NANOS);
-return true;
-}
+  /** Returns whether other readers' pages leave no memory; then the timer asks again. */
+  private boolean waitsForMemory() {
+    MemoryBudget pages = subscription.services().pages();
+    if (cursor.head != null || pages.usedBytes() < 2 * pages.limitBytes()) {
+      return false;
+    }
+    subscription
+        .services()
+        .timers()
+        .schedule(this, subscription.services().nanos() + CROWDED_RETRY_NANOS);
+    return true;
+  }
 
   /** Lets go of its pages, with nobody there to read for; goes on from here another time. */
   void rest() {

@@ -80,9 +80,9 @@ public final class ConsumerState implements AutoCloseable {
   volatile @Nullable BlipException ended;
 
   private record Revocation(Cursor cursor, long offset) {
-/** Stands for the whole cursor. */
-static final long GONE = -1;
-}
+    /** Stands for the whole cursor. */
+    static final long GONE = -1;
+  }
 
   /** Creates one without credit. */
   ConsumerState(Subscription subscription, SubscribeOptions options, Runnable ready) {
@@ -481,19 +481,26 @@ static final long GONE = -1;
       throttled = false;
       subscription.refilled(this);
     }
-    if (!byItself) { revoke(unacked.cursor, unacked.offset); }
-}
+    if (!byItself) {
+      revoke(unacked.cursor, unacked.offset);
+    }
+  }
 
-private void revoke(Cursor cursor, long offset) {
-revoked.add(new Revocation(cursor, offset));
-if (!wasRevoked) { wasRevoked = true; subscription.later(this::signal); }
-}
+  private void revoke(Cursor cursor, long offset) {
+    revoked.add(new Revocation(cursor, offset));
+    if (!wasRevoked) {
+      wasRevoked = true;
+      subscription.later(this::signal);
+    }
+  }
 
-/** A cursor has gone with its topic. */
-void cursorGone(Cursor cursor) {
-owed.remove(cursor);
-if (inFlight.reported && cursor.counters.delivered > 0) { revoke(cursor, Revocation.GONE); }
-}
+  /** A cursor has gone with its topic. */
+  void cursorGone(Cursor cursor) {
+    owed.remove(cursor);
+    if (inFlight.reported && cursor.counters.delivered > 0) {
+      revoke(cursor, Revocation.GONE);
+    }
+  }
 
   private void attemptOver(UnackedMessage unacked, Attempts attempts) {
     suspectLeft();
@@ -510,8 +517,12 @@ if (inFlight.reported && cursor.counters.delivered > 0) { revoke(cursor, Revocat
     if (wasRevoked) {
       subscription.inside(() -> {
         for (Revocation one : revoked) {
-if (one.offset() == Revocation.GONE) { sink.gone(one.cursor()); } else { sink.revoked(one.cursor(), one.offset()); }
-}
+          if (one.offset() == Revocation.GONE) {
+            sink.gone(one.cursor());
+          } else {
+            sink.revoked(one.cursor(), one.offset());
+          }
+        }
         revoked.clear();
         wasRevoked = false;
       });

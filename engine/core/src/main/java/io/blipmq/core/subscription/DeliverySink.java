@@ -23,6 +23,6 @@ public interface DeliverySink {
    */
   default void revoked(Cursor cursor, long offset) {}
 
-/** Nothing more comes from a cursor: its topic is gone. Only for consumers that report. */
-default void gone(Cursor cursor) {}
+  /** Nothing more comes from a cursor: its topic is gone. Only for consumers that report. */
+  default void gone(Cursor cursor) {}
 }
