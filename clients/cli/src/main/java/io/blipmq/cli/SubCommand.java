@@ -163,7 +163,7 @@ final class SubCommand implements Callable<Integer> {
 
   private long print(Consumer consumer, SubscribeOptions options)
       throws IOException, InterruptedException {
-    if (consumer instanceof WorkTracker tracker) {
+    if (consumer instanceof WorkTracker<?> tracker) {
       // A write that waits for a slow reader is no failed attempt, however long it takes.
       tracker.extendUpTo(FOR_EVER);
     }

@@ -22,7 +22,7 @@ import java.util.function.Predicate;
  * A consumer as the application sees it. Any thread; the methods that wait must not be called by a
  * callback of one of this client's futures, because that runs on the event loop.
  */
-final class RemoteConsumer implements Consumer, WorkTracker {
+final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   private static final long LONGEST_NANOS = Long.MAX_VALUE / 2;
 
   private final String pattern;

@@ -18,7 +18,6 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.Topic;
 import io.blipmq.api.TopicOptions;
-import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.EmbeddedBroker;
@@ -276,7 +275,7 @@ final class JobsIT {
           await()
               .pollInterval(Duration.ofMillis(5))
               .atMost(LONG)
-              .until(() -> !((WorkTracker) worker).isInFlight(job));
+              .until(() -> !((RemoteConsumer) worker).isInFlight(job));
         } else {
           done.add(job.text());
           worker.ack(job);

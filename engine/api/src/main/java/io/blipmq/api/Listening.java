@@ -35,7 +35,7 @@ public final class Listening implements AutoCloseable {
   private final ListenOptions options;
   private final DeliveryListener listener;
   private final Intake intake;
-  private final @Nullable WorkTracker tracker;
+  private final @Nullable WorkTracker<Delivery> tracker;
 
   /** Whether the broker takes back the deliveries behind a failed one of the same key. */
   private final boolean grouped;
@@ -60,7 +60,7 @@ public final class Listening implements AutoCloseable {
     this.options = options;
     this.listener = listener;
     this.intake = new Intake();
-    this.tracker = consumer instanceof WorkTracker tracks ? tracks : null;
+    this.tracker = trackerOf(consumer);
     this.grouped = consumer.options().group().isPresent();
   }
 
@@ -70,6 +70,11 @@ public final class Listening implements AutoCloseable {
     listening.extendUpTo(consumer.options().maxProcessingTime());
     listening.intake.pull();
     return listening;
+  }
+
+  @SuppressWarnings("unchecked") // a consumer tracks its own deliveries
+  private static @Nullable WorkTracker<Delivery> trackerOf(Consumer consumer) {
+    return consumer instanceof WorkTracker<?> tracker ? (WorkTracker<Delivery>) tracker : null;
   }
 
   private void extendUpTo(Duration limit) {

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The lock orders receivers; the engine's signal takes it too, but does not wait for it. It is
  * never held while the engine is told anything but to poll.
  */
-final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker {
+final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Delivery> {
   private static final int MOST_AHEAD = 256;
 
   /** Whether another processor can write while a receiver waits without parking. */

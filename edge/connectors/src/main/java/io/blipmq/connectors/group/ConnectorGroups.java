@@ -27,7 +27,7 @@ public final class ConnectorGroups {
    */
   public static Consumer join(BlipMQ broker, String pattern, SubscribeOptions options) {
     Consumer consumer = broker.subscribe(pattern, options);
-    if (consumer instanceof WorkTracker tracker) {
+    if (consumer instanceof WorkTracker<?> tracker) {
       tracker.extendUpTo(FOREVER);
     }
     options.group().ifPresent(group -> ignoreLostWorkers(broker, pattern, group));
