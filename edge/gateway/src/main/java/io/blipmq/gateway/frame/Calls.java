@@ -59,7 +59,9 @@ record Calls(Broker broker, Access access, Audit audit, ClientConnection connect
 
   private List<Tags> groupSettings(Tags arguments) {
     String pattern = arguments.require("pattern");
-    access.subscribe(pattern);
+    if (!access.principal().permissions().mayWatch()) {
+      access.subscribe(pattern);
+    }
     return List.of(
         Tags.of(broker.admin().groupSettings(pattern, arguments.require("group")).toMap()));
   }
