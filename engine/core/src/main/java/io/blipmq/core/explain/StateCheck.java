@@ -9,8 +9,8 @@ import java.util.function.Consumer;
  */
 record StateCheck(EngineView engine) {
   private static final String REMEDY =
-      "Read or purge topics with unread QoS 1 messages, and delete the topics, groups, sessions and"
-          + " retained messages that nobody needs. Or lower wal.history_age_ms, or raise"
+      "Purge topics whose QoS 1 messages nobody will read, and delete the topics, groups, sessions"
+          + " and retained messages that nobody needs. Or lower wal.history_age_ms, or raise"
           + " memory_limit_bytes.";
 
   void run(Consumer<Finding> found) {
