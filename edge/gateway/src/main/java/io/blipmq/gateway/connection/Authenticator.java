@@ -66,6 +66,12 @@ public interface Authenticator {
 
   /** The same keys, but who comes without one is that; a wrong one is refused all the same. */
   default Authenticator withoutKey(Principal one) {
-    return new DerivedAuthenticator(this, Optional.of(one), users(), ignoresUnknownLogins());
+    return new DerivedAuthenticator(this, Optional.of(() -> one), users(), ignoresUnknownLogins());
+  }
+
+  /** The same keys, but none is required; what a client without one may do can be reloaded. */
+  default Authenticator withOptionalKey() {
+    return new DerivedAuthenticator(
+        this, Optional.of(this::anonymous), users(), ignoresUnknownLogins());
   }
 }

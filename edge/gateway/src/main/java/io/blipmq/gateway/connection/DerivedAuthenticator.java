@@ -1,6 +1,7 @@
 package io.blipmq.gateway.connection;
 
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * The keys of another authenticator, with the settings of a listener or a connection.
@@ -8,7 +9,10 @@ import java.util.Optional;
  * @param keyless who a client without a key is; empty to leave that to {@code keys}
  */
 record DerivedAuthenticator(
-    Authenticator keys, Optional<Principal> keyless, Users users, boolean ignoresUnknownLogins)
+    Authenticator keys,
+    Optional<Supplier<Principal>> keyless,
+    Users users,
+    boolean ignoresUnknownLogins)
     implements Authenticator {
 
   @Override
@@ -28,7 +32,7 @@ record DerivedAuthenticator(
 
   @Override
   public Principal anonymous() {
-    return keyless.orElseGet(keys::anonymous);
+    return keyless.isPresent() ? keyless.get().get() : keys.anonymous();
   }
 
   @Override

@@ -141,8 +141,7 @@ public record GatewayServices(
 
   /** The same, with the settings of a listener. */
   public GatewayServices on(boolean anonymous, boolean ignoresUnknownLogins) {
-    Authenticator own =
-        anonymous ? authenticator.withoutKey(authenticator.anonymous()) : authenticator;
+    Authenticator own = anonymous ? authenticator.withOptionalKey() : authenticator;
     return with(ignoresUnknownLogins ? own.ignoringUnknownLogins() : own);
   }
 
