@@ -31,6 +31,47 @@
       <artifactId>blipmq-ratis</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <!--
+      finish.sh packs every published library, so these must be built before it. They are no part of the
+      broker, and the scope keeps them out of its bill of materials.
+    -->
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-bom</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-codecs</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-junit</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-micrometer</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-opentelemetry</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
