@@ -1,6 +1,7 @@
 package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
@@ -51,6 +52,7 @@ final class BrowserSystemTest {
       }
       assertThat(daemon.errors()).isEmpty();
     }
+    assumeTrue(Page.hasMqtt(), "MQTT was left out: run verification/scripts/clients.sh");
   }
 
   private static String text(Consumer consumer) throws InterruptedException {

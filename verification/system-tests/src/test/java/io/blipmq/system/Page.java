@@ -20,7 +20,7 @@ import org.awaitility.Awaitility;
 /** The web server of a page, to which the page reports what it sees. */
 final class Page implements AutoCloseable {
   private static final Path MQTT =
-      Path.of("../../verification/clients/node_modules/mqtt/dist/mqtt.min.js");
+      Path.of("../../verification/third-party-clients/node_modules/mqtt/dist/mqtt.min.js");
 
   private final HttpServer server;
   private final List<String> reports = new CopyOnWriteArrayList<>();
