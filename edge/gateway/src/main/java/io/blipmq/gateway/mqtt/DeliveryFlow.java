@@ -8,6 +8,7 @@ import io.blipmq.core.subscription.Cursor;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.FeedScheduler;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ final class DeliveryFlow {
   private final PublishWriter writer;
   private final OutgoingPublishes outgoingPublishes;
   private final RetainedFlow retained;
+  private final EngineFilters filters;
   private final Map<String, SessionFeed> groups = new HashMap<>(0);
   private final FeedScheduler scheduler;
   private @Nullable SessionFeed set;
@@ -38,6 +40,7 @@ final class DeliveryFlow {
     this.session = session;
     this.writer = new PublishWriter(peer);
     this.outgoingPublishes = new OutgoingPublishes(peer, session, writer, this);
+    this.filters = new EngineFilters(peer.access(), session.subscriptions);
     this.retained = new RetainedFlow(peer, session, this);
     this.scheduler =
         new FeedScheduler(peer.services(), peer.outbound(), peer.mailbox(), this::sendFirst);
@@ -60,23 +63,40 @@ final class DeliveryFlow {
     if (all.isEmpty()) {
       return;
     }
-    // After a crash the engine may have a filter that the session has not, or the other way.
-    var broker = peer.services().broker();
+    all.stream().filter(one -> !one.shared()).forEach(one -> filters.count(one.filter(), 1));
     ConsumerState consumer = set().consumer();
-    for (String filter : broker.filters(session.clientId)) {
-      if (session.subscriptions.get(filter) == null) {
-        broker.removeFilter(consumer, filter);
-      }
-    }
     all.stream().filter(granted -> granted.options().qos() > 0).forEach(this::resume);
     resumeSuspended(all.stream().filter(one -> one.options().qos() == 0).toList());
+    // After a crash, or with other permissions, the engine may have filters that nobody needs.
+    removeUnneeded(consumer, peer.services().broker().filters(session.clientId));
     changed();
   }
 
+  private void removeUnneeded(ConsumerState consumer, Collection<String> held) {
+    for (String filter : held) {
+      if (!filters.needs(filter)) {
+        peer.services().broker().removeFilter(consumer, filter);
+      }
+    }
+  }
+
   private void resume(GrantedSubscription granted) {
-    if (!granted.shared()
-        || (!groups.containsKey(granted.filter()) && peer.access().subscribes(granted.pattern()))) {
+    if (!granted.shared()) {
+      follow(granted.filter());
+    } else if (!groups.containsKey(granted.filter())
+        && peer.access().subscribes(granted.pattern())) {
       add(granted);
+    }
+  }
+
+  private void follow(String filter) {
+    ConsumerState consumer = set().consumer();
+    List<String> parts = filters.of(filter);
+    try {
+      parts.forEach(part -> peer.services().broker().addFilter(consumer, part));
+    } catch (BlipException e) {
+      removeUnneeded(consumer, parts);
+      throw e;
     }
   }
 
@@ -122,7 +142,8 @@ final class DeliveryFlow {
   void add(GrantedSubscription granted) {
     var broker = peer.services().broker();
     if (!granted.shared()) {
-      broker.addFilter(set().consumer(), granted.filter());
+      follow(granted.filter());
+      filters.count(granted.filter(), 1);
       return;
     }
     SessionFeed feed = new SessionFeed(this, scheduler, granted);
@@ -189,7 +210,8 @@ final class DeliveryFlow {
     }
     SessionFeed feed = set;
     if (feed != null) {
-      peer.services().broker().removeFilter(feed.consumer(), granted.filter());
+      filters.count(granted.filter(), -1);
+      removeUnneeded(feed.consumer(), filters.of(granted.filter()));
       changed();
       keepUnacknowledged();
     }

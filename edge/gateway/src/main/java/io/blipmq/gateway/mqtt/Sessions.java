@@ -16,12 +16,10 @@ import io.blipmq.gateway.connection.MqttConfig;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -256,14 +254,14 @@ final class Sessions {
     if (config.queueQos0()) {
       return;
     }
-    Set<String> held = broker.filters(session.clientId);
-    List<String> filters = new ArrayList<>();
+    List<String> filters =
+        broker.filters(session.clientId).stream()
+            .filter(filter -> !EngineFilters.isAcknowledged(session.subscriptions, filter))
+            .toList();
     try {
       for (GrantedSubscription granted : session.subscriptions.all()) {
         if (granted.options().qos() == 0 && granted.shared()) {
           groups.leave(session, granted);
-        } else if (granted.options().qos() == 0 && held.contains(granted.filter())) {
-          filters.add(granted.filter());
         }
       }
       if (!filters.isEmpty()) {

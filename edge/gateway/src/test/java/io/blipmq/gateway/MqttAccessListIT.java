@@ -1,0 +1,69 @@
+package io.blipmq.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.Permissions;
+import io.blipmq.gateway.connection.Principal;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A client that subscribes to more than its access control list lets it read. */
+final class MqttAccessListIT {
+  private final RunningGateway gateway =
+      RunningGateway.with(
+          new Authenticator() {
+            @Override
+            public boolean required() {
+              return true;
+            }
+
+            @Override
+            public Optional<Principal> authenticate(String name) {
+              List<String> reads = name.equals("panel") ? List.of("home/#", "+/alarm") : List.of();
+              Permissions listed =
+                  Permissions.of(List.of("#"), reads, false).asAccessList(List.of());
+              return Optional.of(new Principal(name, listed));
+            }
+          },
+          config -> config);
+  private final MqttPeer boss = client("boss");
+
+  @AfterEach
+  void close() {
+    gateway.close();
+  }
+
+  private MqttPeer client(String name) {
+    return MqttPeer.keyed(gateway.port(), 4, name, name, false);
+  }
+
+  @Test
+  void itNeitherConsumesNorHoldsWhatItMayNotRead() {
+    MqttPeer sensor = client("sensor").subscribe("#", "01");
+    client("panel").subscribe("#", "01").disconnect();
+    boss.publish("jobs", "1").publish("home/lamp", "on");
+    sensor.nothing();
+    assertThat(gateway.broker().topic("jobs").isSubscribed()).isFalse();
+    assertThat(gateway.broker().lag()).isEqualTo(1);
+    client("panel").message(0x32, "home/lamp", 1, "on").nothing();
+  }
+
+  @Test
+  void subscriptionsThatShareAPartKeepItForEachOther() {
+    MqttPeer panel = client("panel").subscribe("#", "00").subscribe("home/#", "00");
+    panel.send("a2", "0002" + MqttPeer.text("home/#")).expect(0xb0, "0002");
+    boss.publish("home/lamp", "on");
+    panel.message(0x30, "home/lamp", 0, "on").subscribe("+/+", "01").disconnect();
+    Awaitility.await()
+        .until(() -> gateway.broker().filters("panel").equals(Set.of("home/+", "+/alarm")));
+    panel = client("panel").send("a2", "0003" + MqttPeer.text("+/+")).expect(0xb0, "0003");
+    assertThat(gateway.broker().filters("panel")).containsExactlyInAnyOrder("home/#", "+/alarm");
+    panel.send("a2", "0004" + MqttPeer.text("#")).expect(0xb0, "0004");
+    assertThat(gateway.broker().filters("panel")).isEmpty();
+  }
+}
