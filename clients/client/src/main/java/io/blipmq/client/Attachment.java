@@ -205,9 +205,7 @@ final class Attachment {
     long now = session.nanoTime();
     int buffered = inbox.size();
     boolean stale =
-        prefetch != null
-            && !releasing
-            && prefetch.isStale(buffered, inbox.style(), unacked.count() > buffered, now);
+        prefetch != null && !releasing && prefetch.isStale(buffered, inbox.style(), now);
     if (stale) {
       releasing = true;
       inbox.hold();

@@ -278,8 +278,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     List<ReplyHandler> unanswered = new ArrayList<>(answers.values());
     answers.clear();
     BlipException reason = lostReason();
-    unanswered.forEach(replyHandler -> replyHandler.failed(reason));
+    // First, so that a consumer that waited for an answer finds nothing of this connection.
     listener.lost(why());
+    unanswered.forEach(replyHandler -> replyHandler.failed(reason));
   }
 
   private String why() {

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * loop puts, any thread takes; one lock, and no future is completed while it is held.
  */
 final class Inbox {
+  /** A receiver that waits this long gets what it asks the broker for. */
+  private static final long PATIENT_NANOS = 1_000_000_000;
+
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final Deque<Delivery> deliveries = new ArrayDeque<>();
@@ -49,6 +52,7 @@ final class Inbox {
   private long demand;
 
   private boolean ranDry;
+  private int shortBatch;
   private Style style = Style.UNKNOWN;
 
   /** How many more deliveries the broker may send, as far as the event loop has said. */
@@ -94,15 +98,17 @@ final class Inbox {
    *
    * @param wanted how many deliveries those that wait would take
    * @param ranDry whether one has found nothing since the last look
+   * @param shortBatch the size of a batch that the inbox could fill only in part since then, or 0
    */
-  record Demand(int buffered, long wanted, boolean ranDry, Style style) {}
+  record Demand(int buffered, long wanted, boolean ranDry, int shortBatch, Style style) {}
 
   /** Looks at the receivers. Event loop. */
   Demand demand() {
     lock.lock();
     try {
-      var now = new Demand(deliveries.size(), demand + waiters.size(), ranDry, style);
+      var now = new Demand(deliveries.size(), demand + waiters.size(), ranDry, shortBatch, style);
       ranDry = false;
+      shortBatch = 0;
       return now;
     } finally {
       lock.unlock();
@@ -298,10 +304,20 @@ final class Inbox {
   private void await(int max, long timeoutNanos) throws InterruptedException {
     demand += max;
     try {
-      receives(timeoutNanos > 0 ? Style.WAITS : Style.POLLS);
+      boolean patient = timeoutNanos >= PATIENT_NANOS;
+      boolean found = hasNext();
+      shortBatch = found && deliveries.size() < max ? max : shortBatch;
+      receives(
+          patient
+              ? Style.WAITS
+              : timeoutNanos == 0 || style == Style.POLLS ? Style.POLLS : Style.WAITS);
       long left = timeoutNanos;
       while (!hasNext() && ended == null && left > 0) {
         left = changed.awaitNanos(left);
+      }
+      if (!patient && !found && style != Style.PICKS) {
+        // A wait that is shorter than a round trip finds only what was fetched before.
+        style = hasNext() ? Style.WAITS : Style.POLLS;
       }
     } finally {
       demand -= max;

@@ -6,7 +6,8 @@ package io.blipmq.client;
  * <p>The <i>window</i> is the number of deliveries that may wait in the inbox or be on their way,
  * beyond those that receivers are waiting for. It grows when the program empties the inbox quickly.
  * When a delivery has waited for {@value #STALE_MILLIS} ms, the inbox goes back to the broker and
- * the window closes. So a slow worker holds what it is working on, and a fast one a full window.
+ * the window closes. So a slow worker holds what it is working on, and a fast one a full window. A
+ * program that does not wait for messages keeps its inbox, or it would never find any.
  */
 final class Prefetch {
   private static final int STALE_MILLIS = 100;
@@ -51,36 +52,33 @@ final class Prefetch {
     if (demand.style() == Inbox.Style.PICKS) {
       return max;
     }
-    if (demand.ranDry() && arrived > arrivedAtGrowth && now - arrivedNanos < QUICK_NANOS) {
+    window = Math.clamp(demand.shortBatch(), window, max);
+    if (demand.style() == Inbox.Style.POLLS) {
+      // It gets only what is fetched between two of its polls.
+      boolean limiting = demand.ranDry() && arrived - arrivedAtGrowth >= window;
+      arrivedAtGrowth = demand.ranDry() ? arrived : arrivedAtGrowth;
+      window = Math.min(max, Math.max(limiting ? 4 * window : window, FIRST_WINDOW));
+    } else if (demand.ranDry() && arrived > arrivedAtGrowth && now - arrivedNanos < QUICK_NANOS) {
       arrivedAtGrowth = arrived;
       long needed = Math.min(4L * window + 1, 2 * (arrived - arrivedBeforePeriod) - 1);
       window = Math.clamp(needed, window, max);
-    } else if (demand.ranDry() && demand.style() == Inbox.Style.POLLS) {
-      // It gets only what is fetched between two of its polls.
-      window = Math.min(max, Math.max(window, FIRST_WINDOW));
     }
     long has = demand.buffered() + onTheWay;
     long missing = window + demand.wanted() - has;
     return demand.wanted() > has || missing >= Math.max(1, window / 2) ? missing : 0;
   }
 
-  /**
-   * Returns whether the inbox should go back to the broker, and closes the window if so.
-   *
-   * @param busy whether the program has a delivery that it has not settled
-   */
-  boolean isStale(int buffered, Inbox.Style style, boolean busy, long now) {
+  /** Returns whether the inbox should go back to the broker, and closes the window if so. */
+  boolean isStale(int buffered, Inbox.Style style, long now) {
     if (arrived - buffered >= marked) {
       marked = arrived;
       markedNanos = now;
       return false;
     }
-    boolean comesBack =
-        style == Inbox.Style.WAITS || (style == Inbox.Style.POLLS && busy && buffered > 1);
-    if (!comesBack || now - markedNanos < STALE_NANOS) {
+    if (style != Inbox.Style.WAITS || now - markedNanos < STALE_NANOS) {
       return false;
     }
-    window = style == Inbox.Style.POLLS ? 1 : 0;
+    window = 0;
     arrivedAtGrowth = arrived;
     marked = 0;
     return true;

@@ -165,7 +165,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
     for (Ranges ranges : unacked.inFlight(deliveries)) {
       unacked.say(
           new PendingRequests.Report(
-              ClientFrame.Progress.Kind.STARTED, Duration.ZERO, ranges, Optional.empty()));
+              ClientFrame.Progress.Kind.RESTART, Duration.ZERO, ranges, Optional.empty()));
     }
   }
 

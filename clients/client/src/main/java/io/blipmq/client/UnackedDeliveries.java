@@ -54,6 +54,12 @@ final class UnackedDeliveries {
 
   private @Nullable BlipException ended;
 
+  private enum Removal {
+    ACCEPT,
+    RETRY,
+    REJECT
+  }
+
   private record Name(String topic, int partition) {}
 
   /**
@@ -140,7 +146,7 @@ final class UnackedDeliveries {
       }
       Optional<Ranges> open = openRanges();
       Ranges ranges = open.orElseGet(Ranges::new);
-      remove(deliveries, true, ranges);
+      remove(deliveries, Removal.ACCEPT, ranges);
       if (open.isEmpty() && !ranges.isEmpty()) {
         outgoing.add(new PendingRequests.Accept(false, ranges, Optional.empty()));
       }
@@ -177,10 +183,10 @@ final class UnackedDeliveries {
       Ranges ranges = new Ranges();
       int missing =
           switch (settlement) {
-            case Settlement.Accept accept -> remove(accept.deliveries(), true, ranges);
+            case Settlement.Accept accept -> remove(accept.deliveries(), Removal.ACCEPT, ranges);
             case Settlement.AcceptThrough through -> removeThrough(through.last(), ranges);
-            case Settlement.Retry retry -> remove(retry.deliveries(), false, ranges);
-            case Settlement.Reject reject -> remove(reject.deliveries(), false, ranges);
+            case Settlement.Retry retry -> remove(retry.deliveries(), Removal.RETRY, ranges);
+            case Settlement.Reject reject -> remove(reject.deliveries(), Removal.REJECT, ranges);
             case Settlement.Commit ignored -> 0;
           };
       PendingRequests.Reply reply = new PendingRequests.Reply(future, missing);
@@ -268,12 +274,10 @@ final class UnackedDeliveries {
   }
 
   /**
-   * Takes deliveries out of what is in flight; how many were not there.
-   *
-   * @param late whether the broker is told of those too that it took back: it still takes an
-   *     acknowledgement of what nobody else has got
+   * Takes deliveries out of what is in flight; how many were not there. The broker still takes an
+   * acknowledgement of one that it took back, if nobody else has it.
    */
-  private int remove(Collection<Delivery> deliveries, boolean late, Ranges ranges) {
+  private int remove(Collection<Delivery> deliveries, Removal how, Ranges ranges) {
     int missing = 0;
     for (Delivery delivery : deliveries) {
       if (delivery.message().qos() == QoS.AT_MOST_ONCE) {
@@ -281,13 +285,18 @@ final class UnackedDeliveries {
       }
       CursorState cursor = placeOf(delivery);
       if (cursor != null && cursor.attempt(delivery.offset()) > delivery.attempt()) {
+        if (how == Removal.RETRY) {
+          // That attempt has been counted, and the next one is here.
+          missing++;
+          continue;
+        }
         superseded.accept(delivery);
       }
       if (cursor != null && cursor.remove(delivery.offset())) {
         ranges.add(cursor.cursor(), delivery.offset());
         freed++;
         unsettled--;
-      } else if (cursor != null && late && cursor.wasRevoked(delivery.offset())) {
+      } else if (cursor != null && how == Removal.ACCEPT && cursor.wasRevoked(delivery.offset())) {
         warnOfLate(delivery);
         ranges.add(cursor.cursor(), delivery.offset());
       } else {

@@ -11,6 +11,7 @@ import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
+import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Routing;
 import io.blipmq.api.Settlement;
@@ -103,6 +104,8 @@ final class JobsIT {
   private void pass(int steps, int millisEach) {
     for (int i = 0; i < steps; i++) {
       timing.advance(Duration.ofMillis(millisEach));
+      // Twice: the first question may leave before a report that was due.
+      consumers.forEach(Consumer::positions);
       consumers.forEach(Consumer::positions);
       broker.runTimers();
       consumers.forEach(Consumer::positions);
@@ -156,6 +159,57 @@ final class JobsIT {
     for (long offset = 1; offset < 20; offset++) {
       Delivery job = worker.receive(LONG).orElseThrow();
       assertThat(List.of(job.offset(), job.attempt())).isEqualTo(List.of(offset, 1));
+    }
+  }
+
+  @Test
+  void batchesFillUpAlthoughEachTakesAWhile() throws InterruptedException {
+    publish(1_000);
+    Consumer worker = worker(true, GROUP);
+    List<Integer> sizes = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      pass(1, 50);
+      List<Delivery> batch = worker.receiveBatch(200, i == 1 ? Duration.ZERO : LONG);
+      sizes.add(batch.size());
+      worker.ack(batch);
+    }
+    assertThat(sizes).containsExactly(32, 200, 200);
+  }
+
+  @Test
+  void aProgramWhoseWaitsAreTooShortKeepsWhatArrivesLater() throws InterruptedException {
+    Consumer worker = worker(true, GROUP);
+    assertThat(worker.receive(Duration.ofMillis(1))).isEmpty();
+    publish(1);
+    pass(10, 50);
+    assertThat(stats().inFlight()).isOne();
+  }
+
+  @Test
+  void theFailureOfAnExpiredAttemptDoesNotUseUpTheNextOne() throws InterruptedException {
+    publish(1);
+    Consumer worker = worker(true, GROUP.withPrefetch(5).withMaxRetries(1));
+    Delivery first = worker.receive(LONG).orElseThrow();
+    pass(34, 1_000);
+    worker.nack(first);
+    assertThat(worker.receive(LONG).orElseThrow().attempt()).isEqualTo(2);
+    assertThat(stats().deadLettered()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aJobThatWaitsBehindAHangingOneOfItsKeyIsNotBuried(boolean remote)
+      throws InterruptedException {
+    embedded.topic("t").publish(Message.builder("hangs").key("k").build());
+    embedded.topic("t").publish(Message.builder("healthy").key("k").build());
+    AtomicInteger runs = new AtomicInteger();
+    CountDownLatch finish = new CountDownLatch(1);
+    try (Listening _ =
+        listenForEver(worker(remote, GROUP.withAckDeadline(Duration.ofSeconds(5))), runs, finish)) {
+      pass(100, 1_000);
+      assertThat(stats().deadLettered()).isOne();
+      finish.countDown();
+      await().atMost(LONG).until(() -> runs.get() == 2 && stats().lag() == 0);
     }
   }
 

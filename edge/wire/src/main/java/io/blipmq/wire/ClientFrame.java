@@ -102,7 +102,9 @@ public sealed interface ClientFrame {
       /** No delivery that was started must expire within the time, while the client is alive. */
       EXTEND_UP_TO(2),
       /** The credit and the deliveries that were not started go back. */
-      RELEASE(3);
+      RELEASE(3),
+      /** Like {@link #STARTED}, and their extensions end: they have only waited so far. */
+      RESTART(4);
 
       private final int code;
 

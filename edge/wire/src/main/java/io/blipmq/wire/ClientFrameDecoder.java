@@ -174,7 +174,7 @@ public final class ClientFrameDecoder {
         return new ClientFrame.Progress(subscription, kind, millis(in), ranges(in));
       }
     }
-    throw MalformedFrameException.payload("PROGRESS of kind " + code + "; use 0 to 3");
+    throw MalformedFrameException.payload("PROGRESS of kind " + code + "; use 0 to 4");
   }
 
   static List<ClientFrame.Range> ranges(ByteBuf in) {

@@ -30,6 +30,9 @@ public final class Listening implements AutoCloseable {
   /** Deliveries that have waited this long behind another get their ack deadline anew. */
   private static final long RESTART_NANOS = 10_000_000;
 
+  private static final long SLOW_NANOS = 1_000_000_000;
+  private static final Duration UNTIL_STARTED = Duration.ofDays(30);
+
   private final Consumer consumer;
   private final Executor executor;
   private final ListenOptions options;
@@ -45,7 +48,7 @@ public final class Listening implements AutoCloseable {
   private final Condition quiet = lock.newCondition();
 
   /** What waits behind a delivery that is being handled, by key or partition. */
-  private final Map<Object, ArrayDeque<Delivery>> busy = new HashMap<>();
+  private final Map<Object, Lane> busy = new HashMap<>();
 
   private final Set<Thread> handlers = new HashSet<>();
   private int running;
@@ -180,30 +183,64 @@ public final class Listening implements AutoCloseable {
 
   /** Whether a delivery may be handled now; else it waits for its predecessor. */
   private boolean begins(Delivery delivery) {
-    Object lane = lane(delivery);
+    Object name = lane(delivery);
+    boolean mayWaitLong;
     lock.lock();
     try {
-      if (lane != null) {
-        ArrayDeque<Delivery> behind = busy.get(lane);
-        if (behind != null) {
-          // If they came again, their earlier attempts are void.
-          while (grouped
-              && !behind.isEmpty()
-              && behind.getLast().offset() >= delivery.offset()
-              && options.order() == ListenOptions.Order.KEY) {
-            behind.removeLast();
-            waiting--;
-          }
-          behind.add(delivery);
-          waiting++;
-          return false;
+      Lane lane = name == null ? null : busy.get(name);
+      if (lane == null) {
+        if (name != null) {
+          busy.put(name, new Lane(delivery));
         }
-        busy.put(lane, new ArrayDeque<>(1));
+        running++;
+        return true;
       }
-      running++;
-      return true;
+      // If they came again, their earlier attempts are void.
+      while (grouped
+          && options.order() == ListenOptions.Order.KEY
+          && !lane.behind.isEmpty()
+          && lane.behind.getLast().offset() >= delivery.offset()) {
+        lane.behind.removeLast();
+        waiting--;
+      }
+      lane.behind.add(delivery);
+      waiting++;
+      mayWaitLong =
+          delivery.offset() != lane.runningOffset
+              && (delivery.attempt() > 1 || System.nanoTime() - lane.beganNanos >= SLOW_NANOS);
+      lane.extended |= mayWaitLong;
     } finally {
       lock.unlock();
+    }
+    if (mayWaitLong && tracker != null) {
+      // The handler before it may hang, which is no failure of this one. Its start ends this.
+      var ignored = consumer.extend(delivery, UNTIL_STARTED);
+    }
+    return false;
+  }
+
+  /** The delivery of a key or partition that is being handled, and those that wait behind it. */
+  private static final class Lane {
+    final ArrayDeque<Delivery> behind = new ArrayDeque<>(1);
+    long runningOffset;
+
+    /** Whether a delivery that waits has been extended until its start. */
+    boolean extended;
+
+    /** When the running one began. */
+    long beganNanos = System.nanoTime();
+
+    Lane(Delivery running) {
+      runningOffset = running.offset();
+    }
+
+    @Nullable Delivery next() {
+      Delivery next = behind.poll();
+      if (next != null) {
+        runningOffset = next.offset();
+        beganNanos = System.nanoTime();
+      }
+      return next;
     }
   }
 
@@ -257,7 +294,8 @@ public final class Listening implements AutoCloseable {
         return;
       }
       delivery = successor(delivery);
-      if (delivery != null && System.nanoTime() - restartedNanos >= RESTART_NANOS) {
+      if (delivery != null
+          && (System.nanoTime() - restartedNanos >= RESTART_NANOS || hasExtended(delivery))) {
         restartedNanos = System.nanoTime();
         restart(delivery);
       }
@@ -283,6 +321,15 @@ public final class Listening implements AutoCloseable {
     return tracker != null && grouped && lane(delivery) != null && !tracker.isInFlight(delivery);
   }
 
+  private boolean hasExtended(Delivery next) {
+    lock.lock();
+    try {
+      return Objects.requireNonNull(busy.get(lane(next))).extended;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Starts the ack deadline again for a delivery and those behind it, which have only waited. */
   private void restart(Delivery next) {
     if (tracker == null) {
@@ -291,7 +338,9 @@ public final class Listening implements AutoCloseable {
     List<Delivery> waited = new ArrayList<>(List.of(next));
     lock.lock();
     try {
-      waited.addAll(Objects.requireNonNull(busy.get(lane(next))));
+      Lane lane = Objects.requireNonNull(busy.get(lane(next)));
+      lane.extended = false;
+      waited.addAll(lane.behind);
     } finally {
       lock.unlock();
     }
@@ -353,7 +402,7 @@ public final class Listening implements AutoCloseable {
     Object lane = lane(delivery);
     lock.lock();
     try {
-      Delivery next = lane == null ? null : Objects.requireNonNull(busy.get(lane)).poll();
+      Delivery next = lane == null ? null : Objects.requireNonNull(busy.get(lane)).next();
       if (next == null) {
         running--;
         if (lane != null) {
@@ -373,10 +422,11 @@ public final class Listening implements AutoCloseable {
     Object lane = lane(delivery);
     lock.lock();
     try {
-      ArrayDeque<Delivery> behind = lane == null ? null : busy.get(lane);
-      if (behind == null) {
+      Lane found = lane == null ? null : busy.get(lane);
+      if (found == null) {
         return List.of();
       }
+      ArrayDeque<Delivery> behind = found.behind;
       List<Delivery> all = List.copyOf(behind);
       waiting -= all.size();
       behind.clear();

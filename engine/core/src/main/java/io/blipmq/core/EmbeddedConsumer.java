@@ -555,7 +555,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
 
   @Override
   public void restart(List<Delivery> deliveries) {
-    consumer.started(deliveries);
+    consumer.restart(deliveries);
   }
 
   @Override

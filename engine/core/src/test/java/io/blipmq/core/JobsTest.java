@@ -187,6 +187,56 @@ final class JobsTest {
     assertThat(worker("other", Worker.remote()).texts()).containsExactly("long");
   }
 
+  private void makeSuspects(String pattern) {
+    for (int i = 0; i < 2; i++) {
+      Worker process = Worker.remote();
+      Engine.Reader reader = worker(pattern, process);
+      reader.poll();
+      process.lose();
+      reader.close();
+    }
+  }
+
+  @Test
+  void aConsumerThatAnswersInBatchesIsNotStarvedBySuspects() {
+    engine.publish("t", Message.of("a"), Message.of("b"), Message.of("c"));
+    makeSuspects("t");
+    Engine.Reader reader = worker("t", Worker.remote());
+    assertThat(reader.texts()).containsExactly("a");
+    engine.advance(Duration.ofSeconds(30));
+    engine.advance(Duration.ofSeconds(1));
+    assertThat(reader.texts()).containsExactly("a", "b", "c");
+  }
+
+  @Test
+  void aConsumerThatStoppedAtASuspectIsSignalledWhenAnotherTakesIt() {
+    engine.publish("t", "long");
+    Engine.Reader busy = worker("t", Worker.remote());
+    busy.poll();
+    engine.publish("t", "suspect");
+    makeSuspects("t");
+    engine.publish("t", "normal");
+    assertThat(busy.poll()).isEmpty();
+    int before = busy.signals;
+    assertThat(worker("t", Worker.remote()).texts()).containsExactly("suspect");
+    assertThat(busy.signals).isGreaterThan(before);
+    assertThat(busy.texts()).containsExactly("normal");
+  }
+
+  @Test
+  void anUrgentSuspectIsNotOvertakenByLessUrgentMessages() {
+    engine.publish("t/normal", "running");
+    Engine.Reader busy = engine.reader("t/+", GROUP.withPriority("t/urgent"));
+    busy.consumer.join(Worker.remote());
+    List<Engine.Got> running = busy.poll();
+    engine.publish("t/urgent", "suspect");
+    makeSuspects("t/+");
+    engine.publish("t/normal", "later");
+    assertThat(busy.poll()).isEmpty();
+    busy.ackAll(running);
+    assertThat(busy.texts()).containsExactly("suspect");
+  }
+
   @Test
   void anOrderlyCloseAndAGroupThatDoesNotCountNeverBury() {
     engine.publish("t", "a");

@@ -14,6 +14,7 @@ import java.time.Duration;
  *     one, before it publishes the wills of those that are missing
  * @param queueQos0 whether messages wait for the QoS 0 subscriptions of a client that is away
  * @param maxKeepAlive the longest keep alive of an MQTT 5 client; zero for as long as it asks for
+ * @param paceShared whether a slow member of a shared subscription gets few messages at a time
  */
 public record MqttConfig(
     int maxSessions,
@@ -21,11 +22,12 @@ public record MqttConfig(
     long maxQueuedMessages,
     Duration willGrace,
     boolean queueQos0,
-    Duration maxKeepAlive) {
+    Duration maxKeepAlive,
+    boolean paceShared) {
   /** These limits, and the defaults for the rest. */
   public MqttConfig(
       int maxSessions, Duration maxSessionExpiry, long maxQueuedMessages, Duration willGrace) {
-    this(maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, false, Duration.ZERO);
+    this(maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, false, Duration.ZERO, true);
   }
 
   /** The documented defaults. */
@@ -35,11 +37,22 @@ public record MqttConfig(
 
   public MqttConfig withQueueQos0(boolean queue) {
     return new MqttConfig(
-        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queue, maxKeepAlive);
+        maxSessions,
+        maxSessionExpiry,
+        maxQueuedMessages,
+        willGrace,
+        queue,
+        maxKeepAlive,
+        paceShared);
   }
 
   public MqttConfig withMaxKeepAlive(Duration max) {
     return new MqttConfig(
-        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queueQos0, max);
+        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queueQos0, max, paceShared);
+  }
+
+  public MqttConfig withPaceShared(boolean pace) {
+    return new MqttConfig(
+        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queueQos0, maxKeepAlive, pace);
   }
 }

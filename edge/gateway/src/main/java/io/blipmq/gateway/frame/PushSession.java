@@ -254,6 +254,11 @@ final class PushSession implements FrameSession {
           missing += consumer.started(range.cursor(), checkedFrom(range), range.to());
         }
       }
+      case RESTART -> {
+        for (ClientFrame.Range range : frame.ranges()) {
+          missing += consumer.restart(range.cursor(), checkedFrom(range), range.to());
+        }
+      }
       case EXTEND -> {
         for (ClientFrame.Range range : frame.ranges()) {
           missing += consumer.extend(range.cursor(), checkedFrom(range), range.to(), frame.time());

@@ -28,9 +28,7 @@ final class Consumers {
    * somebody has given the group a deadline.
    */
   private static ConsumerState patient(ConsumerState consumer) {
-    if (consumer.subscription().ownSettings().ackDeadline().isEmpty()) {
-      consumer.disableDeadline();
-    }
+    consumer.disableDeadline();
     return consumer;
   }
 }

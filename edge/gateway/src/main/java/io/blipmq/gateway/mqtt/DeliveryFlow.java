@@ -150,7 +150,8 @@ final class DeliveryFlow {
     boolean joined = peer.hub().shares().join(session, granted);
     try {
       var consumer = Consumers.ofGroup(broker, granted.pattern(), granted.group(), feed::ready);
-      if (peer.terms().receiveMaximum() == PacketDescriptor.MAX_FIELD) {
+      if (peer.hub().config().paceShared()
+          && peer.terms().receiveMaximum() == PacketDescriptor.MAX_FIELD) {
         // The client sets no limit of its own, and must not hoard what other members could do.
         consumer.pace();
       }

@@ -514,6 +514,13 @@ final class ConfigKeys {
           truth(),
           false,
           "Whether messages wait for the QoS 0 subscriptions of a session whose client is away.");
+  static final ConfigKey<Boolean> MQTT_PACE_SHARED =
+      key(
+          "mqtt.pace_shared_subscriptions",
+          truth(),
+          true,
+          "Whether a member of a shared subscription gets messages only as fast as it acknowledges"
+              + " them. Turn it off for clients that acknowledge only after many messages.");
   static final ConfigKey<Integer> MQTT_MAX_KEEP_ALIVE_MS =
       key(
           "mqtt.max_keep_alive_ms",

@@ -123,6 +123,7 @@ final class ConfigLoader {
                 get(MQTT_MAX_QUEUED_MESSAGES),
                 get(CLUSTER_NODE).isEmpty() ? Duration.ZERO : millis(CLUSTER_WILL_GRACE_MS))
             .withQueueQos0(get(MQTT_QUEUE_QOS0_MESSAGES))
+            .withPaceShared(get(ConfigKeys.MQTT_PACE_SHARED))
             .withMaxKeepAlive(millis(MQTT_MAX_KEEP_ALIVE_MS)),
         tls());
   }

@@ -26,7 +26,7 @@ final class AckDeadlines extends Timeout {
 
   private final ConsumerState consumer;
 
-  /** Whether nothing is ever taken back. */
+  /** Whether only a deadline of the group's own applies, not the broker's default. */
   boolean disabled;
 
   /** Whether the consumer says when it starts on a message, and that it is alive. */
@@ -71,7 +71,9 @@ final class AckDeadlines extends Timeout {
 
   /** Returns the ack deadline that applies to this consumer. */
   long deadlineNanos() {
-    return disabled ? NEVER_NANOS : consumer.subscription.settings().ackDeadline().toNanos();
+    return disabled && !consumer.subscription.hasOwnDeadline()
+        ? NEVER_NANOS
+        : consumer.subscription.settings().ackDeadline().toNanos();
   }
 
   /** Returns when a message is taken back, as things stand. */

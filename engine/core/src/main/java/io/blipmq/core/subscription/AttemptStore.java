@@ -86,7 +86,7 @@ public final class AttemptStore {
     var entry =
         new Restored((int) number(stored, "attempt"), number(stored, "due") - setBack, attempts);
     if (number(stored, "running") != 0) {
-      attempts.workerLost();
+      attempts.workerLost(attempts.isSuspect());
       write(cursor, offset, entry);
     }
     restored.computeIfAbsent(cursor, ignored -> new HashMap<>()).put(offset, entry);

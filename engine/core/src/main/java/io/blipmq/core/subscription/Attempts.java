@@ -38,9 +38,9 @@ final class Attempts {
     return losses >= LOSSES_OF_A_SUSPECT;
   }
 
-  /** A worker was lost while it had the message. */
-  void workerLost() {
-    blames += isSuspect() ? 1 : 0;
+  /** A worker was lost while it had the message, alone as a suspect or not. */
+  void workerLost(boolean alone) {
+    blames += alone ? 1 : 0;
     losses++;
   }
 }

@@ -56,7 +56,13 @@ public final class ConsumerState implements AutoCloseable {
   private @Nullable Pace pace;
 
   /** Whether it has a suspect, and so gets nothing else. */
-  private boolean hasSuspect;
+  boolean hasSuspect;
+
+  /** Whether its last poll ended at a suspect that it could not take. */
+  boolean refusedSuspect;
+
+  /** Whether it has let a suspect expire: it may wait for further messages before it answers. */
+  boolean answersInBatches;
 
   /** Whether it was refused a message because of those that it has in flight. */
   private boolean throttled;
@@ -131,7 +137,7 @@ public final class ConsumerState implements AutoCloseable {
     });
   }
 
-  /** Takes nothing back from it, however long it does not answer. */
+  /** Takes nothing back from it for not answering, unless its group has a deadline of its own. */
   public void disableDeadline() {
     subscription.inside(() -> inFlight.disabled = true);
   }
@@ -162,9 +168,14 @@ public final class ConsumerState implements AutoCloseable {
     return subscription.settle(this, cursor, from, to, Disposition.START);
   }
 
-  /** Starts the ack deadline of these deliveries again. */
-  public void started(List<Delivery> deliveries) {
-    subscription.settle(this, deliveries, Disposition.START);
+  /** Like {@link #started}, and ends their extensions. */
+  public int restart(int cursor, long from, long to) {
+    return subscription.settle(this, cursor, from, to, Disposition.RESTART);
+  }
+
+  /** Starts the ack deadline of these deliveries again, and ends their extensions. */
+  public void restart(List<Delivery> deliveries) {
+    subscription.settle(this, deliveries, Disposition.RESTART);
   }
 
   /**
@@ -371,11 +382,12 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Returns whether it may take a suspect now; then it gets nothing else until that has left. */
   boolean admitSuspect() {
-    if (worker == null) {
+    if (worker == null || answersInBatches) {
       return true;
     }
     throttled |= inFlight.size() > 0;
     hasSuspect = inFlight.size() == 0 && worker.admitSuspect(this);
+    refusedSuspect = !hasSuspect;
     return hasSuspect;
   }
 
@@ -440,6 +452,7 @@ public final class ConsumerState implements AutoCloseable {
         && worker != null
         && worker.isEmbedded()
         && subscription.countsLostWorkers()
+        && (hasSuspect || !unacked.isSuspect())
         && store.watches(unacked)) {
       unacked.attempts().running = true;
       watched.incrementAndGet();
@@ -533,7 +546,8 @@ public final class ConsumerState implements AutoCloseable {
   sealed interface Disposition {
     Disposition ACCEPT = new Accept(false);
     Disposition ACCEPT_THROUGH = new Accept(true);
-    Disposition START = new Start();
+    Disposition START = new Start(false);
+    Disposition RESTART = new Start(true);
 
     record Accept(boolean through) implements Disposition {}
 
@@ -541,7 +555,7 @@ public final class ConsumerState implements AutoCloseable {
 
     record Retry(long delayMillis, String reason) implements Disposition {}
 
-    record Start() implements Disposition {}
+    record Start(boolean endsExtension) implements Disposition {}
 
     record Extend(long millis) implements Disposition {
       static Extend by(Duration time) {

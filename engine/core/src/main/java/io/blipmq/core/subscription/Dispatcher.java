@@ -78,12 +78,16 @@ final class Dispatcher extends Timeout {
       return 0;
     }
     waiting.remove(consumer);
+    consumer.refusedSuspect = false;
     int taken = 0;
-    for (int i = 0; i < consumer.priority.size(); i++) {
+    // A consumer has to empty its hands for an urgent suspect, so it takes nothing less urgent.
+    for (int i = 0; i < consumer.priority.size() && !consumer.refusedSuspect; i++) {
       taken += pollReady(consumer, sink, max - taken, consumer.priority.get(i));
     }
-    taken += pollOwed(consumer, sink, max - taken);
-    taken += pollReady(consumer, sink, max - taken, null);
+    if (!consumer.refusedSuspect) {
+      taken += pollOwed(consumer, sink, max - taken);
+      taken += pollReady(consumer, sink, max - taken, null);
+    }
     if (!consumer.owed.isEmpty()) {
       // What came back was delivered with the rest of its key, and is owed no more.
       consumer.owed.removeIf(cursor -> !cursor.taken.hasOwned(consumer));

@@ -57,6 +57,7 @@ public final class Subscription {
   private volatile SubscriptionSettings settings;
 
   private SubscriptionSettings defaults;
+  private boolean ownDeadline;
   private volatile GroupSettings own = GroupSettings.unchanged();
 
   /** Messages of the current poll that were counted when they were first delivered. */
@@ -138,6 +139,7 @@ public final class Subscription {
   public void alter(GroupSettings replacement) {
     inside(() -> {
       own = replacement;
+      ownDeadline = replacement.ackDeadline().isPresent();
       settings = defaults.with(replacement);
     });
   }
@@ -157,6 +159,10 @@ public final class Subscription {
     if (attempts != null && !isRecovering() && !(ended instanceof BlipException.ShuttingDown)) {
       attempts.forget(cursor);
     }
+  }
+
+  boolean hasOwnDeadline() {
+    return ownDeadline;
   }
 
   boolean countsLostWorkers() {
@@ -252,6 +258,16 @@ public final class Subscription {
 
   void polled(boolean byRequests) {
     standstill.polled = byRequests;
+  }
+
+  /** Signals the consumers that stopped at a suspect: what was behind it may be for them. */
+  void suspectLeftQueue() {
+    for (ConsumerState consumer : consumers) {
+      if (consumer.refusedSuspect) {
+        consumer.refusedSuspect = false;
+        lock.later(consumer::signal);
+      }
+    }
   }
 
   void deliveredAgain() {

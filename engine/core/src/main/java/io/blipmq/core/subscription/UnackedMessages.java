@@ -196,6 +196,9 @@ final class UnackedMessages {
     }
     remove(unacked);
     consumer.took(unacked.message.size(), qos);
+    if (unacked.isSuspect()) {
+      subscription.suspectLeftQueue();
+    }
     if (unacked.released) {
       subscription.deliveredAgain();
     } else {
@@ -318,7 +321,10 @@ final class UnackedMessages {
         leaveFlight(unacked, true, true);
         bury(unacked, DeadLetters.Cause.REJECTED, reject.reason());
       }
-      case ConsumerState.Disposition.Start ignored -> {
+      case ConsumerState.Disposition.Start start -> {
+        if (start.endsExtension() && unacked.history != null) {
+          unacked.history.extendedToNanos = null;
+        }
         unacked.started = true;
         unacked.sinceNanos = subscription.services().nanos();
         consumer.inFlight.lastStartNanos = unacked.sinceNanos;
@@ -428,6 +434,9 @@ final class UnackedMessages {
    * @param delayNanos how long to wait first, negative for the backoff
    */
   void fail(UnackedMessage unacked, DeadLetters.Cause cause, String detail, long delayNanos) {
+    ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
+    boolean alone = consumer.hasSuspect;
+    consumer.answersInBatches |= alone && cause == DeadLetters.Cause.DEADLINE;
     rewind(unacked);
     leaveFlight(unacked, true, cause == DeadLetters.Cause.FAILED);
     unacked.state = UnackedMessage.State.WAITING;
@@ -438,7 +447,7 @@ final class UnackedMessages {
     Attempts attempts = unacked.attempts();
     attempts.overdue |= cause == DeadLetters.Cause.DEADLINE;
     if (cause == DeadLetters.Cause.WORKER_LOST) {
-      attempts.workerLost();
+      attempts.workerLost(alone);
     } else {
       attempts.failures++;
     }
@@ -511,6 +520,9 @@ final class UnackedMessages {
     giveBackMemory(unacked);
     unacked.state = UnackedMessage.State.SETTLED;
     cursor.settleOffset(unacked.offset);
+    if (unacked.isSuspect()) {
+      subscription.suspectLeftQueue();
+    }
     if (beyondShare || lanes.pending() > 0) {
       subscription.look(cursor);
     }
@@ -624,6 +636,7 @@ final class UnackedMessages {
     returned.clear();
     held.clear();
     subscription.forgetAttempts(cursor);
+    subscription.suspectLeftQueue();
   }
 
   /** An entry holds its message in memory, whatever becomes of the chunk that it was in. */
