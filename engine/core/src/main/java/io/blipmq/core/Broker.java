@@ -287,16 +287,27 @@ public final class Broker implements AutoCloseable {
       refuseWrongPriority(pattern, options);
       refuseWrongPartitions(pattern, options);
       Subscription subscription =
-          existing.orElseGet(() ->
-              expiry.withRoom(() -> {
-                makeTopic(pattern, group.isPresent(), options);
-                wake(pattern);
-                return subscriptions.create(pattern, group, options, settings);
-              }));
+          existing.orElseGet(() -> createSubscription(pattern, group, options, settings));
       ConsumerState consumer = subscription.attach(options, settings, ready);
       subscriptions.alter(subscription, GroupSettings.of(options));
       return consumer;
     });
+  }
+
+  /** A topic's first reader comes in although state is full: reading is what lets topics go. */
+  private Subscription createSubscription(
+      String pattern,
+      Optional<String> group,
+      SubscribeOptions options,
+      SubscriptionSettings settings) {
+    Supplier<Subscription> create =
+        () -> {
+          makeTopic(pattern, group.isPresent(), options);
+          wake(pattern);
+          return subscriptions.create(pattern, group, options, settings);
+        };
+    boolean unread = topics.awaitsReader(pattern);
+    return expiry.withRoom(unread ? () -> budget().overdraw(create) : create);
   }
 
   /** Wakes the dormant topics that a new subscription will read. */

@@ -146,7 +146,8 @@ final class Checkpoint extends Timeout {
     switch (phase) {
       case TOPICS -> {
         if (topics.isEmpty()) {
-          topics.addAll(topicParts());
+          // A topic whose record precedes the beginning may be unlisted until the lock is free.
+          topics.addAll(broker.locked(this::topicParts));
         }
         drain(topics, log);
         phase = topics.isEmpty() ? Phase.REST : Phase.TOPICS;
@@ -210,7 +211,8 @@ final class Checkpoint extends Timeout {
     for (Tables.Slices slices : tables.checkpoint()) {
       parts.add(log -> writeSlice(slices::next, log));
     }
-    for (Subscription subscription : broker.subscriptions().all()) {
+    for (Subscription subscription :
+        broker.locked(() -> List.copyOf(broker.subscriptions().all()))) {
       parts.add(log -> locked(() -> broker.subscriptions().checkpoint(subscription, log)));
     }
     // Again: what was settled since their first part is in no record that a start can use.

@@ -146,11 +146,13 @@ final class TopicExpiry {
   <T> T withRoom(Supplier<T> add) {
     makeRoom();
     while (true) {
+      long before = budget.stateBytes();
       long refusals = budget.stateRefusals();
       try {
         return add.get();
       } catch (BlipException.QueueFull e) {
-        if (budget.stateRefusals() == refusals || !search()) {
+        // Undoing what the failed attempt has created or woken is no progress.
+        if (budget.stateRefusals() == refusals || !search() || budget.stateBytes() >= before) {
           throw e;
         }
       }

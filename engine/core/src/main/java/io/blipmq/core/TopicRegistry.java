@@ -79,7 +79,7 @@ final class TopicRegistry {
    */
   private @Nullable TopicEntry refuseIfOverdrawn(@Nullable TopicEntry entry) {
     MemoryBudget budget = services.budget();
-    if (entry instanceof DormantTopic && budget.stateBytes() > budget.stateLimitBytes() / 8 * 9) {
+    if (entry instanceof DormantTopic && budget.stateBytes() > budget.overdraftBytes()) {
       budget.checkState(PARTITION_BYTES, "topic " + entry.name());
     }
     return entry;
@@ -287,6 +287,15 @@ final class TopicRegistry {
       long bytes = count * (PARTITION_BYTES - DORMANT_BYTES + Subscription.CURSOR_BYTES);
       services.budget().checkState(bytes, "the " + count + " unread topics of " + pattern);
     }
+  }
+
+  /** Whether there is a topic of that name that has messages and no reader. */
+  boolean awaitsReader(String name) {
+    TopicEntry entry = sorted.get(name);
+    return entry instanceof BrokerTopic topic
+        ? !topic.isSubscribed()
+            && topic.partitions().stream().anyMatch(one -> one.firstKept() < one.visible())
+        : entry != null;
   }
 
   /** Wakes the topics that a name or pattern means. */

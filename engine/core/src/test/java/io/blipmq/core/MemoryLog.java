@@ -12,6 +12,7 @@ import io.blipmq.core.port.ReadRequest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ final class MemoryLog implements MessageLog {
   private volatile @Nullable BlipException refusal;
   private volatile @Nullable BlipException readFailure;
   private volatile @Nullable RuntimeException reclaimFault;
+  private volatile BiConsumer<LogRecord, Runnable> aroundAppend = (_, append) -> append.run();
   private volatile boolean delaysRefused;
   private volatile boolean checkpointDue;
   private int reads;
@@ -246,9 +248,18 @@ final class MemoryLog implements MessageLog {
       listener.failed(refused);
       return;
     }
-    synchronized (this) {
-      waiting.add(new Waiting(record, listener));
-    }
+    aroundAppend.accept(
+        record,
+        () -> {
+          synchronized (this) {
+            waiting.add(new Waiting(record, listener));
+          }
+        });
+  }
+
+  /** Lets a test act, or hold the thread up, before and after a record takes its place. */
+  void aroundAppend(BiConsumer<LogRecord, Runnable> around) {
+    aroundAppend = around;
   }
 
   /** Whether delayed messages are refused within the call. */

@@ -36,6 +36,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -384,6 +385,25 @@ class TopicExpiryTest {
       }
       assertThat(blip.stats().topics()).isLessThan(handles.size());
     }
+  }
+
+  @Test
+  @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void whenStateIsFullATopicGetsItsFirstWorkerAndOtherGroupsAreRefused() {
+    assertThatThrownBy(() -> useOnce(5_000, QoS.AT_LEAST_ONCE))
+        .isInstanceOf(BlipException.QueueFull.class);
+    // Leaves room for a topic, but not for its group as well.
+    engine.broker.budget().takeState(-1_500);
+    time.advance(Duration.ofSeconds(1));
+
+    assertThatThrownBy(() -> engine.reader("new", SubscribeOptions.group("g")))
+        .isInstanceOf(BlipException.QueueFull.class);
+
+    Engine.Reader worker = engine.reader("reply/0", SubscribeOptions.group("first"));
+    worker.poll(0);
+    assertThat(worker.texts()).containsExactly("m");
+    assertThatThrownBy(() -> engine.reader("reply/0", SubscribeOptions.group("second")))
+        .isInstanceOf(BlipException.QueueFull.class);
   }
 
   @Test

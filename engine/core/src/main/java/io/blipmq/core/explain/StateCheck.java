@@ -9,7 +9,7 @@ import java.util.function.Consumer;
  */
 record StateCheck(EngineView engine) {
   private static final String REMEDY =
-      "Purge topics whose QoS 1 messages nobody will read, and delete the topics, groups, sessions"
+      "Read or purge topics with unread QoS 1 messages, and delete the topics, groups, sessions"
           + " and retained messages that nobody needs. Or lower wal.history_age_ms, or raise"
           + " memory_limit_bytes.";
 

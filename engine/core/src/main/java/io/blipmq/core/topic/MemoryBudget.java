@@ -2,6 +2,8 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.BlipException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The broker's one limit for memory. Any thread.
@@ -23,6 +25,7 @@ public final class MemoryBudget {
   private final AtomicLong used = new AtomicLong();
   private final AtomicLong state = new AtomicLong();
   private final AtomicLong stateRefusals = new AtomicLong();
+  private volatile @Nullable Thread overdrawing;
 
   /** A budget of that many bytes. */
   public MemoryBudget(long limitBytes) {
@@ -83,7 +86,8 @@ public final class MemoryBudget {
    * @throws BlipException.QueueFull if the share for state or the whole limit is used up
    */
   public void checkState(long bytes, String what) {
-    if (state.get() + bytes > stateLimitBytes()) {
+    boolean mayOverdraw = Thread.currentThread().equals(overdrawing);
+    if (state.get() + bytes > (mayOverdraw ? overdraftBytes() : stateLimitBytes())) {
       stateRefusals.incrementAndGet();
       throw new BlipException.QueueFull(
           "no memory for %s: it takes %d bytes, and topics, subscriptions and sessions have %d of"
@@ -140,6 +144,21 @@ public final class MemoryBudget {
   /** The most that state may take. */
   public long stateLimitBytes() {
     return limit / 2;
+  }
+
+  /** The most that state may take for the sake of what frees state: an eighth more. */
+  public long overdraftBytes() {
+    return stateLimitBytes() / 8 * 9;
+  }
+
+  /** Adds state up to {@link #overdraftBytes}. One thread at a time: under the registry lock. */
+  public <T> T overdraw(Supplier<T> add) {
+    overdrawing = Thread.currentThread();
+    try {
+      return add.get();
+    } finally {
+      overdrawing = null;
+    }
   }
 
   /** Whether state takes so much that topics should go before their time. */
