@@ -70,7 +70,7 @@ final class RemoteTracingIT {
     BrokerConfig usual = BrokerConfig.defaults(64 << 20);
     GroupSettings quick =
         GroupSettings.unchanged()
-            .withAckDeadline(Duration.ofMillis(700))
+            .withAckDeadline(Duration.ofMillis(200))
             .withRetryBackoff(Duration.ofMillis(5));
     broker =
         Broker.open(

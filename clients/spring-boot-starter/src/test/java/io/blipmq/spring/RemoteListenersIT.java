@@ -20,7 +20,7 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -197,12 +197,12 @@ final class RemoteListenersIT {
   }
 
   /** Publishes 50 jobs, the first of which outlasts the deadline. */
-  private void runFiftyJobs(LongPredicate fetched) throws InterruptedException {
+  private void runFiftyJobs(Predicate<SubscriptionStats> held) throws InterruptedException {
     for (int i = 0; i < 50; i++) {
       client.topic("jobs").publish("" + i);
     }
     await().atMost(LONG).until(() -> !calls.isEmpty());
-    await().atMost(LONG).until(() -> fetched.test(group("jobs").inFlight()));
+    await().atMost(LONG).until(() -> held.test(group("jobs")));
     outlastTheDeadline();
     release.complete(null);
     awaitSettled("jobs");
@@ -216,15 +216,19 @@ final class RemoteListenersIT {
     broker
         .application()
         .withBean(Slow.class, Slow::new)
-        .run(context -> runFiftyJobs(fetched -> fetched <= 2));
+        .run(context -> runFiftyJobs(group -> group.inFlight() <= 2));
   }
 
   @Test
   void waitingInThePrefetchIsNoAttempt() {
+    // The broker takes a buffer back after a second at the earliest.
+    SubscribeOptions slow =
+        SubscribeOptions.group("idle").withAckDeadline(Duration.ofMillis(1_300));
+    client.subscribe("clock", slow).close();
     broker
         .application()
         .withBean(SlowWithPrefetch.class, SlowWithPrefetch::new)
-        .run(context -> runFiftyJobs(fetched -> fetched == 20));
+        .run(context -> runFiftyJobs(group -> group.inFlight() == 20));
   }
 
   class Limited {
@@ -243,12 +247,12 @@ final class RemoteListenersIT {
   void aJobThatHangsFailsAtTheDeadlineOrTheLimitOfTheAnnotation() {
     broker
         .application()
-        .withPropertyValues("limit=600ms")
+        .withPropertyValues("limit=5ms")
         .withBean(Limited.class, Limited::new)
         .run(context -> {
           try {
             assertThat(client.topics().groupSettings("fixed", "workers").ackDeadline())
-                .contains(Duration.ofMillis(600));
+                .contains(Duration.ofMillis(5));
             client.topic("fixed").publish("job");
             client.topic("capped").publish("job");
             for (String topic : List.of("fixed", "capped")) {

@@ -21,7 +21,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 final class RunningBroker implements AutoCloseable {
   private static final GroupSettings DEFAULTS =
       GroupSettings.unchanged()
-          .withAckDeadline(Duration.ofMillis(700))
+          .withAckDeadline(Duration.ofMillis(200))
           .withRetryBackoff(Duration.ofMillis(5));
 
   private final Broker broker;
