@@ -109,7 +109,9 @@ record Failure(int exitCode, String name, int code, String text) {
           text.contains("--addr")
               ? ""
               : "; is a broker running there? `blipmq start` starts one, --addr names another";
-      case UNAUTHENTICATED -> "; set BLIPMQ_API_KEY to one of the broker's allowed_api_keys";
+      case UNAUTHENTICATED ->
+          "; set BLIPMQ_API_KEY to one of the broker's allowed_api_keys (users with passwords"
+              + " log in over MQTT only)";
       case TOO_LARGE ->
           text.contains("max_message_size_bytes")
               ? ""

@@ -124,7 +124,7 @@ record Administration(Broker broker) implements Topics {
   @Override
   public void deleteGroup(String topicOrPattern, String group) {
     if (!broker.deleteGroup(topicOrPattern, group)) {
-      throw noGroup(topicOrPattern, group);
+      throw broker.subscriptions().noGroup(topicOrPattern, group);
     }
   }
 
@@ -145,12 +145,7 @@ record Administration(Broker broker) implements Topics {
     return broker
         .subscriptions()
         .named(topicOrPattern, group)
-        .orElseThrow(() -> noGroup(topicOrPattern, group));
-  }
-
-  private static BlipException noGroup(String topicOrPattern, String group) {
-    return new BlipException.SubscriptionNotFound(
-        "there is no subscription " + group + " of " + topicOrPattern + "; see the list of topics");
+        .orElseThrow(() -> broker.subscriptions().noGroup(topicOrPattern, group));
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicName;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.MessageFilter;
@@ -89,7 +90,9 @@ public final class DeadLetterQueue {
     BrokerTopic letters = broker.topics().find(DeadLetters.topic(topic, group));
     if (letters == null) {
       throw new BlipException.TopicNotFound(
-          "there are no dead letters of group " + group + " of topic " + topic);
+          TopicName.isPattern(topic)
+              ? "dead letters are kept for each topic; name a topic that " + topic + " matches"
+              : "there are no dead letters of group " + group + " of topic " + topic);
     }
     return new DeadLetterQueue(broker, letters);
   }

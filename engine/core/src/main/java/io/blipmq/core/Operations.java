@@ -105,9 +105,7 @@ public final class Operations {
 
   private Subscription group(String pattern, String group) {
     return findGroup(pattern, group)
-        .orElseThrow(() ->
-            new BlipException.SubscriptionNotFound(
-                "there is no group " + group + " of " + pattern + "; see the list of groups"));
+        .orElseThrow(() -> broker.subscriptions().noGroup(pattern, group));
   }
 
   /**

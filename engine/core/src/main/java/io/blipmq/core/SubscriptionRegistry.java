@@ -68,6 +68,18 @@ final class SubscriptionRegistry {
     return Optional.ofNullable(named.get(new Name(pattern, group)));
   }
 
+  /** Returns the refusal for a group that does not exist, with the pattern that may be meant. */
+  BlipException noGroup(String pattern, String group) {
+    String advice =
+        reading(pattern).stream()
+            .filter(one -> one.named() && one.name().equals(group) && !one.pattern().isEmpty())
+            .map(one -> "that group reads the pattern " + one.pattern() + ", so name the pattern")
+            .findFirst()
+            .orElse("see the list of groups");
+    return new BlipException.SubscriptionNotFound(
+        "there is no group " + group + " of " + pattern + "; " + advice);
+  }
+
   Optional<Subscription> byId(int id) {
     return Optional.ofNullable(byId.get(id));
   }

@@ -1,6 +1,7 @@
 package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.blipmq.api.BlipMQ;
@@ -280,6 +281,16 @@ final class JobsTest {
     assertThat(deadLetters("t"))
         .singleElement()
         .satisfies(headers -> assertThat(headers.get(DeadLetters.CAUSE)).contains("worker-lost"));
+  }
+
+  @Test
+  void aGroupThatIsNamedByATopicOfItsPatternIsPointedOut() {
+    engine.publish("t/a", "a");
+    engine.reader("t/+", GROUP);
+    assertThatThrownBy(() -> engine.broker.admin().groupSettings("t/a", "g"))
+        .hasMessageContaining("that group reads the pattern t/+");
+    assertThatThrownBy(() -> engine.broker.admin().resendDeadLetters("t/+", "g"))
+        .hasMessageContaining("name a topic that t/+ matches");
   }
 
   @Test

@@ -16,7 +16,10 @@ record GroupExplainer(Subscription subscription) {
   List<Finding> explain() {
     List<Finding> found = new ArrayList<>();
     found.add(about(cause()));
-    List<ConsumerStatus> consumers = subscription.consumers();
+    // A request that is only waiting says nothing about the receiver behind it.
+    boolean polled = subscription.progress().polled();
+    List<ConsumerStatus> consumers =
+        subscription.consumers().stream().filter(one -> !polled || one.inFlight() > 0).toList();
     List<ConsumerStatus> nameless = consumers.stream().filter(one -> one.peer().isEmpty()).toList();
     if (nameless.size() > 1) {
       found.add(together(nameless));

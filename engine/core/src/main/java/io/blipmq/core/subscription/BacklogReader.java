@@ -39,6 +39,9 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   private static final int LARGEST_PAGE = 1 << 20;
   private static final long RETRY_NANOS = 1_000_000_000;
 
+  /** Less than this is not worth making a reader wait, however small the limit is. */
+  private static final long MIN_CROWDED_BYTES = 4 << 20;
+
   private static final long CROWDED_RETRY_NANOS = 50_000_000;
 
   private final Cursor cursor;
@@ -259,7 +262,8 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   /** Returns whether other readers' pages leave no memory; then the timer asks again. */
   private boolean waitsForMemory() {
     MemoryBudget pages = subscription.services().pages();
-    if (cursor.head != null || pages.usedBytes() < 2 * pages.limitBytes()) {
+    if (cursor.head != null
+        || pages.usedBytes() < Math.max(2 * pages.limitBytes(), MIN_CROWDED_BYTES)) {
       return false;
     }
     subscription
