@@ -28,7 +28,18 @@ public record CertificateFiles(Path certificate, Path key) {
           // RSA needs the optimizing compiler to find its primes; other algorithms only wait for
           // it.
           "-J-XX:TieredStopAtLevel=" + (algorithm.equals("RSA") ? 4 : 1),
+          "-J-XX:+UseSerialGC",
+          // The store is read once, below, and needs no protection.
+          "-J-Dkeystore.pkcs12.keyPbeIterationCount=1",
+          "-J-Dkeystore.pkcs12.certPbeIterationCount=1",
+          "-J-Dkeystore.pkcs12.macIterationCount=1",
           "-genkeypair",
+          "-keysize",
+          switch (algorithm) {
+            case "RSA" -> "2048";
+            case "EC" -> "256";
+            default -> "255";
+          },
           "-alias",
           "a",
           "-keyalg",
