@@ -119,7 +119,7 @@
 
     <!-- Long campaigns of property, fuzz and simulation tests: -Pcampaign -->
     <blipmq.campaign>false</blipmq.campaign>
-    <test.excluded.tags>campaign</test.excluded.tags>
+    <test.excluded.tags>campaign,slow</test.excluded.tags>
     <!-- Each test has a time limit, and so has the JVM that runs a module's tests. -->
     <test.timeout.mode>disabled_on_debug</test.timeout.mode>
     <test.jvm.timeout.seconds>1500</test.jvm.timeout.seconds>
@@ -699,6 +699,9 @@
           <value>true</value>
         </property>
       </activation>
+      <properties>
+        <test.excluded.tags>campaign</test.excluded.tags>
+      </properties>
       <build>
         <pluginManagement>
           <plugins>
@@ -763,6 +766,13 @@
           </plugins>
         </pluginManagement>
       </build>
+    </profile>
+    <profile>
+      <!-- The tests that take longest: clusters, kills, the console and the commands of the docs. -->
+      <id>slow</id>
+      <properties>
+        <test.excluded.tags>campaign</test.excluded.tags>
+      </properties>
     </profile>
     <profile>
       <!-- Property, fuzz and simulation tests run for minutes instead of moments. -->

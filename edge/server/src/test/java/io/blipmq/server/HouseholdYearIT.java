@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A {@link Household} runs for a year in 128 MB: nobody is refused, and nothing keeps growing. */
+@Tag("slow")
 class HouseholdYearIT {
   private static final List<String> COLUMNS =
       List.of("topics", "memory", "heap", "journal", "to replay", "start records", "start ms");

@@ -16,10 +16,12 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Brokers of three nodes in one process, over sockets. */
+@Tag("slow")
 class ClusterNodeIT {
   @TempDir Path folder;
   private final List<BrokerNode> nodes = new ArrayList<>();

@@ -18,12 +18,14 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code blipmq backup} of a broker under load, and {@code blipmq restore}. */
 @Timeout(180)
+@Tag("slow")
 final class BackupSystemTest {
   private static final String TEXT = "x".repeat(2_000);
   private static final int SETTLED = 500;

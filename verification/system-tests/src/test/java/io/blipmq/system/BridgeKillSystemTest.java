@@ -24,6 +24,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * bridge-kill-loop.sh} kills the bridge itself, and mosquitto.
  */
 @Timeout(900)
+@Tag("slow")
 final class BridgeKillSystemTest {
   private static final int KILLS = Boolean.getBoolean("blipmq.campaign") ? 50 : 2;
 

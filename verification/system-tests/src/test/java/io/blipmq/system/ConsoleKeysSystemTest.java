@@ -8,12 +8,14 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the console shows and permits to whom. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("slow")
 final class ConsoleKeysSystemTest {
   private static final String CONFIG =
       """

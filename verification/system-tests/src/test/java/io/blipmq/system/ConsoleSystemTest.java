@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The console in a real browser, against a real broker: each screen, each action. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("slow")
 final class ConsoleSystemTest {
   private static final Duration LONG = Duration.ofSeconds(60);
 

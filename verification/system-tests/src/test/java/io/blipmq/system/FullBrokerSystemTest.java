@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * start again with the same heap, and to give back all that it has confirmed.
  */
 @Timeout(300)
+@Tag("slow")
 class FullBrokerSystemTest {
   private static final String LONG = "x".repeat(950);
   private static final Pattern FLAG = Pattern.compile("-(XX:|-)[^ \"]+");

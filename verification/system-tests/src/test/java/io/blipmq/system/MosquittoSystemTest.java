@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * The commands mosquitto_pub, mosquitto_sub and mosquitto_rr, to and from a native client and curl.
  */
+@Tag("slow")
 final class MosquittoSystemTest {
   private static final Duration LONG = Duration.ofSeconds(60);
 

@@ -227,6 +227,10 @@ final class MqttConversation {
     note("the sensor sleeps: orderly %s, will %s", orderly, will);
     (orderly ? wire.disconnect() : wire).hangUp();
     awaitWill(orderly ? null : will);
+    // Nobody has waited for its messages: one that is confirmed after them shows that they are
+    // stored.
+    conductor.publish(new Message("marker/" + name, "", 2, false));
+    conductor.complete();
   }
 
   private void leave(Client client, MqttWire wire, boolean orderly) throws IOException {

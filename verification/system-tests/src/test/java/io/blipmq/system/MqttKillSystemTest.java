@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * all the time, one that comes and goes without a word, one that is away until the end. Nothing is
  * lost, and at QoS 2 nothing comes twice or out of order, neither on the way in nor on the way out.
  */
+@Tag("slow")
 class MqttKillSystemTest {
   private static final int KILLS = Boolean.getBoolean("blipmq.campaign") ? 40 : 3;
 

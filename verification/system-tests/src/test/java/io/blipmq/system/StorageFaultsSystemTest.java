@@ -22,12 +22,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a real broker and the offline tool do when the journal's folder is not as it should be. */
 @Timeout(180)
+@Tag("slow")
 class StorageFaultsSystemTest {
   private static final int PAYLOAD_BYTES = 32 * 1024;
 
