@@ -17,8 +17,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -72,6 +74,10 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Messages in flight that the journal has to know of before they run. */
   private final AtomicInteger watched = new AtomicInteger();
+
+  /** Completes when the dead letters that it has caused are stored; null if none is under way. */
+  private final AtomicReference<@Nullable CompletableFuture<?>> deadLetters =
+      new AtomicReference<>();
 
   /** Whether one of its deadlines has passed, so that its acknowledgements may be late. */
   boolean wasOverdue;
@@ -328,9 +334,31 @@ public final class ConsumerState implements AutoCloseable {
     return subscription.positions(this);
   }
 
-  /** Calls the listener when what has been settled up to now is in the journal, or at once. */
+  /**
+   * Calls the listener when what has been settled up to now is in the journal, or at once. A
+   * message that this consumer has given up is settled only after its dead letter is stored.
+   */
   public void afterRecorded(RecordedListener listener) {
-    subscription.afterRecorded(listener);
+    CompletableFuture<?> letters = deadLetters.get();
+    if (letters == null) {
+      subscription.afterRecorded(listener);
+      return;
+    }
+    var unused =
+        letters.whenComplete((ignored, failure) -> {
+          deadLetters.compareAndSet(letters, null);
+          if (failure == null) {
+            subscription.afterRecorded(listener);
+          } else {
+            listener.failed(DeadLetters.Sent.refusal(failure));
+          }
+        });
+  }
+
+  /** Makes {@link #afterRecorded} wait for a dead letter. */
+  void awaitDeadLetter(CompletableFuture<?> stored) {
+    deadLetters.updateAndGet(
+        earlier -> earlier == null ? stored : CompletableFuture.allOf(earlier, stored));
   }
 
   /** Moves the subscription, for all its consumers. */

@@ -1,5 +1,6 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Headers;
@@ -13,6 +14,8 @@ import io.blipmq.core.topic.PublishListener;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Where messages go that a subscription has given up on: the topic {@code $dlq/<topic>/<group>},
@@ -164,10 +167,18 @@ public final class DeadLetters {
   }
 
   /** What the dead-letter topic answered. */
-  record Sent(UnackedMessage entry) implements PublishListener {
+  record Sent(UnackedMessage entry, CompletableFuture<Void> stored) implements PublishListener {
+    /** Unwraps the failure of {@link #stored}, or of a future that depends on it. */
+    static BlipException refusal(Throwable failure) {
+      return failure instanceof BlipException reason
+          ? reason
+          : refusal(Objects.requireNonNull(failure.getCause()));
+    }
+
     @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
       entry.cursor.deadLetterStored(entry);
+      stored.complete(null);
     }
 
     @Override
@@ -179,6 +190,9 @@ public final class DeadLetters {
           entry.offset,
           message);
       entry.cursor.deadLetterRefused(entry);
+      stored.completeExceptionally(
+          BlipException.of(
+              code, "a dead letter was not stored, so its message comes again: " + message));
     }
   }
 }

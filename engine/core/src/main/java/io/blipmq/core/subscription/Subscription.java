@@ -19,6 +19,7 @@ import io.blipmq.core.topic.Publication;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -447,12 +448,16 @@ public final class Subscription {
     });
   }
 
-  void sendDeadLetter(UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
+  /** Returns a future that completes when the letter is stored and its message settled. */
+  CompletableFuture<?> sendDeadLetter(
+      UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
     String owner = DeadLetters.owner(this);
     Message letter =
         DeadLetters.letter(unacked, owner, cause, detail, services.environment().wall().instant());
     String topic = DeadLetters.topic(unacked.cursor.topic(), owner);
-    lock.later(() -> deadLetters.send(topic, letter, new DeadLetters.Sent(unacked)));
+    var sent = new DeadLetters.Sent(unacked, new CompletableFuture<>());
+    lock.later(() -> deadLetters.send(topic, letter, sent));
+    return sent.stored();
   }
 
   /** Has cursors in these partitions only, of the topics that come from now on; empty for all. */

@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.PriorityQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -271,7 +272,7 @@ final class UnackedMessages {
     long waitMillis = entry.dueMillis() - subscription.services().millis();
     unacked.state = UnackedMessage.State.WAITING;
     if (hasKilledTooMany(unacked)) {
-      bury(unacked, DeadLetters.Cause.WORKER_LOST, "");
+      bury(unacked, DeadLetters.Cause.WORKER_LOST, "", null);
     } else if (waitMillis > 0) {
       waitFor(unacked, TimeUnit.MILLISECONDS.toNanos(waitMillis));
     } else {
@@ -319,7 +320,7 @@ final class UnackedMessages {
       case ConsumerState.Disposition.Reject reject -> {
         subscription.answered();
         leaveFlight(unacked, true, true);
-        bury(unacked, DeadLetters.Cause.REJECTED, reject.reason());
+        bury(unacked, DeadLetters.Cause.REJECTED, reject.reason(), consumer);
       }
       case ConsumerState.Disposition.Start start -> {
         if (start.endsExtension() && unacked.history != null) {
@@ -456,7 +457,7 @@ final class UnackedMessages {
             ? hasKilledTooMany(unacked)
             : attempts.failures > subscription.settings().maxRetries();
     if (exhausted && !cursor.readsDeadLetters()) {
-      bury(unacked, cause, detail);
+      bury(unacked, cause, detail, cause == DeadLetters.Cause.FAILED ? consumer : null);
       return;
     }
     long delay = delayNanos < 0 ? subscription.backoffNanos(attempts.failures) : delayNanos;
@@ -577,14 +578,25 @@ final class UnackedMessages {
   }
 
   // ---- dead letters
-  /** Gives up on an entry that has left flight; its key waits until the dead letter is stored. */
-  private void bury(UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
+  /**
+   * Gives up on an entry that has left flight; its key waits until the dead letter is stored.
+   *
+   * @param asker the consumer whose settlement this is; null if the broker gives up by itself
+   */
+  private void bury(
+      UnackedMessage unacked,
+      DeadLetters.Cause cause,
+      String detail,
+      @Nullable ConsumerState asker) {
     cursor.counters.deadLettered++;
     unacked.state = UnackedMessage.State.DEAD;
     String why = cause.detail(detail, unacked);
     subscription.failureLog().deadLetter(unacked, cause, why);
     if (subscription.settings().deadLetters() && !cursor.readsDeadLetters()) {
-      subscription.sendDeadLetter(unacked, cause, why);
+      CompletableFuture<?> stored = subscription.sendDeadLetter(unacked, cause, why);
+      if (asker != null) {
+        asker.awaitDeadLetter(stored);
+      }
     } else {
       deadLetterStored(unacked);
     }
