@@ -463,6 +463,16 @@ public final class Broker implements AutoCloseable {
     return topics.entry(name) != null;
   }
 
+  /** Returns the topic of that name; creates none. */
+  public Optional<BrokerTopic> findTopic(String name) {
+    return Optional.ofNullable(topics.find(name));
+  }
+
+  /** Returns the group of that name of a topic or pattern. */
+  public Optional<Subscription> findGroup(String pattern, String group) {
+    return subscriptions.named(pattern, group);
+  }
+
   /** Whether there is a named subscription of that name to a topic or pattern. */
   public boolean hasGroup(String pattern, String group) {
     return subscriptions.named(pattern, group).isPresent();

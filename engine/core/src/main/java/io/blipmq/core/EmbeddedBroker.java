@@ -10,12 +10,15 @@ import io.blipmq.api.Topic;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Topics;
 import io.blipmq.core.subscription.Worker;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link BlipMQ} that is a broker in this process. */
 public final class EmbeddedBroker implements BlipMQ {
   private final Broker broker;
   private final @Nullable Worker worker;
+  private final OptionalInt port;
+  private final Runnable close;
 
   /** Takes over the broker, and closes it with itself. */
   public EmbeddedBroker(Broker broker) {
@@ -24,8 +27,28 @@ public final class EmbeddedBroker implements BlipMQ {
 
   /** For a program whose unclean ends count against the messages that it was running. */
   EmbeddedBroker(Broker broker, @Nullable Worker worker) {
+    this(broker, worker, OptionalInt.empty(), broker::close);
+  }
+
+  private EmbeddedBroker(Broker broker, @Nullable Worker worker, OptionalInt port, Runnable close) {
     this.broker = broker;
     this.worker = worker;
+    this.port = port;
+    this.close = close;
+  }
+
+  /**
+   * Returns a program's broker that has a port.
+   *
+   * @param close closes the port and then the broker; must be idempotent
+   */
+  public static EmbeddedBroker listening(Broker broker, int port, Runnable close) {
+    return new EmbeddedBroker(broker, Worker.embedded(), OptionalInt.of(port), close);
+  }
+
+  @Override
+  public OptionalInt port() {
+    return port;
   }
 
   @Override
@@ -55,6 +78,6 @@ public final class EmbeddedBroker implements BlipMQ {
 
   @Override
   public void close() {
-    broker.close();
+    close.run();
   }
 }

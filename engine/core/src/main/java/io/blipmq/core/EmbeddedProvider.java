@@ -23,6 +23,9 @@ public final class EmbeddedProvider implements BrokerProvider {
 
   @Override
   public Optional<BlipMQ> open(EmbeddedOptions options, BrokerSettings settings) {
+    if (settings.listen().isPresent()) {
+      return Optional.empty(); // the server's provider opens it
+    }
     Optional<MessageLog> log =
         options
             .journal()
@@ -30,20 +33,24 @@ public final class EmbeddedProvider implements BrokerProvider {
                 provider()
                     .open(folder.toString(), options.fsyncPolicy(), options.maxJournalBytes()));
     try {
-      BrokerConfig config =
-          BrokerConfig.defaults(options.memoryLimitBytes()).withDedupWindow(options.dedupWindow());
-      config =
-          config.withSubscriptions(
-              config
-                  .subscriptions()
-                  .with(settings.groups())
-                  .withNewGroupsAtLatest(settings.newGroupsAtLatest()));
-      Broker broker = Broker.open(config, log, Environment.system());
+      Broker broker = Broker.open(config(options, settings), log, Environment.system());
       return Optional.of(new EmbeddedBroker(broker, Worker.embedded()));
     } catch (RuntimeException e) {
       log.ifPresent(MessageLog::close);
       throw e;
     }
+  }
+
+  /** Returns the engine's configuration for what a program asks for. */
+  public static BrokerConfig config(EmbeddedOptions options, BrokerSettings settings) {
+      BrokerConfig config =
+          BrokerConfig.defaults(options.memoryLimitBytes()).withDedupWindow(options.dedupWindow());
+      return
+          config.withSubscriptions(
+              config
+                  .subscriptions()
+                  .with(settings.groups())
+                  .withNewGroupsAtLatest(settings.newGroupsAtLatest()));
   }
 
   private static MessageLogProvider provider() {
