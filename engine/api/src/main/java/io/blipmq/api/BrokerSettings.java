@@ -6,12 +6,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The port of an embedded broker and the defaults for its groups, passed to {@link BlipMQ#open(EmbeddedOptions,
- * BrokerSettings)}. Immutable; the {@code with…} methods return changed copies.
+ * The port of an embedded broker and the defaults for its groups, passed to {@link
+ * BlipMQ#open(EmbeddedOptions, BrokerSettings)}. Immutable; the {@code with…} methods return
+ * changed copies.
  */
 public final class BrokerSettings {
   private static final BrokerSettings DEFAULTS =
-      new BrokerSettings(GroupSettings.unchanged(), false, Optional.empty(), Optional.empty(), Map.of());
+      new BrokerSettings(
+          GroupSettings.unchanged(), false, Optional.empty(), Optional.empty(), Map.of());
 
   private final GroupSettings groups;
   private final boolean newGroupsAtLatest;
@@ -19,7 +21,12 @@ public final class BrokerSettings {
   private final Optional<Path> serverConfig;
   private final Map<String, String> serverSettings;
 
-  private BrokerSettings(GroupSettings groups, boolean newGroupsAtLatest, Optional<String> listen, Optional<Path> serverConfig, Map<String, String> serverSettings) {
+  private BrokerSettings(
+      GroupSettings groups,
+      boolean newGroupsAtLatest,
+      Optional<String> listen,
+      Optional<Path> serverConfig,
+      Map<String, String> serverSettings) {
     this.groups = groups;
     this.newGroupsAtLatest = newGroupsAtLatest;
     this.listen = listen;
@@ -50,7 +57,8 @@ public final class BrokerSettings {
    *     free port, see {@link BlipMQ#port}. An address that is not loopback requires API keys.
    */
   public BrokerSettings withListen(String address) {
-    return new BrokerSettings(groups, newGroupsAtLatest, Optional.of(address), serverConfig, serverSettings);
+    return new BrokerSettings(
+        groups, newGroupsAtLatest, Optional.of(address), serverConfig, serverSettings);
   }
 
   /**

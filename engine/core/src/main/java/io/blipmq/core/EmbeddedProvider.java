@@ -43,14 +43,13 @@ public final class EmbeddedProvider implements BrokerProvider {
 
   /** Returns the engine's configuration for what a program asks for. */
   public static BrokerConfig config(EmbeddedOptions options, BrokerSettings settings) {
-      BrokerConfig config =
-          BrokerConfig.defaults(options.memoryLimitBytes()).withDedupWindow(options.dedupWindow());
-      return
-          config.withSubscriptions(
-              config
-                  .subscriptions()
-                  .with(settings.groups())
-                  .withNewGroupsAtLatest(settings.newGroupsAtLatest()));
+    BrokerConfig config =
+        BrokerConfig.defaults(options.memoryLimitBytes()).withDedupWindow(options.dedupWindow());
+    return config.withSubscriptions(
+        config
+            .subscriptions()
+            .with(settings.groups())
+            .withNewGroupsAtLatest(settings.newGroupsAtLatest()));
   }
 
   private static MessageLogProvider provider() {

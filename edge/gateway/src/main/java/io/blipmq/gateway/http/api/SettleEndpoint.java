@@ -13,6 +13,7 @@ import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -65,7 +66,7 @@ record SettleEndpoint(LeasedConsumers leased, Verb verb) implements Endpoint {
         changed.add(group);
       }
     }
-    answer.afterRecorded(changed);
+    answer.afterRecorded(changed, verb == Verb.NACK ? consumers.values() : List.of());
     Broker broker = exchange.services().broker();
     consumers.forEach((id, consumer) -> leased.endIfSettled(id, consumer, broker));
   }
@@ -184,8 +185,10 @@ record SettleEndpoint(LeasedConsumers leased, Verb verb) implements Endpoint {
       this.receipts = receipts;
     }
 
-    void afterRecorded(Set<Subscription> groups) {
-      open.set(groups.size() + 1);
+    /** The consumers know which dead letters are still on their way to the journal. */
+    void afterRecorded(Set<Subscription> groups, Collection<ConsumerState> consumers) {
+      open.set(groups.size() + consumers.size() + 1);
+      consumers.forEach(consumer -> consumer.afterRecorded(this));
       groups.forEach(group -> group.afterRecorded(this));
       recorded();
     }
