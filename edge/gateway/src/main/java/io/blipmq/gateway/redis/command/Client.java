@@ -1,0 +1,59 @@
+package io.blipmq.gateway.redis.command;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.gateway.connection.Access;
+import io.blipmq.gateway.redis.resp.Reply;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/** The connection that a command runs for. On its event loop. */
+public interface Client {
+  /** The key of that name in the selected database. */
+  Key key(byte[] name);
+
+  /** What it may do. */
+  Access access();
+
+  /**
+   * The topic of a key, to publish to: checks the permission, creates the topic if it is missing,
+   * and counts the connection as its publisher.
+   */
+  BrokerTopic published(Key key);
+
+  /**
+   * Publishes QoS 1 messages as a unit, in the topic's first partition. Adjacent calls for one
+   * topic share an append. A refusal becomes the reply.
+   */
+  Reply append(BrokerTopic topic, List<Message> messages, Appended appended);
+
+  /** A reply that any thread completes later. */
+  PendingReply pending();
+
+  /**
+   * Attempts a wait now, and again whenever it is woken, until it has a reply. Within a transaction
+   * it has expired from the start.
+   *
+   * @param timeoutMillis 0 for no limit, {@link Wait#NO_BLOCKING} to expire at once
+   */
+  Reply block(Wait wait, long timeoutMillis);
+
+  /** Tells a listener whether the replies up to the current one have reached the socket. */
+  void afterWritten(Written listener);
+
+  /** Runs tasks on the connection's event loop, also after its end. Any thread may use it. */
+  Executor loop();
+
+  /** Makes the reply to an append that was confirmed. On the event loop. */
+  @FunctionalInterface
+  interface Appended {
+    Reply reply(long firstOffset);
+  }
+
+  /** Called once, on the event loop. */
+  @FunctionalInterface
+  interface Written {
+    /** If not written, the connection has ended. */
+    void done(boolean written);
+  }
+}

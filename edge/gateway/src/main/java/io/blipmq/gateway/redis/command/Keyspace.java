@@ -1,0 +1,174 @@
+package io.blipmq.gateway.redis.command;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.QoS;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.spi.Logger;
+import io.blipmq.core.Broker;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.gateway.connection.Access;
+import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.gateway.redis.resp.Reply;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The keys of a broker, and what their types share. One for each gateway; any thread. */
+public final class Keyspace {
+  private static final Logger LOG = Logger.of(Keyspace.class);
+  private static final int MAX_SLOW_COMMANDS = 2;
+  private static final long MAX_REPLY_BYTES = 64 << 20;
+
+  private final GatewayServices services;
+  private final Duration ackDeadline;
+  private final List<DataType> types = new CopyOnWriteArrayList<>();
+  private final Semaphore slowCommands = new Semaphore(MAX_SLOW_COMMANDS, true);
+
+  public Keyspace(GatewayServices services, Duration ackDeadline) {
+    this.services = services;
+    this.ackDeadline = ackDeadline;
+  }
+
+  /** Adds a type, before the first connection. */
+  public void add(DataType type) {
+    types.add(type);
+  }
+
+  public List<DataType> types() {
+    return types;
+  }
+
+  public GatewayServices services() {
+    return services;
+  }
+
+  public Broker broker() {
+    return services.broker();
+  }
+
+  /** The ack deadline of the groups that Redis clients create. */
+  public Duration ackDeadline() {
+    return ackDeadline;
+  }
+
+  /** The most memory that the messages of one reply may take. */
+  public long maxReplyBytes() {
+    return Math.min(MAX_REPLY_BYTES, services.limits().bufferBytes() / 4);
+  }
+
+  /** The key's topic; null if there is none. Creates nothing, unless it races with a deletion. */
+  public @Nullable BrokerTopic find(Key key) {
+    return broker().hasTopic(key.topic()) ? broker().topic(key.topic()) : null;
+  }
+
+  /** The type that holds the key; null if none does. */
+  public @Nullable DataType typeOf(Key key) {
+    for (DataType type : types) {
+      if (type.holds(key)) {
+        return type;
+      }
+    }
+    return null;
+  }
+
+  /** Throws WRONGTYPE if another type holds the key. */
+  public void check(Key key, DataType wanted) {
+    for (DataType type : types) {
+      if (!type.equals(wanted) && type.holds(key)) {
+        throw RedisError.wrongType();
+      }
+    }
+  }
+
+  /** Like {@link #check}, before a type creates the key: the others clear what they have left. */
+  public void claim(Key key, DataType wanted) {
+    check(key, wanted);
+    types.stream().filter(type -> !type.equals(wanted)).forEach(type -> type.vacate(key));
+  }
+
+  /**
+   * Whether somebody may destroy a key's messages: by the permission to manage, or because it may
+   * publish and read there, and all groups that read the topic belong to Redis clients.
+   */
+  public boolean mayDestroy(Access access, Key key) {
+    var permissions = access.principal().permissions();
+    if (permissions.mayManage()) {
+      return true;
+    }
+    String topic = key.topic();
+    return permissions.mayPublish(topic)
+        && permissions.mayRead(topic)
+        && (!broker().hasTopic(topic)
+            || broker().admin().describe(topic).subscriptions().stream()
+                .filter(one -> broker().hasGroup(one.pattern(), one.name()))
+                .allMatch(one ->
+                    one.pattern().equals(topic)
+                        && types.stream().anyMatch(type -> type.ownsGroup(key, one.name()))));
+  }
+
+  /** Throws NOPERM unless {@link #mayDestroy}. */
+  public void checkDestroy(Access access, Key key) {
+    if (!mayDestroy(access, key)) {
+      access.manage();
+    }
+  }
+
+  /**
+   * Watches for the next message of a key, without creating its topic or reading anything. Look at
+   * the key again after this call, since a message may have come just before it.
+   *
+   * @param arrived run at least once when a message comes; by any thread, must not block
+   * @return ends the watch
+   */
+  public Runnable watch(Key key, Runnable arrived) {
+    var options =
+        SubscribeOptions.unnamed()
+            .withQos(QoS.AT_MOST_ONCE)
+            .withOverflow(OverflowPolicy.DROP_OLDEST)
+            .from(new StartPosition.Latest());
+    ConsumerState watcher = broker().subscribeToFilters(Optional.empty(), options, arrived);
+    try {
+      broker().addFilter(watcher, key.topic());
+    } catch (BlipException e) {
+      broker().unsubscribe(watcher);
+      throw e;
+    }
+    watcher.peer(() -> "blocked Redis clients");
+    watcher.addCredit(1, 0);
+    return () -> broker().unsubscribe(watcher);
+  }
+
+  /**
+   * Makes a reply on a thread that may wait for the journal. Few run at a time, which bounds their
+   * memory. A thrown {@code RedisError} or {@code BlipException} becomes the reply.
+   */
+  public Reply offload(Client client, Supplier<Reply> work) {
+    PendingReply reply = client.pending();
+    Thread.ofVirtual().name("blipmq-redis-read").start(() -> reply.complete(run(work)));
+    return reply;
+  }
+
+  private Reply run(Supplier<Reply> work) {
+    slowCommands.acquireUninterruptibly();
+    try {
+      return work.get();
+    } catch (RedisError e) {
+      return e;
+    } catch (BlipException e) {
+      return RedisError.of(e);
+    } catch (RuntimeException e) {
+      LOG.error("event=redis_command_failed", e);
+      return new RedisError("ERR the broker has failed; see its log");
+    } finally {
+      slowCommands.release();
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.blipmq.gateway.redis.command;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.gateway.redis.resp.Reply;
+import io.blipmq.gateway.redis.resp.RespWriter;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A reply that is not known yet; later replies wait behind it. Any thread. */
+public final class PendingReply implements Reply {
+  private final Runnable completed;
+  private volatile @Nullable Reply result;
+
+  /** Commands get one from {@link Client#pending}. */
+  public PendingReply(Runnable completed) {
+    this.completed = completed;
+  }
+
+  /** Sets the reply, once. It may be a pending reply in turn. */
+  public void complete(Reply reply) {
+    result = reply;
+    completed.run();
+  }
+
+  /** A listener that completes it with a reply once the journal has a change, or with the error. */
+  public ConsumerState.RecordedListener whenRecorded(Reply reply) {
+    return new ConsumerState.RecordedListener() {
+      @Override
+      public void recorded() {
+        complete(reply);
+      }
+
+      @Override
+      public void failed(BlipException reason) {
+        complete(RedisError.of(reason));
+      }
+    };
+  }
+
+  /** What a reply has come to; null while it is pending. */
+  public static @Nullable Reply outcome(Reply reply) {
+    Reply current = reply;
+    while (current instanceof PendingReply pending) {
+      current = pending.result;
+    }
+    return current;
+  }
+
+  @Override
+  public void write(RespWriter out) {
+    Objects.requireNonNull(result).write(out);
+  }
+}

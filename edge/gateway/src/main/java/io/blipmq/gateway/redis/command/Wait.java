@@ -1,0 +1,40 @@
+package io.blipmq.gateway.redis.command;
+
+import io.blipmq.gateway.redis.resp.Reply;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A command that may have to wait for messages, or for the journal to read them. On the
+ * connection's event loop, but {@link #wake}. It is never attempted for a client that has gone.
+ */
+public abstract class Wait {
+  /** The timeout of a command that waits only for the journal. */
+  public static final long NO_BLOCKING = -1;
+
+  private volatile @Nullable Runnable waker;
+
+  /**
+   * Tries to answer. A thrown {@code RedisError} or {@code BlipException} becomes the reply.
+   *
+   * @param expired whether the timeout has passed. It may still return null, while messages are on
+   *     their way from the journal; it is then also attempted every 100 ms, and fails after 30 s
+   * @return the reply, perhaps a pending one; null to go on waiting
+   */
+  public abstract @Nullable Reply attempt(boolean expired);
+
+  /** Called once: it has its reply, has failed, or the connection has ended. */
+  public abstract void ended();
+
+  /** Has it attempted again soon, unless it has ended. Any thread, under any lock. */
+  public final void wake() {
+    Runnable current = waker;
+    if (current != null) {
+      current.run();
+    }
+  }
+
+  /** For the connection, before the first attempt. */
+  public final void wakeWith(Runnable action) {
+    waker = action;
+  }
+}

@@ -1,0 +1,90 @@
+package io.blipmq.gateway.redis.resp;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+
+/**
+ * A request: the command's name at index 0, and its arguments. Immutable; the arrays may become
+ * payloads without a copy.
+ */
+public final class Arguments {
+  /** What an argument takes of memory beside its bytes. */
+  static final int OVERHEAD_BYTES = 24;
+
+  private static final int MAX_SHOWN_BYTES = 128;
+
+  private final byte[][] values;
+  private final long memoryBytes;
+
+  Arguments(byte[][] values, long memoryBytes) {
+    this.values = values;
+    this.memoryBytes = memoryBytes;
+  }
+
+  /** How many there are, with the name. */
+  public int size() {
+    return values.length;
+  }
+
+  public long memoryBytes() {
+    return memoryBytes;
+  }
+
+  /**
+   * The argument itself, not a copy.
+   *
+   * @throws RedisError a syntax error, if there are too few; so do all other accessors
+   */
+  public byte[] bytes(int index) {
+    if (index >= values.length) {
+      throw RedisError.syntax();
+    }
+    return values[index];
+  }
+
+  /** Decoded as UTF-8, which loses bytes that are not. */
+  public String text(int index) {
+    return new String(bytes(index), StandardCharsets.UTF_8);
+  }
+
+  /** The beginning of an argument, for an error. */
+  public String shown(int index) {
+    byte[] bytes = bytes(index);
+    return new String(bytes, 0, Math.min(bytes.length, MAX_SHOWN_BYTES), StandardCharsets.UTF_8);
+  }
+
+  /** A command, subcommand or option, in lower case. */
+  public String word(int index) {
+    return shown(index).toLowerCase(Locale.ROOT);
+  }
+
+  /** Whether an argument is that word in any case; false if there are too few. */
+  public boolean is(int index, String word) {
+    return index < values.length
+        && values[index].length == word.length()
+        && word.equalsIgnoreCase(text(index));
+  }
+
+  /**
+   * A decimal integer, by Redis's strict rules: no plus, no leading zero.
+   *
+   * @throws RedisError if it is none
+   */
+  public long integer(int index) {
+    return integer(index, String.valueOf(RedisError.notInteger().getMessage()));
+  }
+
+  /** The same with another error text. */
+  public long integer(int index, String error) {
+    String text = shown(index);
+    try {
+      long value = Long.parseLong(text);
+      if (Long.toString(value).equals(text)) {
+        return value;
+      }
+    } catch (NumberFormatException e) {
+      // refused below
+    }
+    throw new RedisError(error);
+  }
+}

@@ -1,0 +1,71 @@
+package io.blipmq.gateway.redis.resp;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.ErrorCode;
+
+/**
+ * An error reply, which a command may throw or return. Programs compare these texts, so they are
+ * Redis's own wherever Redis has the same error.
+ */
+public final class RedisError extends RuntimeException implements Reply {
+  private static final long serialVersionUID = 1;
+
+  private final ErrorCode code;
+
+  /** An invalid request. The text begins with its class, such as {@code ERR}. */
+  public RedisError(String text) {
+    this(ErrorCode.INVALID_REQUEST, text);
+  }
+
+  /** An error that the log and the metrics count under that code. */
+  public RedisError(ErrorCode code, String text) {
+    super(text, null, false, false);
+    this.code = code;
+  }
+
+  /** A refusal by the engine or by permissions. */
+  public static RedisError of(BlipException reason) {
+    return of(reason.code(), String.valueOf(reason.getMessage()));
+  }
+
+  /** A refusal by the engine or by permissions. */
+  public static RedisError of(ErrorCode code, String detail) {
+    String prefix =
+        switch (code) {
+          case QUEUE_FULL, STORAGE_FULL ->
+              "OOM command not allowed when used memory > 'maxmemory'. ";
+          case NOT_PERMITTED -> "NOPERM ";
+          case UNAUTHENTICATED -> "NOAUTH ";
+          case NOT_LEADER -> "READONLY ";
+          default -> "ERR ";
+        };
+    return new RedisError(code, prefix + detail);
+  }
+
+  public static RedisError syntax() {
+    return new RedisError("ERR syntax error");
+  }
+
+  public static RedisError notInteger() {
+    return new RedisError("ERR value is not an integer or out of range");
+  }
+
+  public static RedisError wrongType() {
+    return new RedisError(
+        ErrorCode.CONFLICT, "WRONGTYPE Operation against a key holding the wrong kind of value");
+  }
+
+  /** For a command in lower case, such as {@code lpush} or {@code xgroup|create}. */
+  public static RedisError arity(String command) {
+    return new RedisError("ERR wrong number of arguments for '" + command + "' command");
+  }
+
+  public ErrorCode code() {
+    return code;
+  }
+
+  @Override
+  public void write(RespWriter out) {
+    out.error(String.valueOf(getMessage()));
+  }
+}
