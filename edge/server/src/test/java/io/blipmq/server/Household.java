@@ -1,5 +1,7 @@
 package io.blipmq.server;
 
+import static org.awaitility.Awaitility.await;
+import java.util.function.BooleanSupplier;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
@@ -49,6 +51,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class Household {
   private static final int MONTHS = 12;
   private static final int DAYS_A_MONTH = 30;
+ private static final long SMALL_JOURNAL_BYTES = 4 << 20;
 
   /** The size of a run. */
   enum Scale {
@@ -98,7 +101,7 @@ final class Household {
   private Broker open() {
     JournalConfig journal = JournalConfig.of(folder, FsyncPolicy.parse("none"));
     if (scale == Scale.SMALL) {
-      journal = journal.withSegmentBytes(64 << 10).withMaxBytes(4 << 20);
+      journal = journal.withSegmentBytes(64 << 10).withMaxBytes(SMALL_JOURNAL_BYTES);
     }
     return Broker.open(
         BrokerConfig.defaults(scale.memoryBytes),
@@ -127,7 +130,7 @@ final class Household {
         for (int step = 0; step < scale.stepsADay; step++) {
           hub.receive(replies(broker));
           nanos.addAndGet(Duration.ofDays(1).toNanos() / scale.stepsADay);
-          broker.runTimers();
+          broker.runTimers(); letTheJournalCatchUp(broker);
           journalBytes = Math.max(journalBytes, broker.logStats().storedBytes());
           replayBytes = Math.max(replayBytes, broker.logStats().sinceCheckpointBytes());
         }
@@ -142,6 +145,28 @@ final class Household {
               replayBytes,
               broker.recovered().records(),
               startMillis);
+    }
+  }
+
+  /**
+   * Checkpoints and deleting segments take real time on a real disk, while a step of this clock is
+   * many hours. Without this wait, a slow disk would let the journal fill.
+   */
+  private void letTheJournalCatchUp(Broker broker) {
+    BooleanSupplier behind =
+        () ->
+            broker.logStats().checkpointDue()
+                || (scale == Scale.SMALL
+                    && broker.logStats().storedBytes() > SMALL_JOURNAL_BYTES / 10 * 9);
+    if (behind.getAsBoolean()) {
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .pollInterval(Duration.ofMillis(2))
+          .until(() -> {
+            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            broker.runTimers();
+            return !behind.getAsBoolean();
+          });
     }
   }
 
