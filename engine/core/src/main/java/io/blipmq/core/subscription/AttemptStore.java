@@ -148,6 +148,15 @@ public final class AttemptStore {
     table.remove(prefix(unacked.cursor) + unacked.offset, Table.NOBODY);
   }
 
+  /** Removes the entries of messages that were settled before the cursor came to them. */
+  void discard(Cursor cursor, long from, long to) {
+    for (long offset : List.copyOf(restored.getOrDefault(cursor, Map.of()).keySet())) {
+      if (offset >= from && offset < to && take(cursor, offset) != null) {
+        table.remove(prefix(cursor) + offset, Table.NOBODY);
+      }
+    }
+  }
+
   /** Removes the entries of a cursor that has moved or is gone. */
   void forget(Cursor cursor) {
     restored.remove(cursor);

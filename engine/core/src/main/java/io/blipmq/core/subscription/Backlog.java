@@ -408,7 +408,7 @@ final class Backlog {
     chunk = memory;
     position = walker.offset;
     if (partition.publishersWait()) {
-      subscription.later(roomMade);
+      subscription.lock.later(roomMade);
     }
   }
 }

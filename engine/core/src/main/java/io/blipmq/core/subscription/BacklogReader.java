@@ -143,7 +143,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     long end = partition.endInLog(next);
     if (next >= end) {
       subscription.backlogs().leave(this);
-      subscription.next(() -> subscription.look(cursor));
+      whenFree(() -> subscription.look(cursor));
       return;
     }
     MemoryBudget pages = subscription.services().pages();
@@ -166,12 +166,12 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   @Override
   public void read(LogPage page) {
-    subscription.next(() -> arrived(page));
+    whenFree(() -> arrived(page));
   }
 
   @Override
   public void failed(BlipException reason) {
-    subscription.next(() -> refused(reason));
+    whenFree(() -> refused(reason));
   }
 
   private void refused(BlipException reason) {
@@ -222,6 +222,11 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     subscription.look(cursor);
   }
 
+  /** The log may answer at once, in the middle of a poll; the action then follows that poll. */
+  private void whenFree(Runnable action) {
+    subscription.lock.later(() -> subscription.lock.run(action));
+  }
+
   private static int memoryBytes(LogPage page) {
     int bytes = 0;
     for (int i = 0; i < page.size(); i++) {
@@ -232,7 +237,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   @Override
   protected void fire() {
-    subscription.inside(() -> {
+    subscription.lock.run(() -> {
       MemoryBudget pages = subscription.services().pages();
       boolean holds = !closed && cursor.head == null && (current != null || ahead != null);
       boolean idle = holds && asked == 0 && cursor.position() == restingAt;

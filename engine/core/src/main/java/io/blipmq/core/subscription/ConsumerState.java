@@ -120,12 +120,12 @@ public final class ConsumerState implements AutoCloseable {
    * what is delivered at QoS 0 does not. For a receiver that takes no more than it is asked for.
    */
   public void refill() {
-    subscription.inside(() -> refills = true);
+    subscription.lock.run(() -> refills = true);
   }
 
   /** Makes it part of a worker, whose loss counts against the messages that it has. */
   public void join(Worker whose) {
-    subscription.inside(() -> {
+    subscription.lock.run(() -> {
       if (ended == null) {
         worker = whose;
         if (whose.isEmbedded()) {
@@ -137,7 +137,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Marks it as one request of a receiver that comes back. */
   public void forOneRequest() {
-    subscription.inside(() -> {
+    subscription.lock.run(() -> {
       oneRequest = true;
       subscription.polled(true);
     });
@@ -145,28 +145,28 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Takes nothing back from it for not answering, unless its group has a deadline of its own. */
   public void disableDeadline() {
-    subscription.inside(() -> inFlight.disabled = true);
+    subscription.lock.run(() -> inFlight.disabled = true);
   }
 
   /** Limits its messages in flight by how quickly it answers, see {@link Pace}. */
   public void pace() {
-    subscription.inside(() -> pace = new Pace());
+    subscription.lock.run(() -> pace = new Pace());
   }
 
   /** From now on a message only waits in its buffer, until it says that it has {@link #started}. */
   public void expectReports() {
-    subscription.inside(() -> inFlight.reported = true);
+    subscription.lock.run(() -> inFlight.reported = true);
   }
 
   /** Notes a sign of life. */
   public void alive() {
-    subscription.inside(() -> inFlight.lastReportNanos = subscription.services().nanos());
+    subscription.lock.run(() -> inFlight.lastReportNanos = subscription.services().nanos());
   }
 
   /** Keeps each message that it has started from expiring for this long, while it is alive. */
   public void extendUpTo(Duration limit) {
     long nanos = limit.toDays() > 36_500 ? Duration.ofDays(36_500).toNanos() : limit.toNanos();
-    subscription.inside(() -> inFlight.extendUpToNanos = nanos);
+    subscription.lock.run(() -> inFlight.extendUpToNanos = nanos);
   }
 
   /** Starts the ack deadline of offsets from … to; returns how many were not in flight. */
@@ -213,7 +213,7 @@ public final class ConsumerState implements AutoCloseable {
    * delivered. They stay if a message at QoS 0 came after one of them, which would overtake it.
    */
   public void release() {
-    subscription.inside(() -> {
+    subscription.lock.run(() -> {
       credit = 0;
       subscription.stopWaiting(this);
       UnackedMessage followed = beforeAtMostOnce;
@@ -255,7 +255,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** How many more messages it may take. */
   public long credit() {
-    return subscription.within(() -> credit);
+    return subscription.lock.call(() -> credit);
   }
 
   /**
@@ -373,7 +373,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Messages that it has not settled. */
   public int unsettled() {
-    return subscription.within(inFlight::size);
+    return subscription.lock.call(inFlight::size);
   }
 
   /** Detaches it; what it has not settled goes back. Idempotent. */
@@ -424,7 +424,7 @@ public final class ConsumerState implements AutoCloseable {
       hasSuspect = false;
       Objects.requireNonNull(worker)
           .suspectLeft()
-          .forEach(other -> subscription.later(other::signal));
+          .forEach(other -> subscription.lock.later(other::signal));
     }
   }
 
@@ -531,7 +531,7 @@ public final class ConsumerState implements AutoCloseable {
     revoked.add(new Revocation(cursor, offset));
     if (!wasRevoked) {
       wasRevoked = true;
-      subscription.later(this::signal);
+      subscription.lock.later(this::signal);
     }
   }
 
@@ -556,7 +556,7 @@ public final class ConsumerState implements AutoCloseable {
   /** Shows the sink what was revoked, without waiting for the next poll. */
   public void showRevoked(DeliverySink sink) {
     if (wasRevoked) {
-      subscription.inside(() -> {
+      subscription.lock.run(() -> {
         for (Revocation one : revoked) {
           if (one.offset() == Revocation.GONE) {
             sink.gone(one.cursor());

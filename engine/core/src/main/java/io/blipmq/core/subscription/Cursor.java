@@ -214,6 +214,28 @@ public final class Cursor extends PartitionReader {
     subscription.look(this);
   }
 
+  /** Settles offsets wherever they are; returns how many were not settled before. */
+  long discard(long from, long to) {
+    long position = backlog.position();
+    long count = taken.discard(from, Math.min(to, position));
+    long first = Math.max(from, position);
+    long end = Math.min(to, partition.visible());
+    if (first < end) {
+      count += settledOffsets.missing(first, end);
+      if (!keepsSettled) {
+        // Without a journal nothing else notes them, and wants() has to pass over them.
+        settledOffsets.add(0, position);
+        settledOffsets.add(first, end);
+      }
+      AttemptStore attempts = subscription.attempts();
+      if (attempts != null) {
+        attempts.discard(this, first, end);
+      }
+      settleAhead(first, end);
+    }
+    return count;
+  }
+
   void passOver(long offset, boolean expired) {
     if (expired) {
       expired(offset);
@@ -499,15 +521,15 @@ public final class Cursor extends PartitionReader {
   // ---- timers and dead letters, by any thread without a lock
 
   void backoffOver(UnackedMessage unackedMessage) {
-    subscription.inside(() -> taken.backoffOver(unackedMessage));
+    subscription.lock.run(() -> taken.backoffOver(unackedMessage));
   }
 
   void deadLetterStored(UnackedMessage unackedMessage) {
-    subscription.inside(() -> taken.deadLetterStored(unackedMessage));
+    subscription.lock.run(() -> taken.deadLetterStored(unackedMessage));
   }
 
   void deadLetterRefused(UnackedMessage unackedMessage) {
-    subscription.inside(() -> taken.deadLetterRefused(unackedMessage));
+    subscription.lock.run(() -> taken.deadLetterRefused(unackedMessage));
   }
 
   // ---- the partition's calls, by any thread without a lock
@@ -526,7 +548,7 @@ public final class Cursor extends PartitionReader {
 
   @Override
   protected void purged() {
-    subscription.inside(this::passOverPurged);
+    subscription.lock.run(this::passOverPurged);
   }
 
   @Override
@@ -541,7 +563,7 @@ public final class Cursor extends PartitionReader {
 
   @Override
   protected boolean isCaughtUp() {
-    return subscription.within(() -> lag() == 0);
+    return subscription.lock.call(() -> lag() == 0);
   }
 
   @Override
@@ -565,15 +587,15 @@ public final class Cursor extends PartitionReader {
       return position() <= last;
     }
     return (!isDeadLetterDesk() || subscription.hasConsumers())
-        && !subscription.within(() -> settledOffsets.contains(first, last + 1));
+        && !subscription.lock.call(() -> settledOffsets.contains(first, last + 1));
   }
 
   @Override
   protected void enforce(MemoryPressure memoryPressure) {
     if (memoryPressure == MemoryPressure.OUT) {
-      subscription.inside(() -> applyPolicies(memoryPressure));
+      subscription.lock.run(() -> applyPolicies(memoryPressure));
     } else if (toEnforce.getAndSet(memoryPressure) == null) {
-      subscription.leave(enforceLeft);
+      subscription.lock.leave(enforceLeft);
     }
   }
 

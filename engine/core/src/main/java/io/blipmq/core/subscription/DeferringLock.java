@@ -5,39 +5,69 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
 /**
- * A lock under which calls to the outside are put off: they are made once it is free, by the thread
- * that held it. So no foreign code ever runs under it, and no two locks are taken in two orders.
+ * A subscription's lock. Everything that runs under it goes through {@link #call}, so every change
+ * is followed by the same final step.
  *
- * <p>A thread that need not wait can leave an action to the one that has the lock. It looks whether
- * the lock is free after it has left the action, and the other one looks for actions after it has
+ * <p>Calls to the outside are put off with {@link #later}: the thread that held the lock makes them
+ * once it is free. So no foreign code ever runs under it, and no two locks are taken in two orders.
+ *
+ * <p>A thread that need not wait can {@link #leave} an action to the holder. It checks whether the
+ * lock is free after it has left the action, and the holder checks for actions after it has
  * unlocked, so one of them finds it.
  */
 final class DeferringLock {
   private final ReentrantLock lock = new ReentrantLock();
   private final List<Runnable> later = new ArrayList<>();
   private final Queue<Runnable> left = new ConcurrentLinkedQueue<>();
+  private final Runnable afterEach;
 
-  void lock() {
+  /** Takes the step that follows each action, still under the lock. */
+  DeferringLock(Runnable afterEach) {
+    this.afterEach = afterEach;
+  }
+
+  /** Runs an action under the lock and returns its result; then makes the calls that it put off. */
+  <T> T call(Supplier<T> action) {
     lock.lock();
-  }
-
-  /** Unlocks, and then makes the calls that were put off. */
-  void unlock() {
-    if (lock.getHoldCount() > 1) {
-      lock.unlock();
-      return;
+    try {
+      T result = action.get();
+      afterEach.run();
+      return result;
+    } finally {
+      if (lock.getHoldCount() > 1) {
+        lock.unlock();
+      } else {
+        release();
+        serveLeft();
+      }
     }
-    release();
-    serveLeft();
   }
 
-  /** Runs something under the lock, now or soon, by this thread or the one that has the lock. */
+  /** Like {@link #call}, without a result. */
+  void run(Runnable action) {
+    call(() -> {
+      action.run();
+      return true;
+    });
+  }
+
+  /** Like {@link #run}, but never waits: if a thread holds the lock, that thread runs the action. */
   void leave(Runnable action) {
     left.add(action);
-    if (!isHeld()) {
+    if (!lock.isHeldByCurrentThread()) {
       serveLeft();
+    }
+  }
+
+  /** Makes a call once this thread no longer holds the lock; at once if it does not hold it. */
+  void later(Runnable call) {
+    if (lock.isHeldByCurrentThread()) {
+      later.add(call);
+    } else {
+      call.run();
     }
   }
 
@@ -46,7 +76,7 @@ final class DeferringLock {
       try {
         Runnable next = left.poll();
         if (next != null) {
-          next.run();
+          run(next);
         }
       } finally {
         release();
@@ -74,10 +104,5 @@ final class DeferringLock {
   /** Whether the calling thread holds it. */
   boolean isHeld() {
     return lock.isHeldByCurrentThread();
-  }
-
-  /** Puts off a call until the lock, which is held, is free. */
-  void later(Runnable call) {
-    later.add(call);
   }
 }

@@ -269,7 +269,7 @@ final class Dispatcher extends Timeout {
 
   @Override
   protected void fire() {
-    subscription.inside(() -> {
+    subscription.lock.run(() -> {
       timed = false;
       List<Cursor> ignored =
           paused ? List.of() : ready.stream().filter(cursor -> cursor.ignored).toList();

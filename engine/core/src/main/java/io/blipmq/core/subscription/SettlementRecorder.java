@@ -25,6 +25,10 @@ final class SettlementRecorder implements MessageLog.AppendListener {
   private List<ConsumerState.RecordedListener> now = new ArrayList<>();
   private List<ConsumerState.RecordedListener> next = new ArrayList<>();
   private int underWay;
+
+  /** Skips one flush, so that a log that refuses is not tried again in a loop. */
+  private boolean justFailed;
+
   private boolean paused;
   private @Nullable BlipException failure;
 
@@ -55,6 +59,10 @@ final class SettlementRecorder implements MessageLog.AppendListener {
 
   /** Begins a round if there is something to write and none is under way. */
   void flush() {
+    if (justFailed) {
+      justFailed = false;
+      return;
+    }
     if (paused || underWay > 0 || changed.isEmpty()) {
       return;
     }
@@ -96,30 +104,25 @@ final class SettlementRecorder implements MessageLog.AppendListener {
   }
 
   private void answered(@Nullable BlipException reason) {
-    subscription.lock();
-    try {
+    subscription.lock.run(() -> {
       failure = reason == null ? failure : reason;
       underWay--;
       if (underWay == 0) {
         BlipException why = failure;
         for (ConsumerState.RecordedListener listener : now) {
-          subscription.later(() -> tell(listener, why));
+          subscription.lock.later(() -> tell(listener, why));
         }
         now.clear();
         if (why == null && changed.isEmpty()) {
           // What these waited for has gone with its topic.
-          next.forEach(listener -> subscription.later(listener::recorded));
+          next.forEach(listener -> subscription.lock.later(listener::recorded));
           next.clear();
-        } else if (why == null) {
-          flush();
-        } else {
+        } else if (why != null) { justFailed = true;
           written.forEach(cursor -> cursor.settled().wholeIsDue());
           changed.addAll(written);
         }
       }
-    } finally {
-      subscription.unlock();
-    }
+    });
   }
 
   private static void tell(

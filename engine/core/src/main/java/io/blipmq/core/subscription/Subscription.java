@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A subscription: cursors over the partitions of its topics, shared by its consumers. Any thread.
  *
- * <p>Everything here is guarded by one lock; what calls out is put off with {@link #later} until it
+ * <p>Everything here is guarded by one lock; what calls out is put off with {@link DeferringLock#later} until it
  * is free. {@link Dispatcher} says which consumer is told of what, {@link SettlementRecorder} what
  * the journal is told.
  */
@@ -44,7 +44,7 @@ public final class Subscription {
   private final SubscriptionIdentity identity;
   private final EngineServices services;
   private final DeadLetterPublisher deadLetters;
-  private final DeferringLock lock = new DeferringLock();
+  final DeferringLock lock = new DeferringLock(this::flush);
   private final Dispatcher dispatcher = new Dispatcher(this, lock);
   private final BacklogScheduler backlogs = new BacklogScheduler();
   private final Cursors cursors = new Cursors(this);
@@ -138,7 +138,7 @@ public final class Subscription {
 
   /** Replaces its own settings; they apply at once. */
   public void alter(GroupSettings replacement) {
-    inside(() -> {
+    lock.run(() -> {
       own = replacement;
       ownDeadline = replacement.ackDeadline().isPresent();
       settings = defaults.with(replacement);
@@ -147,7 +147,7 @@ public final class Subscription {
 
   /** Keeps the attempts of failed messages in a table, if it is a group with a journal. */
   public void storeAttemptsIn(Table table) {
-    inside(
+    lock.run(
         () -> attempts = durable() && !pattern().isEmpty() ? new AttemptStore(this, table) : null);
   }
 
@@ -198,7 +198,7 @@ public final class Subscription {
       SubscribeOptions options, SubscriptionSettings wanted, Runnable signal) {
     MessageFilter parsed = MessageFilter.parse(options.filter());
     ConsumerState consumer = new ConsumerState(this, options, signal);
-    inside(() -> {
+    lock.run(() -> {
       if (ended != null) {
         throw ended;
       }
@@ -217,11 +217,11 @@ public final class Subscription {
 
   /** Whether it has any. */
   public boolean hasConsumers() {
-    return within(() -> !consumers.isEmpty());
+    return lock.call(() -> !consumers.isEmpty());
   }
 
   void addCredit(ConsumerState consumer, int messages, long bytes) {
-    inside(() -> credit(consumer, messages, bytes));
+    lock.run(() -> credit(consumer, messages, bytes));
   }
 
   /** More credit; a consumer that had some is told of messages anyway. */
@@ -241,20 +241,14 @@ public final class Subscription {
   }
 
   int poll(ConsumerState consumer, DeliverySink sink, int max, boolean lingers) {
-    lock.lock();
-    try {
-      consumer.showRevoked(sink);
+    return lock.call(() -> { consumer.showRevoked(sink);
       dispatcher.linger(lingers && consumers.size() == 1 && cursors.all().size() <= MOST_LINGERING);
       int taken = consumer.ended == null ? dispatcher.poll(consumer, sink, max) : 0;
       if (taken > 0) {
         services.tally().delivered(taken - deliveredAgain);
         deliveredAgain = 0;
       }
-      flush();
-      return taken;
-    } finally {
-      lock.unlock();
-    }
+      return taken; });
   }
 
   void polled(boolean byRequests) {
@@ -286,7 +280,7 @@ public final class Subscription {
 
   /** Detaches a consumer and gives back what it has not settled. */
   void detach(ConsumerState consumer, BlipException reason) {
-    inside(() -> {
+    lock.run(() -> {
       if (consumer.ended != null) {
         return;
       }
@@ -314,7 +308,7 @@ public final class Subscription {
   }
 
   void wake(Cursor cursor) {
-    inside(() -> look(cursor));
+    lock.run(() -> look(cursor));
   }
 
   /** Looks at a cursor that has moved, or has something else than before. */
@@ -324,12 +318,12 @@ public final class Subscription {
 
   /** Whether it delivers nothing. */
   public boolean isPaused() {
-    return within(dispatcher::isPaused);
+    return lock.call(dispatcher::isPaused);
   }
 
   /** Delivers nothing from now on, to whoever is attached, or goes on. */
   public void pause(boolean pause) {
-    inside(() -> dispatcher.pause(pause));
+    lock.run(() -> dispatcher.pause(pause));
   }
 
   // ---- settling
@@ -337,7 +331,7 @@ public final class Subscription {
   /** Settles offsets from … to, inclusive; returns how many the consumer did not have in flight. */
   int settle(
       ConsumerState consumer, int cursorId, long from, long to, ConsumerState.Disposition how) {
-    return within(() -> {
+    return lock.call(() -> {
       Cursor cursor = cursors.byId(cursorId);
       int done = cursor == null ? 0 : cursor.taken.dispose(consumer, from, to, how);
       long span = to - from;
@@ -348,14 +342,14 @@ public final class Subscription {
   }
 
   int settle(ConsumerState consumer, Settlement settlement, String reason) {
-    return within(() -> {
+    return lock.call(() -> {
       int missed = cursors.settle(consumer, settlement, reason);
       return settlement instanceof Settlement.Accept ? missedAcks(consumer, missed) : missed;
     });
   }
 
   int settle(ConsumerState consumer, List<Delivery> deliveries, ConsumerState.Disposition how) {
-    return within(() -> cursors.settle(consumer, deliveries, how));
+    return lock.call(() -> cursors.settle(consumer, deliveries, how));
   }
 
   private int missedAcks(ConsumerState consumer, int missed) {
@@ -370,7 +364,7 @@ public final class Subscription {
    * consumer has it. Returns whether it did.
    */
   public boolean acceptLate(String topic, int partition, long offset) {
-    return within(() -> {
+    return lock.call(() -> {
       Cursor cursor = cursors.of(topic, partition);
       boolean settled = cursor != null && cursor.taken.acceptLate(offset);
       if (!settled) {
@@ -381,7 +375,7 @@ public final class Subscription {
   }
 
   boolean isInFlight(ConsumerState consumer, Delivery delivery) {
-    return within(() -> {
+    return lock.call(() -> {
       Cursor cursor = cursors.of(delivery.topic(), delivery.partition());
       return cursor != null
           && cursor.taken.isInFlight(consumer, delivery.offset(), delivery.attempt());
@@ -390,14 +384,14 @@ public final class Subscription {
 
   /** Where it stands in the partitions that a consumer reads. */
   List<Position> positions(ConsumerState consumer) {
-    return within(() -> {
+    return lock.call(() -> {
       consumer.throwIfEnded();
       return SubscriptionReport.positions(this, cursors.all(), consumer::reads);
     });
   }
 
   void ackDeadlinePassed(ConsumerState consumer) {
-    inside(() -> {
+    lock.run(() -> {
       long now = services.nanos();
       UnackedMessage unacked = consumer.inFlight.overdue(now);
       while (unacked != null) {
@@ -441,7 +435,7 @@ public final class Subscription {
 
   /** Calls the listener when what has been settled up to now is in the journal, or at once. */
   public void afterRecorded(ConsumerState.RecordedListener listener) {
-    inside(() -> {
+    lock.run(() -> {
       if (recorder == null || recorder.isRecorded(listener)) {
         lock.later(listener::recorded);
       }
@@ -462,12 +456,12 @@ public final class Subscription {
 
   /** Has cursors in these partitions only, of the topics that come from now on; empty for all. */
   public void only(List<Integer> numbers) {
-    inside(() -> partitions = numbers);
+    lock.run(() -> partitions = numbers);
   }
 
   /** Adds a cursor for each partition of a topic, at the places that a start position names. */
   public void addTopic(BrokerTopic topic, StartPosition start) {
-    inside(() -> {
+    lock.run(() -> {
       for (Partition partition : topic.partitions()) {
         if (ended == null && (partitions.isEmpty() || partitions.contains(partition.index()))) {
           Cursor cursor = cursors.add(partition, start);
@@ -488,7 +482,7 @@ public final class Subscription {
 
   /** The offset that it reads next in a partition; negative if it does not read that one. */
   public long position(Partition partition) {
-    return within(() -> {
+    return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
       return cursor == null ? -1 : cursor.position();
     });
@@ -496,14 +490,14 @@ public final class Subscription {
 
   /** Whether it has read everything that its topics have. */
   public boolean isCaughtUp() {
-    return within(cursors::areCaughtUp);
+    return lock.call(cursors::areCaughtUp);
   }
 
   /** Takes the cursors of a topic away; what is in flight from there is forgotten. */
   public void removeTopic(BrokerTopic topic) {
-    for (Cursor cursor : within(() -> cursors.of(topic))) {
+    for (Cursor cursor : lock.call(() -> cursors.of(topic))) {
       // Nobody polls it any more when what it reads leaves memory.
-      inside(() -> dispatcher.forget(cursor));
+      lock.run(() -> dispatcher.forget(cursor));
       cursor.partition().unfollow(cursor);
       topicDeleted(cursor);
     }
@@ -511,17 +505,17 @@ public final class Subscription {
 
   /** The partitions it reads, in the order of topics and numbers. */
   public List<Partition> partitions() {
-    return within(() -> cursors.inOrder().stream().map(Cursor::partition).toList());
+    return lock.call(() -> cursors.inOrder().stream().map(Cursor::partition).toList());
   }
 
   /** What a move to an offset would do in a partition that it reads. */
   public SeekPreview preview(Partition partition, long offset) {
-    return within(() -> cursors.require(partition).preview(offset));
+    return lock.call(() -> cursors.require(partition).preview(offset));
   }
 
   /** Moves each cursor to an offset, in the order of {@link #partitions}. */
   public void seek(List<Long> offsets) {
-    inside(() -> {
+    lock.run(() -> {
       List<Cursor> all = cursors.inOrder();
       if (all.size() != offsets.size()) {
         throw new BlipException.Conflict(
@@ -539,22 +533,33 @@ public final class Subscription {
 
   /** Settles offsets (the last one exclusive) that it has not come to, or is not going to. */
   public void settleAhead(Partition partition, long from, long to) {
-    inside(() -> cursors.require(partition).settleAhead(from, to));
+    lock.run(() -> cursors.require(partition).settleAhead(from, to));
+  }
+
+  /**
+   * Settles offsets (the last one exclusive) wherever they are: unread, in flight with any
+   * consumer, or waiting for a retry. Returns how many were not settled before.
+   */
+  public long discard(Partition partition, long from, long to) {
+    return lock.call(() -> {
+      Cursor cursor = cursors.of(partition);
+      return cursor == null ? 0L : cursor.discard(from, to);
+    });
   }
 
   /** Everything before this offset is settled. */
   public long committed(Partition partition) {
-    return within(() -> cursors.require(partition).committed());
+    return lock.call(() -> cursors.require(partition).committed());
   }
 
   /** How many offsets from one (inclusive) to another (exclusive) are not settled. */
   public long unsettled(Partition partition, long from, long to) {
-    return within(() -> cursors.require(partition).settled().missing(from, to));
+    return lock.call(() -> cursors.require(partition).settled().missing(from, to));
   }
 
   /** Moves the cursors of all partitions but the first to the latest message. */
   public void skipLaterPartitions() {
-    inside(() ->
+    lock.run(() ->
         cursors.all().stream()
             .filter(cursor -> cursor.partitionIndex() > 0)
             .forEach(cursor -> cursor.seek(new StartPosition.Latest())));
@@ -562,11 +567,11 @@ public final class Subscription {
 
   /** Moves every cursor; what is in flight is forgotten. */
   public void seek(StartPosition position) {
-    inside(() -> cursors.seek(position));
+    lock.run(() -> cursors.seek(position));
   }
 
   void topicDeleted(Cursor cursor) {
-    inside(() -> {
+    lock.run(() -> {
       cursors.remove(cursor);
       cursor.forget();
       dispatcher.forget(cursor);
@@ -581,14 +586,14 @@ public final class Subscription {
   public void end(BlipException reason) {
     List<ConsumerState> attached = new ArrayList<>();
     List<Cursor> followed = new ArrayList<>();
-    inside(() -> {
+    lock.run(() -> {
       ended = reason;
       attached.addAll(consumers);
       followed.addAll(cursors.all());
     });
     attached.forEach(consumer -> detach(consumer, reason));
     followed.forEach(cursor -> cursor.partition().unfollow(cursor));
-    inside(() -> {
+    lock.run(() -> {
       followed.forEach(Cursor::forget);
       cursors.release();
     });
@@ -599,7 +604,7 @@ public final class Subscription {
   /** Says whether the journal is being read; what it says is not written again. */
   public void recovering(boolean reading) {
     if (recorder != null) {
-      inside(() -> {
+      lock.run(() -> {
         if (!reading) {
           cursors.all().forEach(Cursor::recovered);
         }
@@ -614,7 +619,7 @@ public final class Subscription {
 
   /** Appends to the log where its cursors stand, for a checkpoint. */
   public void checkpoint(java.util.function.Consumer<LogRecord> log) {
-    inside(() -> cursors.all().forEach(cursor -> log.accept(cursor.wholeRecord())));
+    lock.run(() -> cursors.all().forEach(cursor -> log.accept(cursor.wholeRecord())));
   }
 
   /** Whether the journal is being read, and positions are not yet what it says. */
@@ -624,7 +629,7 @@ public final class Subscription {
 
   /** Takes over what the journal says was settled of a partition. */
   public void recover(Partition partition, LogRecord.Settle settle) {
-    inside(() -> {
+    lock.run(() -> {
       Cursor cursor = cursors.of(partition);
       if (cursor != null) {
         cursor.recover(settle);
@@ -639,12 +644,12 @@ public final class Subscription {
 
   /** How it gets on. */
   public Progress progress() {
-    return within(() -> standstill.progress(cursors.all(), consumers));
+    return lock.call(() -> standstill.progress(cursors.all(), consumers));
   }
 
   /** What each of its consumers is doing. */
   public List<ConsumerStatus> consumers() {
-    return within(() -> consumers.stream().map(ConsumerState::status).toList());
+    return lock.call(() -> consumers.stream().map(ConsumerState::status).toList());
   }
 
   /**
@@ -654,7 +659,7 @@ public final class Subscription {
    */
   public Optional<MessageStatus> status(
       Partition partition, long offset, @Nullable Message message) {
-    return within(() -> {
+    return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
       return Optional.ofNullable(cursor)
           .map(found -> new MessageLocator(found, offset, message).locate());
@@ -663,7 +668,7 @@ public final class Subscription {
 
   /** What the messages take that it has read and not settled. */
   public long heldBytes() {
-    return within(() -> cursors.all().stream().mapToLong(one -> one.taken.heldBytes()).sum());
+    return lock.call(() -> cursors.all().stream().mapToLong(one -> one.taken.heldBytes()).sum());
   }
 
   /** Whether what it gives up on goes to a topic of dead letters. */
@@ -673,81 +678,33 @@ public final class Subscription {
 
   /** Deliveries that are not settled yet. */
   public long inFlight() {
-    return within(() -> consumers.stream().mapToLong(one -> one.inFlight.size()).sum());
+    return lock.call(() -> consumers.stream().mapToLong(one -> one.inFlight.size()).sum());
   }
 
   /** What it has done on one topic, and where it stands there. */
   public SubscriptionStats stats(BrokerTopic topic) {
-    return within(() -> new SubscriptionReport(this, cursors.of(topic), consumers).of(topic));
+    return lock.call(() -> new SubscriptionReport(this, cursors.of(topic), consumers).of(topic));
   }
 
   /** Messages that are not settled, those in flight included. */
   public long lag() {
-    return within(() -> cursors.all().stream().mapToLong(Cursor::lag).sum());
+    return lock.call(() -> cursors.all().stream().mapToLong(Cursor::lag).sum());
   }
 
   /** What segments of the log take that it holds back with messages of a topic. */
   public long pinnedBytes(BrokerTopic topic) {
-    return within(
+    return lock.call(
         () -> new SubscriptionReport(this, cursors.of(topic), consumers).pinnedBytes(topic));
   }
 
   /** Whether it holds back a segment of the log, as far as that is known. */
   public boolean pins(LogNeeds.Pin pin) {
-    return within(() -> new SubscriptionReport(this, cursors.all(), consumers).pins(pin));
+    return lock.call(() -> new SubscriptionReport(this, cursors.all(), consumers).pins(pin));
   }
 
   private void flush() {
     if (recorder != null) {
       recorder.flush();
     }
-  }
-
-  void lock() {
-    lock.lock();
-  }
-
-  void unlock() {
-    lock.unlock();
-  }
-
-  void inside(Runnable action) {
-    lock.lock();
-    try {
-      action.run();
-      flush();
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** The same, but if another thread has the lock, that one does it afterwards. */
-  void leave(Runnable action) {
-    lock.leave(() -> inside(action));
-  }
-
-  <T> T within(Supplier<T> action) {
-    lock.lock();
-    try {
-      T result = action.get();
-      flush();
-      return result;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Runs something under the lock, but not in the middle of something else. */
-  void next(Runnable action) {
-    if (lock.isHeld()) {
-      lock.later(() -> inside(action));
-    } else {
-      inside(action);
-    }
-  }
-
-  /** Puts off something that calls out until the lock is free. */
-  void later(Runnable action) {
-    lock.later(action);
   }
 }

@@ -568,6 +568,22 @@ final class UnackedMessages {
     }
   }
 
+  /** Settles offsets, the last one exclusive, whoever has them; returns how many there were. */
+  long discard(long from, long to) {
+    long count = 0;
+    for (long offset = from; offset < to; offset++) {
+      UnackedMessage unacked = find(offset);
+      if (unacked != null && unacked.state != UnackedMessage.State.DEAD) {
+        if (!held.remove(unacked)) {
+          withdraw(unacked, false);
+        }
+        settle(unacked);
+        count++;
+      }
+    }
+    return count;
+  }
+
   /** The first offset that is not settled; {@code Long.MAX_VALUE} if there is none. */
   long firstOffset() {
     long first = held.isEmpty() ? Long.MAX_VALUE : held.getFirst().offset;

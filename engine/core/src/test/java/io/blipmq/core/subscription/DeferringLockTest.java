@@ -1,5 +1,6 @@
 package io.blipmq.core.subscription;
 
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -8,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DeferringLockTest {
-  private final DeferringLock lock = new DeferringLock();
+  private final DeferringLock lock = new DeferringLock(() -> {});
   private final List<String> done = Collections.synchronizedList(new ArrayList<>());
 
   @Test
@@ -20,29 +21,27 @@ class DeferringLockTest {
   }
 
   @Test
-  void whatAnotherThreadLeavesIsDoneByTheHolderOnceItHasUnlockedAndDoesNotHoldThatThreadUp()
-      throws InterruptedException {
-    lock.lock();
+  void whatAnotherThreadLeavesIsDoneByTheHolderOnceItHasUnlockedAndDoesNotHoldThatThreadUp() {
     Thread other =
         Thread.ofPlatform()
-            .start(() -> lock.leave(() -> done.add("by " + Thread.currentThread().getName())));
-    other.join();
-    assertThat(done).isEmpty();
+            .unstarted(() -> lock.leave(() -> done.add("by " + Thread.currentThread().getName())));
 
-    lock.unlock();
+    lock.run(() -> {
+      other.start();
+      await().until(() -> !other.isAlive());
+      assertThat(done).isEmpty();
+    });
 
     assertThat(done).containsExactly("by " + Thread.currentThread().getName());
   }
 
   @Test
   void whatIsLeftIsNeverDoneInTheMiddleOfSomethingElse() {
-    lock.lock();
-    lock.lock();
-    lock.leave(() -> done.add("left"));
-    lock.unlock();
-    done.add("outer");
-    lock.later(() -> done.add("later, held " + lock.isHeld()));
-    lock.unlock();
+    lock.run(() -> {
+      lock.run(() -> lock.leave(() -> done.add("left")));
+      done.add("outer");
+      lock.later(() -> done.add("later, held " + lock.isHeld()));
+    });
 
     assertThat(done).containsExactly("outer", "later, held false", "left");
   }
