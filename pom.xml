@@ -106,11 +106,14 @@
     <h2.version>2.5.252</h2.version>
     <hivemq-mqtt-client.version>1.4.1</hivemq-mqtt-client.version>
     <jazzer.version>0.30.0</jazzer.version>
+    <jedis.version>8.0.2</jedis.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <junit.version>6.1.3</junit.version>
+    <lettuce.version>7.8.0.RELEASE</lettuce.version>
     <lincheck.version>3.7</lincheck.version>
     <paho.version>1.2.5</paho.version>
     <reactive-streams.version>1.0.4</reactive-streams.version>
+    <spring-data-redis.version>4.2.0</spring-data-redis.version>
     <testng.version>7.11.0</testng.version>
 
     <!-- Checks -->
@@ -375,6 +378,21 @@
         <groupId>com.hivemq</groupId>
         <artifactId>hivemq-mqtt-client</artifactId>
         <version>${hivemq-mqtt-client.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>redis.clients</groupId>
+        <artifactId>jedis</artifactId>
+        <version>${jedis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lettuce</groupId>
+        <artifactId>lettuce-core</artifactId>
+        <version>${lettuce.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.springframework.data</groupId>
+        <artifactId>spring-data-redis</artifactId>
+        <version>${spring-data-redis.version}</version>
       </dependency>
       <dependency>
         <groupId>org.eclipse.paho</groupId>

@@ -52,6 +52,22 @@
       <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- Redis clients that others wrote. -->
+    <dependency>
+      <groupId>redis.clients</groupId>
+      <artifactId>jedis</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.lettuce</groupId>
+      <artifactId>lettuce-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.data</groupId>
+      <artifactId>spring-data-redis</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- MQTT clients that others wrote. -->
     <dependency>
       <groupId>com.hivemq</groupId>

@@ -1,7 +1,7 @@
 package io.blipmq.server;
 
 import static org.awaitility.Awaitility.await;
-import java.util.function.BooleanSupplier;
+
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
@@ -32,6 +32,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /**
  * A year of a broker in somebody's house, with a moved clock, a real journal and real MQTT clients.
@@ -51,7 +52,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class Household {
   private static final int MONTHS = 12;
   private static final int DAYS_A_MONTH = 30;
- private static final long SMALL_JOURNAL_BYTES = 4 << 20;
+  private static final long SMALL_JOURNAL_BYTES = 4 << 20;
 
   /** The size of a run. */
   enum Scale {
@@ -130,7 +131,8 @@ final class Household {
         for (int step = 0; step < scale.stepsADay; step++) {
           hub.receive(replies(broker));
           nanos.addAndGet(Duration.ofDays(1).toNanos() / scale.stepsADay);
-          broker.runTimers(); letTheJournalCatchUp(broker);
+          broker.runTimers();
+          letTheJournalCatchUp(broker);
           journalBytes = Math.max(journalBytes, broker.logStats().storedBytes());
           replayBytes = Math.max(replayBytes, broker.logStats().sinceCheckpointBytes());
         }

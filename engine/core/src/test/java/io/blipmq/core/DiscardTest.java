@@ -1,9 +1,10 @@
 package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.topic.Partition;
 import java.time.Duration;
-import io.blipmq.api.SubscribeOptions;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

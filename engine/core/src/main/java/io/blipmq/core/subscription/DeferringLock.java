@@ -54,7 +54,9 @@ final class DeferringLock {
     });
   }
 
-  /** Like {@link #run}, but never waits: if a thread holds the lock, that thread runs the action. */
+  /**
+   * Like {@link #run}, but never waits: if a thread holds the lock, that thread runs the action.
+   */
   void leave(Runnable action) {
     left.add(action);
     if (!lock.isHeldByCurrentThread()) {

@@ -117,7 +117,8 @@ final class SettlementRecorder implements MessageLog.AppendListener {
           // What these waited for has gone with its topic.
           next.forEach(listener -> subscription.lock.later(listener::recorded));
           next.clear();
-        } else if (why != null) { justFailed = true;
+        } else if (why != null) {
+          justFailed = true;
           written.forEach(cursor -> cursor.settled().wholeIsDue());
           changed.addAll(written);
         }

@@ -20,16 +20,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 // style: one lock over one state; its parts live in files of their own
 /**
  * A subscription: cursors over the partitions of its topics, shared by its consumers. Any thread.
  *
- * <p>Everything here is guarded by one lock; what calls out is put off with {@link DeferringLock#later} until it
- * is free. {@link Dispatcher} says which consumer is told of what, {@link SettlementRecorder} what
- * the journal is told.
+ * <p>Everything here is guarded by one lock; what calls out is put off with {@link
+ * DeferringLock#later} until it is free. {@link Dispatcher} says which consumer is told of what,
+ * {@link SettlementRecorder} what the journal is told.
  */
 public final class Subscription {
   /** What a cursor takes of the memory limit, beside what it has taken, in bytes. */
@@ -241,14 +240,16 @@ public final class Subscription {
   }
 
   int poll(ConsumerState consumer, DeliverySink sink, int max, boolean lingers) {
-    return lock.call(() -> { consumer.showRevoked(sink);
+    return lock.call(() -> {
+      consumer.showRevoked(sink);
       dispatcher.linger(lingers && consumers.size() == 1 && cursors.all().size() <= MOST_LINGERING);
       int taken = consumer.ended == null ? dispatcher.poll(consumer, sink, max) : 0;
       if (taken > 0) {
         services.tally().delivered(taken - deliveredAgain);
         deliveredAgain = 0;
       }
-      return taken; });
+      return taken;
+    });
   }
 
   void polled(boolean byRequests) {
