@@ -12,6 +12,7 @@ import io.blipmq.core.EmbeddedBroker;
 import io.blipmq.core.explain.Check;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
+import io.blipmq.server.config.BridgeEntry;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.config.WebhookEntry;
 import io.blipmq.server.metrics.ConnectorStats;
@@ -48,7 +49,8 @@ final class Connectors implements AutoCloseable, Check {
         connectors.webhooks.put(
             entry, Webhook.start(own, entry.topic(), entry.group(), entry.endpoint()));
       }
-      for (BridgeOptions options : config.bridges()) {
+      for (BridgeEntry entry : config.bridges()) {
+        BridgeOptions options = entry.options();
         label = "bridge " + options.name();
         connectors.bridges.put(options, Bridge.start(own, options));
       }
@@ -78,7 +80,9 @@ final class Connectors implements AutoCloseable, Check {
         stats.connected() ? Optional.empty() : Optional.of(stats.failure().orElse(CONNECTING)),
         stats.sent(),
         stats.received(),
-        stats.refused());
+        stats.refused(),
+        0,
+        0);
   }
 
   private static ConnectorStats stats(WebhookEntry entry, WebhookStats stats) {
@@ -91,7 +95,9 @@ final class Connectors implements AutoCloseable, Check {
         stats.failure(),
         stats.delivered(),
         0,
-        stats.failed());
+        stats.failed(),
+        0,
+        0);
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.blipmq.journal.RecoveryPolicy;
 import io.blipmq.journal.tool.Finding;
 import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;
+import io.blipmq.server.config.BridgeEntry;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.config.WebhookEntry;
 import java.io.IOException;
@@ -124,7 +125,8 @@ final class StartCheck {
 
   /** Makes the groups of the webhooks in a broker without a journal, which nobody can reach. */
   private void connectors() throws StartFailedException {
-    for (BridgeOptions bridge : config.connectors().bridges()) {
+    for (BridgeEntry entry : config.connectors().bridges()) {
+      BridgeOptions bridge = entry.options();
       files(
           "bridge " + bridge.name(),
           switch (bridge.remote()) {

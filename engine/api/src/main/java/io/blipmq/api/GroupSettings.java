@@ -13,15 +13,17 @@ import org.jspecify.annotations.Nullable;
  * {@code with…} methods return changed copies.
  *
  * <p>Passed to {@link Topics#alterGroup}, it changes the settings that it has and leaves the
- * others. Returned by {@link Topics#groupSettings}, it has all of them.
+ * others. Returned by {@link Topics#groupSettings}, it has all of them, but {@link
+ * #retryBackoffMax} only if the group has its own.
  */
 public final class GroupSettings {
   private static final String ACK_DEADLINE = "ack_deadline_ms";
   private static final String MAX_RETRIES = "max_retries";
   private static final String RETRY_BACKOFF = "retry_backoff_ms";
+  private static final String RETRY_BACKOFF_MAX = "retry_backoff_max_ms";
   private static final String MAX_LOST_WORKERS = "max_lost_workers";
   private static final List<String> NAMES =
-      List.of(ACK_DEADLINE, MAX_RETRIES, RETRY_BACKOFF, MAX_LOST_WORKERS);
+      List.of(ACK_DEADLINE, MAX_RETRIES, RETRY_BACKOFF, RETRY_BACKOFF_MAX, MAX_LOST_WORKERS);
 
   /** Stands for the broker's default. */
   private static final String DEFAULT = "";
@@ -96,6 +98,11 @@ public final class GroupSettings {
     return with(RETRY_BACKOFF, millis(backoff));
   }
 
+  /** Sets the longest wait between two attempts, in place of the broker's. */
+  public GroupSettings withRetryBackoffMax(Duration longest) {
+    return with(RETRY_BACKOFF_MAX, millis(longest));
+  }
+
   /**
    * Sets how many workers may die while they run one message alone before it becomes a dead letter.
    * With 0, lost workers are not counted.
@@ -147,6 +154,11 @@ public final class GroupSettings {
     return number(RETRY_BACKOFF).map(Duration::ofMillis);
   }
 
+  /** Returns the longest wait between two attempts, if it is set. */
+  public Optional<Duration> retryBackoffMax() {
+    return number(RETRY_BACKOFF_MAX).map(Duration::ofMillis);
+  }
+
   /** Returns the number of workers that one message may kill, if it is set. */
   public Optional<Integer> maxLostWorkers() {
     return number(MAX_LOST_WORKERS).map(Long::intValue);
@@ -160,8 +172,8 @@ public final class GroupSettings {
 
   /**
    * Returns the settings as decimal numbers under the names {@code ack_deadline_ms}, {@code
-   * max_retries}, {@code retry_backoff_ms} and {@code max_lost_workers}. An empty value stands for
-   * the broker's default.
+   * max_retries}, {@code retry_backoff_ms}, {@code retry_backoff_max_ms} and {@code
+   * max_lost_workers}. An empty value stands for the broker's default.
    */
   public Map<String, String> toMap() {
     return Collections.unmodifiableMap(values);

@@ -27,6 +27,7 @@ import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.core.table.Table;
+import io.blipmq.core.table.TableRetainer;
 import io.blipmq.core.table.Tables;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.timer.TimerThread;
@@ -114,8 +115,8 @@ public final class Broker implements AutoCloseable {
     this.dedup = new IdDeduplication(services, config.dedupWindow());
     ProducerDeduplication producers = new ProducerDeduplication(services);
     long share = Math.max(1, config.memoryLimitBytes() / 32);
-    Retention history =
-        new Retention(config.historyMessages(), Math.min(share, MOST_HISTORY_BYTES), Duration.ZERO);
+    long historyBytes = Math.min(share, MOST_HISTORY_BYTES);
+    this.tables = new Tables(services);
     this.topics =
         new TopicRegistry(
             this,
@@ -125,13 +126,13 @@ public final class Broker implements AutoCloseable {
                 producers,
                 dedup,
                 delayed,
-                history,
+                new Retention(config.historyMessages(), historyBytes, Duration.ZERO),
                 new Retention(config.maxDeadLetters(), log.isPresent() ? 0 : share, Duration.ZERO),
                 config.defaultTtl().toMillis(),
                 sizeLimit(),
+                new TableRetainer(tables.table(Tables.RETAINED)),
                 this::isShuttingDown,
                 name -> locked(() -> firstUse(name, mayCreate(name)))));
-    this.tables = new Tables(services);
     this.subscriptions =
         new SubscriptionRegistry(
             topics, services, state, this::sendDeadLetter, tables.table(AttemptStore.TABLE));

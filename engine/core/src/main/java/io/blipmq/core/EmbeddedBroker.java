@@ -3,18 +3,22 @@ package io.blipmq.core;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Schedules;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Topics;
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.core.subscription.Worker;
+import io.blipmq.core.table.Table;
+import java.util.NavigableMap;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link BlipMQ} that is a broker in this process. */
-public final class EmbeddedBroker implements BlipMQ {
+public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
   private final Broker broker;
   private final @Nullable Worker worker;
   private final OptionalInt port;
@@ -74,6 +78,16 @@ public final class EmbeddedBroker implements BlipMQ {
   @Override
   public BrokerStats stats() {
     return broker.stats();
+  }
+
+  @Override
+  public NavigableMap<String, Message> entries(String table) {
+    return broker.table(table).entries();
+  }
+
+  @Override
+  public void put(String table, String key, Message value) {
+    broker.table(table).put(key, value, Table.NOBODY);
   }
 
   @Override

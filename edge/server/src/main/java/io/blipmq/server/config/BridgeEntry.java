@@ -6,8 +6,8 @@ import io.blipmq.connectors.bridge.BridgeOptions;
 import io.blipmq.connectors.bridge.Remote;
 import java.util.Optional;
 
-/** Reads the bridges of the configuration. Stateless. */
-final class BridgeEntry {
+/** A bridge of the configuration. */
+public record BridgeEntry(BridgeOptions options) {
   static final String EXPECTED =
       "[[connectors.bridge]] tables with name, url, out, in and more, or a list of texts as"
           + " \"name=shop;url=blip://cloud.example:7878;out=sales/#;in=prices/#\"";
@@ -15,16 +15,15 @@ final class BridgeEntry {
   private static final int MQTT_PORT = 1_883;
   private static final int MQTTS_PORT = 8_883;
 
-  private BridgeEntry() {}
-
-  static BridgeOptions of(EntryFields fields) {
+  static BridgeEntry of(EntryFields fields) {
     String name = fields.name();
     String url = fields.requiredText("url");
     Remote remote =
         url.startsWith("mqtt://") || url.startsWith("mqtts://")
             ? mqtt(url, fields)
             : blip(url, fields);
-    return new BridgeOptions(name, remote, fields.patterns("out"), fields.patterns("in"));
+    return new BridgeEntry(
+        new BridgeOptions(name, remote, fields.patterns("out"), fields.patterns("in")));
   }
 
   private static Remote blip(String url, EntryFields fields) {

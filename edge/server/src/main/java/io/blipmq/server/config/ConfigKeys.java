@@ -19,7 +19,6 @@ import static io.blipmq.server.config.KeyType.truth;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.OverflowPolicy;
-import io.blipmq.connectors.bridge.BridgeOptions;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.journal.JournalConfig;
@@ -597,7 +596,7 @@ final class ConfigKeys {
           "HTTP servers that get messages; see [Webhooks](connectors.md#webhooks).",
           "connectors.webhook");
 
-  static final ConfigKey<List<BridgeOptions>> CONNECTORS_BRIDGES =
+  static final ConfigKey<List<BridgeEntry>> CONNECTORS_BRIDGES =
       key(
           "connectors.bridges",
           EntryFields.list(BridgeEntry.EXPECTED, BridgeEntry::of),

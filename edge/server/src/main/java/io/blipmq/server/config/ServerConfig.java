@@ -1,7 +1,6 @@
 package io.blipmq.server.config;
 
 import io.blipmq.cluster.ClusterConfig;
-import io.blipmq.connectors.bridge.BridgeOptions;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.journal.JournalConfig;
@@ -61,7 +60,7 @@ public record ServerConfig(
   public record Console(boolean enabled, boolean readOnly, boolean payloads) {}
 
   /** What moves messages to other systems. */
-  public record Connectors(List<WebhookEntry> webhooks, List<BridgeOptions> bridges) {}
+  public record Connectors(List<WebhookEntry> webhooks, List<BridgeEntry> bridges) {}
 
   /**
    * The log.

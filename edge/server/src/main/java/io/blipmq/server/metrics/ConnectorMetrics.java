@@ -21,6 +21,12 @@ record ConnectorMetrics(Exposition out, List<ConnectorStats> connectors) {
         COUNTER,
         "Failed requests of a webhook; messages that a bridge gave up on.",
         ConnectorStats::failed);
+    family(
+        "sessions_lost_total",
+        COUNTER,
+        "Times that an MQTT broker no longer had a bridge's session.",
+        ConnectorStats::sessionsLost);
+    family("warnings", GAUGE, "Problems of a bridge that explain names.", ConnectorStats::warnings);
   }
 
   private void family(

@@ -12,6 +12,8 @@ import java.util.Optional;
  * @param topics the patterns that this group reads
  * @param failure why it does not work now; empty if it does
  * @param failed requests that a webhook's server did not accept; messages that a bridge gave up on
+ * @param sessionsLost how often an MQTT broker no longer had a bridge's session
+ * @param warnings how many problems a bridge has although it is connected
  */
 public record ConnectorStats(
     String kind,
@@ -22,7 +24,9 @@ public record ConnectorStats(
     Optional<String> failure,
     long sent,
     long received,
-    long failed) {
+    long failed,
+    long sessionsLost,
+    int warnings) {
   /** Unique among all connectors. */
   public String id() {
     return kind + "/" + name;

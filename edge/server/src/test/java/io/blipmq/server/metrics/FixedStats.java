@@ -106,7 +106,9 @@ final class FixedStats {
                 Optional.empty(),
                 51,
                 52,
-                53)),
+                53,
+                54,
+                55)),
         List.of(new AbsentSession("tablet", 4_096, 3, Duration.ofDays(1))));
   }
 

@@ -128,8 +128,7 @@ public final class Subscription {
   /** Returns its own settings, and the broker's defaults for the rest. */
   public GroupSettings settingsInForce() {
     SubscriptionSettings now = settings;
-    return GroupSettings.unchanged()
-        .withAckDeadline(now.ackDeadline())
+    return own.withAckDeadline(now.ackDeadline())
         .withMaxRetries(now.maxRetries())
         .withRetryBackoff(now.retryBackoff())
         .withMaxLostWorkers(now.maxLostWorkers());

@@ -82,7 +82,7 @@ public record SubscriptionSettings(
         own.ackDeadline().orElse(ackDeadline),
         own.maxRetries().orElse(maxRetries),
         own.retryBackoff().orElse(retryBackoff),
-        retryBackoffMax,
+        own.retryBackoffMax().orElse(retryBackoffMax),
         deadLetters,
         own.maxLostWorkers().orElse(maxLostWorkers),
         newGroupsAtLatest);

@@ -1,5 +1,6 @@
 package io.blipmq.core.table;
 
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.EngineServices;
 import java.util.ArrayList;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** The tables of a broker by name. Any thread. */
 public final class Tables {
   /** The table of retained messages, by topic. A topic that has one does not go by itself. */
-  public static final String RETAINED = "mqtt/retained";
+  public static final String RETAINED = BrokerTables.RETAINED;
 
   private final EngineServices services;
   private final Map<String, Table> tables = new ConcurrentHashMap<>();

@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
@@ -21,6 +22,22 @@ final class Admission {
       }
     }
     return false;
+  }
+
+  /** Retains the message of an admitted publication, and publishes it. */
+  static void retain(
+      TopicRules rules, Partition partition, Publication publication, PublishListener listener) {
+    BrokerTopic topic = partition.topic();
+    Publication marked;
+    PublishListener undoing;
+    try {
+      marked = publication.retained();
+      undoing = rules.retainer().retain(topic.name(), marked.messages().getFirst(), listener);
+    } catch (BlipException e) {
+      listener.refused(e.code(), String.valueOf(e.getMessage()));
+      return;
+    }
+    topic.deduplicate(partition, marked, undoing);
   }
 
   /** Returns the listener to go on with; null if the publication is refused, or was sent before. */

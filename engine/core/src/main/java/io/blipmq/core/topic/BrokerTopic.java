@@ -185,6 +185,7 @@ public final class BrokerTopic implements TopicEntry {
         && !message.isDelayed()
         && message.headers().getOrNull(Message.DEDUP_ID) == null
         && !Publication.isRestricted(message)
+        && !Publication.asksToRetain(message)
         && rules.sizeLimit().allows(message)
         && !rules.shuttingDown().getAsBoolean();
   }
@@ -197,12 +198,14 @@ public final class BrokerTopic implements TopicEntry {
       return;
     }
     PublishListener admitted = Admission.admit(rules, open, listener);
-    if (admitted != null) {
+    if (admitted != null && open.asksToRetain()) {
+      Admission.retain(rules, partition, open, admitted);
+    } else if (admitted != null) {
       deduplicate(partition, open, admitted);
     }
   }
 
-  private void deduplicate(Partition partition, Publication publication, PublishListener listener) {
+  void deduplicate(Partition partition, Publication publication, PublishListener listener) {
     if (!rules.dedup().appliesTo(this, publication)) {
       store(partition, publication, listener);
     } else if (origin == TopicOrigin.DECLARED

@@ -1,9 +1,11 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Routing;
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.core.port.LogRecord;
 import java.util.List;
 
@@ -92,6 +94,34 @@ public record Publication(
 
   static boolean isRestricted(Message message) {
     return message.headers().size() > 0 && message.headers().getOrNull(ONLY_FOR) != null;
+  }
+
+  boolean asksToRetain() {
+    for (int i = 0; i < messages.size(); i++) {
+      if (asksToRetain(messages.get(i))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  static boolean asksToRetain(Message message) {
+    return message.headers().size() > 0 && message.headers().getOrNull(BrokerTables.RETAIN) != null;
+  }
+
+  /** Replaces the request to retain by MQTT's mark, so that a copy is not retained again. */
+  Publication retained() {
+    if (messages.size() > 1) {
+      throw new BlipException.InvalidRequest(
+          "a batch has a message with " + BrokerTables.RETAIN + "; publish that one by itself");
+    }
+    Message message = messages.getFirst();
+    Message marked =
+        message.toBuilder()
+            .headers(message.headers().without(BrokerTables.RETAIN))
+            .header(BrokerTables.WAS_RETAINED, "1")
+            .build();
+    return new Publication(List.of(marked), atLeast, deadlineNanos, producer, sequence, routing);
   }
 
   private static Message unrestricted(Message message) {

@@ -23,5 +23,6 @@ public record TopicRules(
     Retention deadLetters,
     long defaultTtlMillis,
     SizeLimit sizeLimit,
+    Retainer retainer,
     BooleanSupplier shuttingDown,
     Function<String, BrokerTopic> successor) {}

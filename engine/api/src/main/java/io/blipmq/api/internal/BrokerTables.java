@@ -1,0 +1,28 @@
+package io.blipmq.api.internal;
+
+import java.util.NavigableMap;
+
+/**
+ * Implemented by a broker in this process, so that connectors can use its tables. Thread-safe.
+ *
+ * @param <M> the API's message, which this package must not import
+ */
+public interface BrokerTables<M> {
+  /** The table of MQTT's retained messages, by topic. Only the broker writes to it. */
+  String RETAINED = "mqtt/retained";
+
+  /** The table in which bridges note what they must know after a restart. */
+  String BRIDGES = "connectors/bridges";
+
+  /** The header that asks the broker to retain a message. It becomes {@link #WAS_RETAINED}. */
+  String RETAIN = "blip-retain";
+
+  /** The header of a message that was published with MQTT's retain flag. */
+  String WAS_RETAINED = "mqtt-retain";
+
+  /** Returns a live, read-only view of a table. */
+  NavigableMap<String, M> entries(String table);
+
+  /** Sets an entry, without waiting for the journal. */
+  void put(String table, String key, M value);
+}
