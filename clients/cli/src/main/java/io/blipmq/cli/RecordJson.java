@@ -127,6 +127,11 @@ final class RecordJson {
           line.name("table").value(put.table()).name("key").value(put.key());
       case LogRecord.TableRemoved removed ->
           line.name("table").value(removed.table()).name("key").value(removed.key());
+      case LogRecord.Stamped stamped -> {
+        place(stamped.topic(), stamped.partition(), names);
+        line.name("from_offset").value(stamped.fromOffset());
+        line.name("last_stamp_ms").value(stamped.lastMillis());
+      }
       case LogRecord.DedupIds known -> line.name("count").value(known.ids().size() / 3);
       case LogRecord.ProducerState state -> {
         line.name("producer").value(state.producer());

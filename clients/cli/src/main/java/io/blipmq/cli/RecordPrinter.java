@@ -71,6 +71,7 @@ final class RecordPrinter {
           LogRecord.History _,
           LogRecord.TablePut _,
           LogRecord.TableRemoved _,
+          LogRecord.Stamped _,
           LogRecord.DedupIds _,
           LogRecord.ProducerState _ ->
           List.of();

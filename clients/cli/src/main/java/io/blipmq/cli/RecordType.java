@@ -30,6 +30,7 @@ enum RecordType {
   APPLIED,
   DEDUP_IDS,
   SUBSCRIPTION_ALTERED,
+  STAMPED,
   /** Damage was here, and was set aside. */
   GAP,
   /** The log was synced. */
@@ -71,6 +72,7 @@ enum RecordType {
       case LogRecord.SubscriptionAltered _ -> SUBSCRIPTION_ALTERED;
       case LogRecord.DelayCancelled _ -> DELAY_CANCELLED;
       case LogRecord.Applied _ -> APPLIED;
+      case LogRecord.Stamped _ -> STAMPED;
       case LogRecord.DedupIds _ -> DEDUP_IDS;
     };
   }

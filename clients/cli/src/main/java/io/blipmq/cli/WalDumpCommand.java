@@ -102,6 +102,7 @@ final class WalDumpCommand implements Callable<Integer> {
           case LogRecord.TopicPurged purged -> OptionalInt.of(purged.topic());
           case LogRecord.PartitionState state -> OptionalInt.of(state.topic());
           case LogRecord.History history -> OptionalInt.of(history.topic());
+          case LogRecord.Stamped stamped -> OptionalInt.of(stamped.topic());
           case LogRecord.SubscriptionOpened _,
               LogRecord.SubscriptionPaused _,
               LogRecord.SubscriptionAltered _,

@@ -121,6 +121,10 @@ final class Recovery implements MessageLog.Reader {
           topics
               .partition(state.topic(), state.partition())
               .ifPresent(partition -> partition.recover(state));
+      case LogRecord.Stamped state ->
+          topics
+              .partition(state.topic(), state.partition())
+              .ifPresent(partition -> partition.recover(state));
       case LogRecord.ProducerState state -> producers.recover(state);
       case LogRecord.DedupIds ids -> dedup.recover(ids);
     }

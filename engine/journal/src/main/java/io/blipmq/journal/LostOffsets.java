@@ -96,6 +96,7 @@ public final class LostOffsets {
       case LogRecord.TablePut ignored -> {}
       case LogRecord.TableRemoved ignored -> {}
       case LogRecord.ProducerState ignored -> {}
+      case LogRecord.Stamped ignored -> {}
       case LogRecord.DedupIds ignored -> {}
     }
   }

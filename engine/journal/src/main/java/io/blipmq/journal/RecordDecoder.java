@@ -130,6 +130,9 @@ final class RecordDecoder {
       case RecordDescriptor.HISTORY ->
           new LogRecord.History(
               payload.getInt(), payload.getInt(), payload.getLong(), numbers(payload));
+      case RecordDescriptor.STAMPED ->
+          new LogRecord.Stamped(
+              payload.getInt(), payload.getInt(), payload.getLong(), payload.getLong());
       case RecordDescriptor.DEDUP_IDS -> new LogRecord.DedupIds(numbers(payload));
       default -> throw new NewerRecordException(type, version);
     };

@@ -69,9 +69,10 @@ final class RecordDescriptor {
   static final byte APPLIED = 29;
   static final byte DEDUP_IDS = 30;
   static final byte SUBSCRIPTION_ALTERED = 31;
+  static final byte STAMPED = 32;
 
   /** The largest number of a type. */
-  static final byte NEWEST_TYPE = SUBSCRIPTION_ALTERED;
+  static final byte NEWEST_TYPE = STAMPED;
 
   /** The newest version that any type's body has. */
   static final byte NEWEST_BODY = 4;

@@ -68,6 +68,7 @@ final class RecordEncoder {
           case LogRecord.History history ->
               2 * Integer.BYTES + Long.BYTES + listBytes(history.read());
           case LogRecord.ProducerState state -> 2 * Long.BYTES + listBytes(state.stored());
+          case LogRecord.Stamped ignored -> 2 * Integer.BYTES + 2 * Long.BYTES;
           case LogRecord.DedupIds known -> listBytes(known.ids());
         };
   }
@@ -170,6 +171,12 @@ final class RecordEncoder {
             .putLong(history.first());
         encode(history.read(), target);
       }
+      case LogRecord.Stamped stamped ->
+          begin(RecordDescriptor.STAMPED, target)
+              .putInt(stamped.topic())
+              .putInt(stamped.partition())
+              .putLong(stamped.fromOffset())
+              .putLong(stamped.lastMillis());
       case LogRecord.DedupIds known ->
           encode(known.ids(), begin(RecordDescriptor.DEDUP_IDS, target));
       case LogRecord.ProducerState state -> {

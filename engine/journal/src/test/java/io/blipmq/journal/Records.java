@@ -29,7 +29,7 @@ final class Records {
 
   /** Any record. */
   static LogRecord random(RandomGenerator random) {
-    return switch (random.nextInt(24)) {
+    return switch (random.nextInt(25)) {
       case 0 -> delay(random);
       case 1 ->
           new LogRecord.Release(
@@ -85,6 +85,9 @@ final class Records {
       case 19 -> new LogRecord.DelayCancelled(random.nextLong());
       case 20 -> new LogRecord.Applied(random.nextLong(), random.nextLong(), random.nextInt());
       case 21 -> new LogRecord.DedupIds(numbers(random));
+      case 22 ->
+          new LogRecord.Stamped(
+              random.nextInt(), random.nextInt(), random.nextLong(), random.nextLong());
       default -> publish(random);
     };
   }

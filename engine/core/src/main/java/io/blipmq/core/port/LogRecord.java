@@ -211,6 +211,15 @@ public sealed interface LogRecord {
       implements LogRecord {}
 
   /**
+   * A partition stamps its messages with creation times that never go back: when it begins to, and
+   * in a checkpoint.
+   *
+   * @param fromOffset the first stamped offset
+   * @param lastMillis the latest stamp so far, in milliseconds since 1970; 0 for none
+   */
+  record Stamped(int topic, int partition, long fromOffset, long lastMillis) implements LogRecord {}
+
+  /**
    * What a partition without a retention of its own keeps for groups that come later: when some of
    * it has left, and in a checkpoint.
    *

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
+// style: the one handle of a topic, for publishers, administration and recovery
 /**
  * A topic: its partitions, its options, and the way in for publishers. Any thread. A handle may be
  * kept; once somebody has deleted the topic, publishing to it is refused with topic not found. If
@@ -376,9 +377,31 @@ public final class BrokerTopic implements TopicEntry {
               + changed.partitions());
     }
     options = changed;
-    origin = TopicOrigin.DECLARED;
+    declare();
     defaultTtlMillis = ttlMillis(changed);
     partitions.forEach(Partition::retentionChanged);
+  }
+
+  /**
+   * From now on, each partition replaces the creation time of a message by the later of now and its
+   * previous stamp, so that times never go back; see {@link Partition#stampedFrom}. The topic then
+   * stays until it is deleted. Does not wait for the log; calling it again is cheap.
+   *
+   * @return this topic, or the next one of its name if this one has gone by itself
+   */
+  public BrokerTopic stampMessages() {
+    for (Partition partition : partitions) {
+      if (partition.stamps() == null && !partition.startStamping()) {
+        return rules.successor().apply(name).stampMessages();
+      }
+    }
+    declare();
+    return this;
+  }
+
+  /** Keeps it from going by itself. */
+  void declare() {
+    origin = TopicOrigin.DECLARED;
   }
 
   /**

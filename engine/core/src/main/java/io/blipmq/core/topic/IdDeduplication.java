@@ -196,6 +196,11 @@ public final class IdDeduplication {
     }
 
     @Override
+    public void stamped(long millis) {
+      listener.stamped(millis);
+    }
+
+    @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
       remember(ids, sinceMillis);
       listener.confirmed(partition, firstOffset, count, durability);

@@ -60,6 +60,9 @@ public final class Partition {
   /** Null while no follower merges this partition with others. */
   private @Nullable OrderedReaders orderedReaders;
 
+  /** Null unless it stamps its messages. Set under the lock. */
+  private volatile @Nullable Stamps stamps;
+
   /** The largest {@code chain.next()} that the log was told. */
   private long checkpointed;
 
@@ -210,6 +213,38 @@ public final class Partition {
   /** A follower that publishers may wait for has moved on. */
   public void roomMade() {
     partitionAppender.roomMade();
+  }
+
+  // ---- stamps
+
+  @Nullable Stamps stamps() {
+    return stamps;
+  }
+
+  /** The offset from which on messages are stamped; {@link Long#MAX_VALUE} if none are. */
+  public long stampedFrom() {
+    Stamps clock = stamps;
+    return clock == null ? Long.MAX_VALUE : clock.from();
+  }
+
+  /**
+   * The latest stamp in milliseconds since 1970, or 0. Its message may be gone, not visible yet, or
+   * refused by the log.
+   */
+  public long lastStampMillis() {
+    Stamps clock = stamps;
+    return clock == null ? 0 : clock.lastMillis();
+  }
+
+  /** Stamps messages from now on; returns false if its topic has gone by itself. */
+  boolean startStamping() {
+    return unlessClosed(() -> {
+      if (stamps == null && !deleted) {
+        Stamps started = new Stamps(this, chain.next());
+        started.record();
+        stamps = started;
+      }
+    });
   }
 
   // ---- followers
@@ -733,6 +768,9 @@ public final class Partition {
                 chain.bytes(),
                 history.allLandmarks(chain.next())));
         checkpointRead(log);
+        if (stamps != null) {
+          log.accept(stamps.state());
+        }
       }
     } finally {
       lock.unlock();
@@ -785,7 +823,7 @@ public final class Partition {
   }
 
   private boolean isBusy() {
-    return visible < chain.next() || partitionAppender.publishersWait() || topic.isHeld();
+    return visible < chain.next() || partitionAppender.publishersWait() || topic.isHeld() || stamps != null;
   }
 
   /** Its compact form, if the log has all that matters of it. */
@@ -893,6 +931,9 @@ public final class Partition {
         chain.put(message, topic.recoveredDeadlineNanos(message), arrival);
         engineServices.budget().take(message.memoryBytes());
       }
+      if (stamps != null && !messages.isEmpty()) {
+        stamps.recover(messages.getLast().createdMillis());
+      }
       chain.counted(messages.size(), false);
       visible = chain.next();
     } finally {
@@ -929,6 +970,14 @@ public final class Partition {
     } finally {
       lock.unlock();
     }
+  }
+
+  /** Takes over that it stamps its messages. */
+  public void recover(LogRecord.Stamped state) {
+    Stamps clock = stamps == null ? new Stamps(this, state.fromOffset()) : stamps;
+    clock.recover(state);
+    stamps = clock;
+    topic.declare();
   }
 
   /** Takes over that everything before an offset was purged. */

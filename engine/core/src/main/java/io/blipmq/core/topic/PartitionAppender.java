@@ -17,6 +17,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantLock;
 
+// style: one state machine, from admission to the journal's answer
 /**
  * Where messages come into a partition. Any thread; whoever publishes holds the partition's lock
  * for as long as it takes to store references.
@@ -74,7 +75,9 @@ final class PartitionAppender {
     this.backpressure = backpressure;
   }
 
-  void publish(Publication publication, PublishListener listener) {
+  void publish(Publication publication, PublishListener publisher) {
+    PublishListener listener =
+        partition.stamps() == null ? publisher : new Stamps.Reporting(publisher);
     long cost = publication.memoryBytes();
     if (!services.takeMemory(cost)) {
       listener.refused(
@@ -161,9 +164,13 @@ final class PartitionAppender {
    */
   private long store(
       Publication publication, long delayed, PublishListener listener, long waitedNanos) {
-    List<Message> messages = publication.messages();
-    boolean journal = services.journaled() && messages.get(0).qos() == QoS.AT_LEAST_ONCE;
     long first = chain.next();
+    Stamps stamps = partition.stamps();
+    List<Message> messages = publication.messages();
+    if (stamps != null) {
+      messages = stamps.stamp(first, messages, listener);
+    }
+    boolean journal = services.journaled() && messages.get(0).qos() == QoS.AT_LEAST_ONCE;
     long arrival = partition.arrive();
     for (int i = 0; i < messages.size(); i++) {
       Message message = messages.get(i);
@@ -189,7 +196,12 @@ final class PartitionAppender {
             : new LogRecord.Release(topic.id(), partition.index(), first, delayed, messages.get(0));
     PendingAppend append = new PendingAppend(first, arrival, publication, listener);
     pending.add(append);
-    services.log().orElseThrow().append(record, publication.atLeast(), append);
+    BlipException unrecorded = stamps == null ? null : stamps.refusal();
+    if (unrecorded == null) {
+      services.log().orElseThrow().append(record, publication.atLeast(), append);
+    } else {
+      append.failed(unrecorded);
+    }
     return PENDING;
   }
 
@@ -268,6 +280,11 @@ final class PartitionAppender {
     finish(outcome, publication, listener, message.memoryBytes());
   }
 
+  /** Whether messages can be stored as they are. */
+  private boolean isPlain() {
+    return !partition.isDeleted() && partition.stamps() == null;
+  }
+
   private boolean isThere(int messages) {
     return waiting.isEmpty() && backpressure.isThere(messages);
   }
@@ -295,7 +312,7 @@ final class PartitionAppender {
     long offset;
     lock.lock();
     try {
-      if (partition.isDeleted() || mustWait(1, message.memoryBytes())) {
+      if (!isPlain() || mustWait(1, message.memoryBytes())) {
         return WAITING;
       }
       offset = chain.next();
@@ -312,7 +329,7 @@ final class PartitionAppender {
   boolean appendAtOnce(List<Message> messages, long cost) {
     lock.lock();
     try {
-      if (partition.isDeleted() || mustWait(messages.size(), cost)) {
+      if (!isPlain() || mustWait(messages.size(), cost)) {
         return false;
       }
       long arrival = partition.arrive();

@@ -214,6 +214,11 @@ public final class ProducerDeduplication {
   private record Noting(Producer producer, long sequence, PublishListener listener)
       implements PublishListener {
     @Override
+    public void stamped(long millis) {
+      listener.stamped(millis);
+    }
+
+    @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
       listener.confirmed(partition, firstOffset, count, durability);
       producer.confirmed(sequence, durability);

@@ -4,7 +4,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 
 /**
- * Learns how a publication ended. Exactly one method is called, once, by any thread (perhaps before
+ * Learns how a publication ended. Exactly one of confirmed and refused is called, once, by any thread (perhaps before
  * {@code publish} returns); it must not block.
  */
 public interface PublishListener {
@@ -14,6 +14,15 @@ public interface PublishListener {
    * @param firstOffset of the first message, or {@link io.blipmq.api.Confirmation#UNKNOWN_OFFSET}
    */
   void confirmed(int partition, long firstOffset, int count, Durability durability);
+
+  /**
+   * Called just before {@link #confirmed}, by the same thread, if the topic {@linkplain
+   * BrokerTopic#stampMessages stamps} its messages. Not called for a duplicate, a delayed message
+   * or a batch that was cut into parts. A listener that wraps another one passes it on.
+   *
+   * @param millis the creation time that all messages of the publication got
+   */
+  default void stamped(long millis) {}
 
   /** Not accepted; the text says what to do. */
   void refused(ErrorCode code, String message);

@@ -50,6 +50,7 @@ final class Export implements ScanVisitor {
       case LogRecord.TablePut ignored -> true;
       case LogRecord.TableRemoved ignored -> true;
       case LogRecord.ProducerState ignored -> true;
+      case LogRecord.Stamped ignored -> true;
       case LogRecord.DedupIds ignored -> true;
     };
   }

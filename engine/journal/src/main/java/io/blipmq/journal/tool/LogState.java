@@ -78,6 +78,7 @@ final class LogState {
       case LogRecord.TablePut ignored -> {}
       case LogRecord.TableRemoved ignored -> {}
       case LogRecord.ProducerState ignored -> {}
+      case LogRecord.Stamped ignored -> {}
       case LogRecord.DedupIds ignored -> {}
     }
   }

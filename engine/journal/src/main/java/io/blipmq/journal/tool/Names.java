@@ -68,6 +68,9 @@ public final class Names {
       case LogRecord.History history ->
           "what is kept of topic %s, partition %d: from offset %d on"
               .formatted(topic(history.topic()), history.partition(), history.first());
+      case LogRecord.Stamped stamped ->
+          "the stamps of topic %s, partition %d: from offset %d on"
+              .formatted(topic(stamped.topic()), stamped.partition(), stamped.fromOffset());
       case LogRecord.DedupIds known -> known.ids().size() / 3 + " deduplication ids";
       case LogRecord.ProducerState state ->
           "the state of producer %d, in a checkpoint".formatted(state.producer());

@@ -1,0 +1,114 @@
+package io.blipmq.core.topic;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.api.ErrorCode;
+import io.blipmq.api.Message;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The clock of a partition that stamps its messages: from an offset on, the creation time of each
+ * message is the later of now and the previous stamp. Changed under the partition's lock; any
+ * thread may read it.
+ *
+ * <p>The log has the first stamped offset before it has a stamped message: the record is appended
+ * under the same lock, and again before the next message if the log refused it. A start reads the
+ * last stamp from a checkpoint and from the messages after it.
+ */
+final class Stamps implements MessageLog.AppendListener {
+  private final Partition partition;
+  private volatile long from;
+  private volatile long lastMillis;
+
+  /** Why the log lacks the record; null if it has it, or has not answered yet. */
+  private volatile @Nullable BlipException refusal;
+
+  Stamps(Partition partition, long from) {
+    this.partition = partition;
+    this.from = from;
+  }
+
+  long from() {
+    return from;
+  }
+
+  long lastMillis() {
+    return lastMillis;
+  }
+
+  /** Returns why the log cannot take a stamped message now, or null. */
+  @Nullable BlipException refusal() {
+    return refusal;
+  }
+
+  LogRecord.Stamped state() {
+    return new LogRecord.Stamped(partition.topic().id(), partition.index(), from, lastMillis);
+  }
+
+  /** Appends the state to the log, if there is one. */
+  void record() {
+    refusal = null;
+    partition.services().log().ifPresent(log -> log.append(state(), Durability.MEMORY, this));
+  }
+
+  /** Returns stamped copies of messages that are stored from an offset on. */
+  List<Message> stamp(long offset, List<Message> messages, PublishListener listener) {
+    // Offsets are used again if their messages were refused, or were of QoS 0 before a restart.
+    if (offset < from || refusal != null) {
+      from = Math.min(from, offset);
+      record();
+    }
+    long millis = Math.max(partition.services().millis(), Math.max(lastMillis, 1));
+    lastMillis = millis;
+    if (listener instanceof Reporting reporting) {
+      reporting.millis = millis;
+    }
+    List<Message> stamped = new ArrayList<>(messages.size());
+    for (Message message : messages) {
+      stamped.add(message.toBuilder().createdMillis(millis).build());
+    }
+    return stamped;
+  }
+
+  void recover(LogRecord.Stamped state) {
+    from = state.fromOffset();
+    recover(state.lastMillis());
+  }
+
+  void recover(long stampMillis) {
+    lastMillis = Math.max(lastMillis, stampMillis);
+  }
+
+  @Override
+  public void appended(Durability durability) {}
+
+  @Override
+  public void failed(BlipException reason) {
+    refusal = reason;
+  }
+
+  /** Keeps the stamp of a publication until its publisher may be told, outside the lock. */
+  static final class Reporting implements PublishListener {
+    private final PublishListener listener;
+    private volatile long millis;
+
+    Reporting(PublishListener listener) {
+      this.listener = listener;
+    }
+
+    @Override
+    public void confirmed(int partition, long firstOffset, int count, Durability durability) {
+      listener.stamped(millis);
+      listener.confirmed(partition, firstOffset, count, durability);
+    }
+
+    @Override
+    public void refused(ErrorCode code, String message) {
+      listener.refused(code, message);
+    }
+  }
+}
