@@ -9,6 +9,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.topic.AppendWatch;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
@@ -16,6 +17,7 @@ import io.blipmq.core.topic.PublishListener;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Topics that stamp their messages with times that never go back. */
@@ -183,6 +185,32 @@ class StampsTest {
     reopen(log.crash(0));
 
     assertThat(partition().stampedFrom()).isEqualTo(offset);
+  }
+
+  @Test
+  void aWatchIsWokenByAnAppendAndByTheDeletion() {
+    var wakes = new AtomicInteger();
+    var watch = new AppendWatch(wakes::incrementAndGet);
+    assertThat(stamp().await(watch, 0)).isFalse();
+    engine.publish("t", "x");
+    engine.publish("t", "y");
+    assertThat(wakes).hasValue(1);
+    assertThat(partition().await(watch, 2)).isFalse();
+    partition().topic().delete();
+    assertThat(wakes).hasValue(2);
+  }
+
+  @Test
+  void onlyWhatNobodyHasReadCountsAsDroppedAndOnlyOnce() {
+    Partition partition = stamp();
+    for (int i = 0; i < 10; i++) {
+      engine.publish("t", "x");
+    }
+    partition.markRead(1, 4);
+    partition.dropUnread(8);
+    partition.dropUnread(8);
+
+    assertThat(partition.topic().tally().drops().unread()).isEqualTo(5);
   }
 
   @Test

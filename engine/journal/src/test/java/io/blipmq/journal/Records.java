@@ -28,6 +28,7 @@ final class Records {
   }
 
   /** Any record. */
+  // style: one case for each type of record
   static LogRecord random(RandomGenerator random) {
     return switch (random.nextInt(25)) {
       case 0 -> delay(random);

@@ -618,6 +618,31 @@ public final class Partition {
     }
   }
 
+  /** Notes that somebody who is no follower has read from an offset to before another. */
+  public void markRead(long from, long to) {
+    lock.lock();
+    try {
+      readMarks.add(from, to);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Counts as dropped what nobody has read before an offset; call it before purging that. */
+  public void dropUnread(long before) {
+    long unread;
+    lock.lock();
+    try {
+      long end = Math.min(before, visible);
+      followers.forEach(readMarks::add);
+      unread = readMarks.missing(Math.min(Math.max(purged, first()), end), end, List.of());
+      readMarks.add(0, end);
+    } finally {
+      lock.unlock();
+    }
+    countUnread(unread);
+  }
+
   /** Lets the log's history go that is older than an age; a step of it at a time. */
   void evictOlderThan(long ageMillis) {
     long before;
@@ -823,7 +848,10 @@ public final class Partition {
   }
 
   private boolean isBusy() {
-    return visible < chain.next() || partitionAppender.publishersWait() || topic.isHeld() || stamps != null;
+    return visible < chain.next()
+        || partitionAppender.publishersWait()
+        || topic.isHeld()
+        || stamps != null;
   }
 
   /** Its compact form, if the log has all that matters of it. */
@@ -902,7 +930,9 @@ public final class Partition {
     } finally {
       lock.unlock();
     }
+    all.forEach(partitionReader -> partitionReader.gone = true);
     all.forEach(PartitionReader::topicDeleted);
+    waitingReaders.wakeAll();
     roomMade();
   }
 

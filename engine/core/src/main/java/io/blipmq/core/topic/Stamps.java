@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * last stamp from a checkpoint and from the messages after it.
  */
 final class Stamps implements MessageLog.AppendListener {
+  /** Readers can use the times before this one for messages without a stamp. */
+  private static final long FIRST_MILLIS = 2;
+
   private final Partition partition;
   private volatile long from;
   private volatile long lastMillis;
@@ -62,7 +65,7 @@ final class Stamps implements MessageLog.AppendListener {
       from = Math.min(from, offset);
       record();
     }
-    long millis = Math.max(partition.services().millis(), Math.max(lastMillis, 1));
+    long millis = Math.max(partition.services().millis(), Math.max(lastMillis, FIRST_MILLIS));
     lastMillis = millis;
     if (listener instanceof Reporting reporting) {
       reporting.millis = millis;
