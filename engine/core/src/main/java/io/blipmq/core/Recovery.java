@@ -84,7 +84,7 @@ final class Recovery implements MessageLog.Reader {
       case LogRecord.Settle settle -> settle(settle);
       case LogRecord.TopicCreated created -> create(created);
       case LogRecord.TopicAltered altered ->
-          topics.byId(altered.topic()).ifPresent(topic -> topic.alter(altered.options()));
+          topics.byId(altered.topic()).ifPresent(topic -> topic.recover(altered));
       case LogRecord.TopicDeleted deleted -> delete(deleted);
       case LogRecord.TopicPurged purged ->
           topics.byId(purged.topic()).ifPresent(topic -> topic.recover(purged));

@@ -423,6 +423,11 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   /** Takes over what the log says. */
+  public void recover(LogRecord.TopicAltered record) {
+    alter(record.options());
+  }
+
+  /** Takes over what the log says. */
   public void recover(LogRecord.TopicPurged record) {
     for (int i = 0; i < Math.min(partitions.size(), record.before().size()); i++) {
       partitions.get(i).recoverPurge(record.before().get(i));
