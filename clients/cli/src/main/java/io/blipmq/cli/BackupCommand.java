@@ -2,7 +2,7 @@ package io.blipmq.cli;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
-import io.blipmq.journal.IncomingJournal;
+import io.blipmq.api.internal.IncomingJournal;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.internal.IncomingJournal;
 import io.blipmq.cli.RemoteBackup.RemoteFile;
-import io.blipmq.journal.IncomingJournal;
 import io.blipmq.journal.tool.Progress;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.blipmq.cli;
 
-import io.blipmq.journal.IncomingJournal;
+import io.blipmq.api.internal.IncomingJournal;
 import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;
 import io.blipmq.wire.JsonWriter;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.EmbeddedOptions;
-import io.blipmq.journal.IncomingJournal;
+import io.blipmq.api.internal.IncomingJournal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

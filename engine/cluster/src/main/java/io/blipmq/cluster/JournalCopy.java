@@ -1,9 +1,9 @@
 package io.blipmq.cluster;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.IncomingJournal;
 import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.LogSnapshot.StoredFile;
-import io.blipmq.journal.IncomingJournal;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
 import java.io.IOException;

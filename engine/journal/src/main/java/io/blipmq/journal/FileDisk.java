@@ -1,5 +1,7 @@
 package io.blipmq.journal;
 
+import io.blipmq.api.internal.FolderLock;
+import io.blipmq.api.internal.IncomingJournal;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -1,6 +1,8 @@
 package io.blipmq.journal;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.FolderLock;
+import io.blipmq.api.internal.IncomingJournal;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;

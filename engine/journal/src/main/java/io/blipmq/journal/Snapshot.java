@@ -1,11 +1,11 @@
 package io.blipmq.journal;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.IncomingJournal;
 import io.blipmq.core.port.LogSnapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -58,7 +58,7 @@ final class Snapshot implements LogSnapshot {
     if (known != null) {
       return known.clone();
     }
-    MessageDigest digest = newDigest();
+    MessageDigest digest = IncomingJournal.newDigest();
     ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
     for (long at = 0; at < file.bytes(); at += block.limit()) {
       read(file, at, block.clear());
@@ -70,14 +70,6 @@ final class Snapshot implements LogSnapshot {
       digests.put(file, result.clone());
     }
     return result;
-  }
-
-  static MessageDigest newDigest() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
   }
 
   @Override

@@ -31,7 +31,7 @@
  * io.blipmq.journal.ScanVisitor}, {@link io.blipmq.journal.FoundRecord}, {@link
  * io.blipmq.journal.DamagedStretch}, {@link io.blipmq.journal.ScanEnd}, {@link
  * io.blipmq.journal.IndexState}) let it at the bytes; no broker uses them. {@link
- * io.blipmq.journal.LostOffsets} is for both. {@link io.blipmq.journal.IncomingJournal} is for
+ * io.blipmq.journal.LostOffsets} is for both. {@link io.blipmq.api.internal.IncomingJournal} is for
  * backups and restores, {@link io.blipmq.journal.RecordCodec} for a log that several nodes have.
  *
  * <p>A record is appended by the thread that publishes, waits in the queue, is written with

@@ -3,6 +3,7 @@ package io.blipmq.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blipmq.api.internal.IncomingJournal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,6 +7,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.FolderLock;
 import io.blipmq.core.port.LogRecord;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,4 +1,4 @@
-package io.blipmq.journal;
+package io.blipmq.api.internal;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +80,7 @@ public final class IncomingJournal implements AutoCloseable {
   }
 
   /** Keeps a broker from starting with a part of a journal. */
-  static void refuseIncomplete(Path folder) throws IOException {
+  public static void refuseIncomplete(Path folder) throws IOException {
     if (isIncomplete(folder)) {
       throw new IOException(
           "the journal in %s is incomplete, because a backup or restore into it was interrupted; run that command again, or delete the folder"
@@ -106,7 +107,7 @@ public final class IncomingJournal implements AutoCloseable {
 
   /** The SHA-256 of a file. */
   public static String sha256(Path file) throws IOException {
-    MessageDigest digest = Snapshot.newDigest();
+    MessageDigest digest = newDigest();
     byte[] block = new byte[256 << 10];
     try (InputStream in = Files.newInputStream(file)) {
       for (int read = in.read(block); read >= 0; read = in.read(block)) {
@@ -114,6 +115,15 @@ public final class IncomingJournal implements AutoCloseable {
       }
     }
     return HexFormat.of().formatHex(digest.digest());
+  }
+
+  /** Returns a new SHA-256 digest. */
+  public static MessageDigest newDigest() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java has SHA-256", e);
+    }
   }
 
   /** Whether a journal can have a file of that name. */

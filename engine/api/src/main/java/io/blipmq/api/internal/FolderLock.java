@@ -1,4 +1,4 @@
-package io.blipmq.journal;
+package io.blipmq.api.internal;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,9 +17,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * process id can be read. A second lock, on a hidden file, is there for people who delete the first
  * one because it was in their way.
  */
-final class FolderLock implements AutoCloseable {
-  static final String NAME = "journal.lock";
-  static final String HIDDEN_NAME = ".journal.lock";
+public final class FolderLock implements AutoCloseable {
+  public static final String NAME = "journal.lock";
+  public static final String HIDDEN_NAME = ".journal.lock";
 
   /** The most bytes of a process id. */
   private static final int PID_BYTES = 32;
@@ -36,7 +36,7 @@ final class FolderLock implements AutoCloseable {
     this.folder = folder;
   }
 
-  static FolderLock take(Path place) throws IOException {
+  public static FolderLock take(Path place) throws IOException {
     Path folder = place.toRealPath();
     if (!HELD.add(folder)) {
       throw new IOException(
