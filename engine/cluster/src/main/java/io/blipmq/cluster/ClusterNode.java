@@ -9,6 +9,7 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.journal.RecoveryPolicy;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -88,6 +89,11 @@ public final class ClusterNode implements AutoCloseable {
      * @throws BlipException as the opening of the engine does, when the life ended first
      */
     Life begin(MessageLog log, Journal local);
+
+    /** Takes a connection as {@link Replicator#onRelay} describes. Any thread. */
+    default boolean relayed(SocketChannel socket) {
+      return false;
+    }
   }
 
   /** An engine and the connections of its clients. */
@@ -309,6 +315,7 @@ public final class ClusterNode implements AutoCloseable {
 
   private void join(ClusterLog next, LogPosition stored) {
     Replicator replicator = parts.replicators().open(config);
+    replicator.onRelay(lives::relayed);
     var applying = new Applying(monitor, exchange);
     applying.passTo(next, stored, 0);
     participation = new Participation(replicator, applying);

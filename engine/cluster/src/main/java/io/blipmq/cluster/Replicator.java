@@ -1,7 +1,9 @@
 package io.blipmq.cluster;
 
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * The port to a consensus protocol: one log of entries, in the same order on all nodes, each stored
@@ -11,6 +13,13 @@ import java.util.concurrent.CompletableFuture;
 public interface Replicator extends AutoCloseable {
   /** The largest entry that is proposed. */
   int MAX_ENTRY_BYTES = 20_000_000;
+
+  /**
+   * Sets who takes connections to this node's address that begin with the byte {@code B}: other
+   * nodes relay their clients over them. That byte has been read. If the taker returns false, the
+   * socket is closed. The taker is called by any thread.
+   */
+  default void onRelay(Predicate<SocketChannel> taker) {}
 
   /**
    * Takes part from now on.

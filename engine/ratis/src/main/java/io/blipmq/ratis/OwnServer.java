@@ -35,7 +35,8 @@ final class OwnServer implements AutoCloseable {
   private volatile boolean joins;
   private volatile @Nullable Division division;
 
-  private OwnServer(ClusterConfig config, RaftPeer self, LogPosition stored, Applier applier)
+  private OwnServer(
+      ClusterConfig config, RaftPeer self, LogPosition stored, Applier applier, NodePort port)
       throws IOException {
     this.config = config;
     this.self = self;
@@ -46,20 +47,22 @@ final class OwnServer implements AutoCloseable {
         new CopyNotices(Duration.ofMillis(Math.min(100, config.electionTimeout().toMillis() / 4)));
     GrpcConfigKeys.Server.setServicesCustomizer(
         connections,
-        (grpc, types) -> grpc.intercept(notices).intercept(new SyncedReplies(this::syncedIndex)));
+        (grpc, types) ->
+            port.share(grpc).intercept(notices).intercept(new SyncedReplies(this::syncedIndex)));
     server =
         RaftServer.newBuilder()
             .setServerId(self.getId())
-            .setProperties(RatisSettings.of(config, Peers.member(self)))
+            .setProperties(NodePort.withJdkSockets(RatisSettings.of(config, Peers.member(self))))
             .setParameters(connections)
             .setStateMachineRegistry(group -> machine())
             .build();
   }
 
   /** Goes on in the group whose data are there, if any. */
-  static OwnServer start(ClusterConfig config, RaftPeer self, LogPosition stored, Applier applier)
+  static OwnServer start(
+      ClusterConfig config, RaftPeer self, LogPosition stored, Applier applier, NodePort port)
       throws IOException {
-    var own = new OwnServer(config, self, stored, applier);
+    var own = new OwnServer(config, self, stored, applier, port);
     try {
       own.server.start();
       for (RaftGroupId group : own.server.getGroupIds()) {

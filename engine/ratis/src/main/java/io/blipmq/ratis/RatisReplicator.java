@@ -15,6 +15,7 @@ import io.blipmq.cluster.Standing.Role;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -59,6 +61,7 @@ final class RatisReplicator implements Replicator {
   /** Connections of their own: a request to join that times out must not end a copy. */
   private final Peers questions;
 
+  private final NodePort port = new NodePort();
   private final ClientId proposer = ClientId.randomId();
 
   private volatile @Nullable OwnServer own;
@@ -91,11 +94,16 @@ final class RatisReplicator implements Replicator {
   }
 
   @Override
+  public void onRelay(Predicate<SocketChannel> taker) {
+    port.onRelay(taker);
+  }
+
+  @Override
   public void start(LogPosition stored, Applier applier) {
     OwnServer started;
     try {
       LogRepair.repair(config.folder(), stored.index());
-      started = OwnServer.start(config, self, stored, applier);
+      started = OwnServer.start(config, self, stored, applier, port);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -45,7 +45,9 @@ class OwnServerIT {
     List<Member> members = RatisReplicatorIT.members("a");
     applier = new TestNode("a", members, folder, Optional.empty());
     var config = ClusterConfig.of("a", members, "", folder.resolve("a"));
-    own = OwnServer.start(config, Peers.peer(members.getFirst()), LogPosition.NONE, applier);
+    own =
+        OwnServer.start(
+            config, Peers.peer(members.getFirst()), LogPosition.NONE, applier, new NodePort());
     CodeInjectionForTesting.put(BEFORE_FIRST_WRITE, (_, _, _) -> disk.join());
     address = members.getFirst().address();
     own.enter(group);
