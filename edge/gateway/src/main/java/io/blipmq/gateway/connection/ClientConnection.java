@@ -155,7 +155,9 @@ public final class ClientConnection {
   /** The peer has shown who it is, perhaps once more. */
   public void introduced(String protocol, Principal principal, String client) {
     Peer known = peer;
-    if (!known.principal().equals(principal) || !known.protocol().equals(protocol)) {
+    if (!known.principal().equals(principal)
+        || !known.protocol().equals(protocol)
+        || !known.client().equals(client)) {
       peer = new Peer(protocol, principal, client);
     }
   }

@@ -68,6 +68,11 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
   /** Gives it its consumer, and begins to write what there is, however much. */
   public final void start(ConsumerState consumer) {
     attach(consumer);
+    start();
+  }
+
+  /** Begins to write what there is, however much. */
+  public final void start() {
     unlimited = true;
     start(UNLIMITED, 0);
   }

@@ -3,7 +3,9 @@ package io.blipmq.gateway.connection;
 import io.blipmq.api.BlipException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -21,9 +23,10 @@ public final class FeedScheduler {
   private final OutboundBuffer outbound;
   private final Mailbox mailbox;
   private final long flushIntervalNanos;
-  private final BooleanSupplier priorityWork;
+  private final Set<Feed> subscribed = new HashSet<>(0);
   private final ArrayDeque<Feed> active = new ArrayDeque<>(1);
   private final List<Feed> blocked = new ArrayList<>(0);
+  private BooleanSupplier priorityWork = () -> false;
 
   /** Whether feeds are being polled: a write among them may report that the socket takes more. */
   private boolean delivering;
@@ -36,26 +39,34 @@ public final class FeedScheduler {
       };
 
   /** Whoever reads the mailbox calls {@link #deliver} afterwards, and flushes. */
-  public FeedScheduler(GatewayServices services, OutboundBuffer outbound, Mailbox mailbox) {
-    this(services, outbound, mailbox, () -> false);
-  }
-
-  /**
-   * The same, with more to be written than what feeds have.
-   *
-   * @param priorityWork writes a part of what goes before any feed; false if there is nothing that
-   *     the client takes now
-   */
-  public FeedScheduler(
-      GatewayServices services,
-      OutboundBuffer outbound,
-      Mailbox mailbox,
-      BooleanSupplier priorityWork) {
-    this.priorityWork = priorityWork;
+  FeedScheduler(GatewayServices services, OutboundBuffer outbound, Mailbox mailbox) {
     this.services = services;
     this.outbound = outbound;
     this.mailbox = mailbox;
     this.flushIntervalNanos = services.limits().flushInterval().toNanos();
+  }
+
+  /**
+   * Sets work that goes before any feed.
+   *
+   * @param work writes a part of it; false if there is nothing that the client takes now
+   */
+  public void writeFirst(BooleanSupplier work) {
+    priorityWork = work;
+  }
+
+  /** Keeps a feed until it is removed, at the latest by {@link #removeAll}. */
+  void add(Feed feed) {
+    subscribed.add(feed);
+  }
+
+  /** Returns how many feeds have been added and not removed. Any thread, for a rough figure. */
+  public int size() {
+    return subscribed.size();
+  }
+
+  void removeAll() {
+    List.copyOf(subscribed).forEach(this::remove);
   }
 
   Mailbox mailbox() {
@@ -88,6 +99,7 @@ public final class FeedScheduler {
       active.remove(feed);
     }
     blocked.remove(feed);
+    subscribed.remove(feed);
     services.broker().unsubscribe(feed.consumer());
   }
 

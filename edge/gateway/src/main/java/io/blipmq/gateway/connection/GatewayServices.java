@@ -2,7 +2,6 @@ package io.blipmq.gateway.connection;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.Broker;
-import io.netty.channel.ChannelHandlerContext;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -62,19 +61,6 @@ public record GatewayServices(
   /** Whether clients of a protocol can come in: they can show a key, or need none. */
   public boolean admits(Protocol protocol) {
     return protocol.showsKeys() || !authenticator.required();
-  }
-
-  /**
-   * The peer of a connection has introduced itself: it may stay, and the log says who came.
-   *
-   * @param client what it calls itself; empty where the protocol has no name for it
-   */
-  public void introduced(
-      ChannelHandlerContext ctx, String protocol, Principal principal, String client) {
-    ClientConnection.of(ctx.channel()).introduced(protocol, principal, client);
-    if (HandshakeTimeout.met(ctx)) {
-      stats.log().connected(ClientConnection.of(ctx.channel()));
-    }
   }
 
   /** Where changes are noted. */

@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
  * is taken as long as the protocol goes on and the peer reads its answers. While something is left,
  * or the answers are too many, nothing more is read. On the connection's event loop.
  */
-public final class InboundBuffer {
+final class InboundBuffer {
   private final OutboundBuffer outbound;
   private final ReadGate gate;
   private final Taker taker;
@@ -22,7 +22,7 @@ public final class InboundBuffer {
 
   /** The protocol. */
   @FunctionalInterface
-  public interface Taker {
+  interface Taker {
     /**
      * Takes at least something of what has come, unless it can't go on.
      *
@@ -36,7 +36,7 @@ public final class InboundBuffer {
    *
    * @param begun bytes that the protocol has taken of a command that is not complete
    */
-  public InboundBuffer(OutboundBuffer outbound, ReadGate gate, Taker taker, LongSupplier begun) {
+  InboundBuffer(OutboundBuffer outbound, ReadGate gate, Taker taker, LongSupplier begun) {
     this.outbound = outbound;
     this.gate = gate;
     this.taker = taker;
@@ -55,7 +55,7 @@ public final class InboundBuffer {
   }
 
   /** Something has been read; it is this one's now. */
-  public void add(ByteBuf bytes) {
+  void add(ByteBuf bytes) {
     outbound.connection().countReceived(bytes.readableBytes());
     waiting.addLast(bytes);
     if (waiting.size() == 1) {
@@ -64,7 +64,7 @@ public final class InboundBuffer {
   }
 
   /** Goes on: something has come, the socket takes more, or the protocol can. */
-  public void feed() {
+  void feed() {
     if (feeding) {
       // A write has changed the writability while something is being taken.
       return;
@@ -99,7 +99,7 @@ public final class InboundBuffer {
   }
 
   /** The connection is gone. */
-  public void release() {
+  void release() {
     released = true;
     waiting.forEach(ByteBuf::release);
     waiting.clear();

@@ -36,7 +36,7 @@ public final class PublishAnswers {
    * @param mailbox whose owner calls {@link #write} when letters have been read
    * @param maxCount how many publishes may be unanswered before reading stops
    */
-  public PublishAnswers(Limits limits, ReadGate gate, Mailbox mailbox, int maxCount) {
+  PublishAnswers(Limits limits, ReadGate gate, Mailbox mailbox, int maxCount) {
     this.mailbox = mailbox;
     this.gate = gate;
     this.maxBytes = limits.maxUnconfirmedBytes();

@@ -8,11 +8,11 @@ import java.util.Optional;
  * Whether bytes are read from a connection: only while nobody has a reason against it. On the
  * connection's event loop.
  */
-public final class ReadGate {
+final class ReadGate {
   private final Channel channel;
   private final EnumSet<Reason> reasons = EnumSet.noneOf(Reason.class);
 
-  public ReadGate(Channel channel) {
+  ReadGate(Channel channel) {
     this.channel = channel;
     ClientConnection.of(channel).gate(this);
   }
@@ -22,7 +22,7 @@ public final class ReadGate {
   }
 
   /** Why a connection is not read from. */
-  public enum Reason {
+  enum Reason {
     /** Its publishes are not confirmed yet. */
     UNCONFIRMED("the broker has still to confirm what the client has published"),
     /** It does not read its answers. */
@@ -46,14 +46,14 @@ public final class ReadGate {
   }
 
   /** Stops reading. */
-  public void close(Reason reason) {
+  void close(Reason reason) {
     if (reasons.add(reason) && reasons.size() == 1 && channel.isActive()) {
       channel.config().setAutoRead(false);
     }
   }
 
   /** Goes on reading, unless there is another reason. */
-  public void open(Reason reason) {
+  void open(Reason reason) {
     if (reasons.remove(reason) && reasons.isEmpty()) {
       channel.config().setAutoRead(true);
     }

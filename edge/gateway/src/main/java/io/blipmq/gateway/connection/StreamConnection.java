@@ -4,6 +4,8 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
@@ -11,160 +13,216 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection of a protocol that is a stream of commands, each handled before the next one is
- * looked at, with feeds that write to it. On its event loop. Whatever goes wrong in here closes
- * this connection and no other.
+ * A connection whose protocol reads commands from a stream of bytes, and writes answers and
+ * deliveries to one. Used on the connection's event loop only.
  *
- * <p>Back pressure: nothing is read while a publish waits for its outcome, and while the peer
- * leaves its answers unread.
+ * <p>All bytes that it holds in either direction are counted in {@link BufferMemory}. It stops
+ * reading while too many publishes are unanswered, while the client leaves its answers unread, and
+ * while the protocol has {@linkplain #pause paused} it with commands waiting.
  */
-public abstract class StreamConnection extends ChannelInboundHandlerAdapter {
-  private final GatewayServices services;
-  private final Access access;
-
-  private @Nullable State state;
-
-  /** Whether the connection is on its way to its end: no further command is looked at. */
+@SuppressWarnings("NullAway.Init") // acquire sets the parts before any other call
+public abstract class StreamConnection extends Connection {
+  private final int maxUnanswered;
+  private OutboundBuffer outbound;
+  private ReadGate gate;
+  private InboundBuffer inbound;
+  private PublishAnswers answers;
+  private FeedScheduler scheduler;
+  private @Nullable Future<?> passwordCheck;
+  private boolean paused;
   private boolean closing;
-
   private String lastText = "";
-  private String lastName = LiteralTopic.name(lastText);
-
-  /** What there is while the handler is in a pipeline. */
-  private record State(
-      ChannelHandlerContext ctx,
-      OutboundBuffer outbound,
-      ReadGate gate,
-      Mailbox mailbox,
-      FeedScheduler feeds,
-      PublishedTopics published,
-      PublishAnswers answers,
-      InboundBuffer arrivals) {}
-
-  protected StreamConnection(GatewayServices services) {
-    this.services = services;
-    this.access = services.anonymousAccess();
-  }
-
-  // ---- for the protocol
+  private @Nullable String lastName;
 
   /**
-   * Takes bytes up to the end of one command, and handles it if it is complete; all of the bytes,
-   * if it is not.
+   * Creates the handler for one connection.
    *
-   * @throws ProtocolViolation if the connection is to be closed for them
+   * @param maxUnanswered how many publishes may be unanswered before reading stops; with 0, each
+   *     command waits for the outcome of the publish before it
+   */
+  protected StreamConnection(GatewayServices services, String protocol, int maxUnanswered) {
+    super(services, protocol);
+    this.maxUnanswered = maxUnanswered;
+  }
+
+  // ---- what a protocol implements
+
+  /**
+   * Takes at least one byte. Handles one command, or several while {@link #mayTake} is true, and
+   * keeps the bytes of an incomplete one.
+   *
+   * @throws ProtocolViolation to close the connection, after what has been written so far
    */
   protected abstract void take(ByteBuf in) throws ProtocolViolation;
 
-  /** What has been taken of a command that is not complete. */
+  /** Returns how many bytes the protocol holds of an incomplete command. */
   protected abstract int begunBytes();
 
-  /** The connection is gone: lets go of all that it holds. */
-  protected abstract void closed();
+  /** Writes the answers and deliveries that are due. Called before each flush; may be replaced. */
+  protected void writeDue() {
+    answers.write();
+    scheduler.deliver();
+  }
 
-  /** Whether the protocol can tell a client that its publish was refused. */
-  protected abstract boolean answersPublishes();
+  /** Returns whether the protocol can tell a client that its publish was refused. */
+  protected boolean answersPublishes() {
+    return true;
+  }
 
-  /** Reports a command that failed: as refused, or as dropped if the client cannot be told. */
-  protected final void reportRefusal(Cause cause, String detail) {
-    if (answersPublishes()) {
-      connection().refused(cause, detail);
-    } else {
-      connection().dropped(cause, detail);
+  // ---- parts
+
+  public final OutboundBuffer outbound() {
+    return outbound;
+  }
+
+  public final PublishAnswers answers() {
+    return answers;
+  }
+
+  public final FeedScheduler scheduler() {
+    return scheduler;
+  }
+
+  // ---- the flow of commands
+
+  /** Returns whether the next command may be handled now. */
+  public final boolean mayTake() {
+    return !isClosing()
+        && !paused
+        && passwordCheck == null
+        && !awaitsAnswer()
+        && !outbound.overfull();
+  }
+
+  private boolean awaitsAnswer() {
+    return maxUnanswered == 0 && !answers.isEmpty();
+  }
+
+  /** Takes no further command until {@link #resume}. Deliveries go on. */
+  public final void pause() {
+    paused = true;
+  }
+
+  /** Ends a pause: handles the commands that wait, and flushes. */
+  public final void resume() {
+    paused = false;
+    proceed();
+  }
+
+  private void proceed() {
+    if (!isClosing()) {
+      inbound.feed();
+      write();
     }
   }
 
-  private ClientConnection connection() {
-    return state().outbound().connection();
-  }
-
-  protected final GatewayServices services() {
-    return services;
+  private void write() {
+    if (!isClosing()) {
+      writeDue();
+      outbound.flush();
+    }
   }
 
   /**
-   * The topic of that text, to publish to.
+   * Logs the client in with an API key, with a user name and password, or as anonymous. A password
+   * is checked on another thread, and the next command waits for that.
    *
-   * @throws io.blipmq.api.BlipException.ShuttingDown if the server is going down
-   * @throws io.blipmq.api.BlipException.NotPermitted if the peer, which has no way to show a key,
-   *     may not
+   * @param outcome gets the refusal, if any: {@link BlipException.Unauthenticated}, or {@link
+   *     BlipException.QueueFull} if too many checks wait. Not called if the connection ends first.
    */
-  protected final BrokerTopic published(String text) {
-    if (!lastText.equals(text)) {
-      lastName = LiteralTopic.name(text);
+  public final void logIn(Login login, Consumer<Optional<BlipException>> outcome) {
+    CompletableFuture<Optional<Principal>> checked = services().login(login);
+    if (checked.isDone()) {
+      outcome.accept(admit(checked));
+      return;
+    }
+    passwordCheck = checked;
+    Mailbox.Letter done =
+        new Mailbox.Letter() {
+          @Override
+          protected void read() {
+            passwordCheck = null;
+            if (!isClosing()) {
+              outcome.accept(admit(checked));
+              proceed();
+            }
+          }
+        };
+    var ignored = checked.whenComplete((principal, failure) -> mailbox().post(done));
+  }
+
+  private Optional<BlipException> admit(CompletableFuture<Optional<Principal>> checked) {
+    if (checked.isCompletedExceptionally()) {
+      return Optional.of(
+          new BlipException.QueueFull(
+              "too many passwords wait to be checked; connect again later"));
+    }
+    Optional<Principal> principal = checked.join();
+    principal.ifPresent(this::actAs);
+    return principal.isPresent()
+        ? Optional.empty()
+        : Optional.of(
+            new BlipException.Unauthenticated(
+                "the API key is not valid, or the user name or password is wrong"));
+  }
+
+  // ---- publishing
+
+  /**
+   * Returns the topic for a {@linkplain LiteralTopic literal name}, to publish to.
+   *
+   * @throws BlipException.ShuttingDown if the server is going down
+   * @throws BlipException.NotPermitted if the client may not publish there
+   */
+  public final BrokerTopic published(String text) {
+    String name = lastName;
+    if (name == null || !lastText.equals(text)) {
+      name = LiteralTopic.name(text);
+      lastName = name;
       lastText = text;
     }
-    return state().published().topic(lastName, access);
+    return published().topic(name, access());
   }
 
   /**
-   * The topic of that text, to subscribe to.
+   * Publishes a message. The outcome comes in the order of the publishes, often before the call
+   * returns; at QoS 1 it comes when the message is stored.
    *
-   * @throws io.blipmq.api.BlipException.NotPermitted if the peer may not
+   * @param refused gets the error, or an empty value if the message was accepted
    */
-  protected final BrokerTopic subscribed(String text) {
-    String name = LiteralTopic.name(text);
-    access.subscribe(name);
-    return services.broker().topic(name);
-  }
-
-  /** Where answers go; only while connected, which is so in every call of the protocol. */
-  protected final OutboundBuffer outbound() {
-    return state().outbound();
-  }
-
-  protected final FeedScheduler scheduler() {
-    return state().feeds();
-  }
-
-  /**
-   * The peer has said something that makes sense.
-   *
-   * @param subscriptions how many it has; asked by any thread
-   */
-  protected final void introduced(String protocol, IntSupplier subscriptions) {
-    state().outbound().connection().countSubscriptions(subscriptions);
-    services.introduced(state().ctx(), protocol, access.principal(), "");
-  }
-
-  /**
-   * Publishes a message. The outcome is mostly known before the call returns; where it is not, the
-   * connection's next command waits for it.
-   */
-  protected final void publish(
+  public final void publish(
       BrokerTopic topic, Message message, Consumer<Optional<ErrorCode>> refused) {
-    if (message.size() > services.limits().maxMessageBytes()) {
-      reportRefusal(
-          Cause.TOO_LARGE,
-          "a message of %d bytes for %s; the limit is %d"
-              .formatted(message.size(), topic.name(), services.limits().maxMessageBytes()));
-      refused.accept(Optional.of(ErrorCode.TOO_LARGE));
+    int limit = services().limits().maxMessageBytes();
+    if (message.size() > limit) {
+      String text = "a message of %d bytes for %s; the limit is %d".formatted(message.size(), topic.name(), limit);
+      answers.refuse(
+          new Answer(0, refused),
+          new BlipException.TooLarge(text));
       return;
     }
     Partition partition = topic.partition(message, Routing.byKey());
-    if (topic.publishAtOnce(partition, message) >= 0) {
+    if (answers.isEmpty() && topic.publishAtOnce(partition, message) >= 0) {
       refused.accept(Optional.empty());
     } else {
-      Answer answer = new Answer(state().answers(), refused);
-      state().answers().publish(partition, Publication.of(List.of(message)), answer, answer);
+      Answer answer = new Answer(message.size(), refused);
+      answers.publish(partition, Publication.of(List.of(message)), answer, answer);
     }
   }
 
-  /** Tells the protocol what became of a message that was not accepted at once. */
+  /** Tells the protocol the outcome of a publish that was not accepted at once. */
   private final class Answer extends PublishAnswers.Answer {
     private final Consumer<Optional<ErrorCode>> refused;
 
-    Answer(PublishAnswers answers, Consumer<Optional<ErrorCode>> refused) {
-      super(answers, 0, true);
+    Answer(int bytes, Consumer<Optional<ErrorCode>> refused) {
+      super(answers, bytes, true);
       this.refused = refused;
     }
 
@@ -179,88 +237,137 @@ public abstract class StreamConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Closes the connection because one of its subscriptions has ended, and it cannot be told. */
-  protected final void subscriptionEnded(BlipException reason) {
-    connection().closing(Cause.of(reason.code()), String.valueOf(reason.getMessage()));
+  /** Reports a command that failed: as refused, or as dropped if the client cannot be told. */
+  public final void reportRefusal(Cause cause, String detail) {
+    if (answersPublishes()) {
+      client().refused(cause, detail);
+    } else {
+      client().dropped(cause, detail);
+    }
+  }
+
+  // ---- subscribing
+
+  /**
+   * Returns the topic for a {@linkplain LiteralTopic literal name}, to subscribe to.
+   *
+   * @throws BlipException.NotPermitted if the client may not read it
+   */
+  public final BrokerTopic subscribed(String text) {
+    String name = LiteralTopic.name(text);
+    access().subscribe(name);
+    return services().broker().topic(name);
+  }
+
+  /**
+   * Attaches a feed to a subscription; the caller then starts the feed. It ends with {@link
+   * FeedScheduler#remove} or with the connection.
+   *
+   * @throws BlipException if the client lacks a permission or has too many subscriptions, or if the
+   *     server is going down
+   */
+  public final ConsumerState subscribe(String pattern, SubscribeOptions options, Feed feed) {
+    GatewayServices services = services();
+    access().subscribe(pattern);
+    boolean ownLimit = options.capacity() != 0 || options.overflow().isPresent();
+    if (ownLimit && services.broker().holdsPublishersBack(pattern, options)) {
+      access().holdPublishersBack(pattern);
+    }
+    services.refuseIfFull(scheduler.size());
+    services.refuseIfGoingDown();
+    ConsumerState consumer = services.broker().subscribe(pattern, options, feed::ready);
+    feed.attach(consumer);
+    scheduler.add(feed);
+    return consumer;
+  }
+
+  // ---- closing
+
+  /** Returns whether the connection has ended or is about to: it takes no further command. */
+  public final boolean isClosing() {
+    return closing || hasEnded();
+  }
+
+  /**
+   * Closes the connection for a reason, which goes to the log. The client gets up to a second to
+   * read what has been written, even if it is still sending.
+   */
+  public final void close(Cause cause, String detail) {
+    if (isClosing()) {
+      return;
+    }
+    client().closing(cause, detail);
+    closing = true;
+    outbound.flush();
+    LingeringClose.begin(context());
+    // Sessions and subscriptions need not wait for the client to close.
+    executor().execute(this::end);
+  }
+
+  /** Closes the connection once the client has taken all that has been written. */
+  public final void closeWhenWritten() {
+    closing = true;
+    gate.close(ReadGate.Reason.UNCONFIRMED);
+    outbound.flush();
+    var ignored =
+        context().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+  }
+
+  /** Closes the connection because a subscription has ended and the protocol cannot say so. */
+  public final void subscriptionEnded(BlipException reason) {
+    client().closing(Cause.of(reason.code()), String.valueOf(reason.getMessage()));
     closeWhenWritten();
   }
 
-  /** Closes the connection once all that has been answered is written. */
-  protected final void closeWhenWritten() {
-    State current = state();
-    closing = true;
-    current.gate().close(ReadGate.Reason.UNCONFIRMED);
-    current.outbound().flush();
-    var ignored =
-        current.ctx().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
-  }
-
-  private State state() {
-    return Objects.requireNonNull(state);
+  @Override
+  public final void closeNow() {
+    if (!isClosing()) {
+      closing = true;
+      outbound.flush();
+    }
+    super.closeNow();
   }
 
   // ---- the channel
 
   @Override
-  public final void handlerAdded(ChannelHandlerContext ctx) {
-    OutboundBuffer outbound =
-        new OutboundBuffer(ctx.channel(), services.stats(), services.buffers());
-    Mailbox mailbox =
-        new Mailbox(
-            ChannelExecutor.of(ctx.channel()),
-            this::mailRead,
-            reason -> ctx.pipeline().fireExceptionCaught(reason));
-    ReadGate gate = new ReadGate(ctx.channel());
-    state =
-        new State(
-            ctx,
-            outbound,
-            gate,
-            mailbox,
-            new FeedScheduler(services, outbound, mailbox),
-            new PublishedTopics(ctx.channel(), services),
-            new PublishAnswers(services.limits(), gate, mailbox, 0),
-            new InboundBuffer(outbound, gate, this::takeOne, this::begunBytes));
+  final void acquire() {
+    GatewayServices services = services();
+    outbound = new OutboundBuffer(context().channel(), services.stats(), services.buffers());
+    gate = new ReadGate(context().channel());
+    inbound = new InboundBuffer(outbound, gate, this::takeSome, this::begunBytes);
+    answers = new PublishAnswers(services.limits(), gate, mailbox(), maxUnanswered);
+    scheduler = new FeedScheduler(services, outbound, mailbox());
+    client().countSubscriptions(scheduler::size);
   }
 
   @Override
-  public final void handlerRemoved(ChannelHandlerContext ctx) {
-    end();
-  }
-
-  @Override
-  public final void channelInactive(ChannelHandlerContext ctx) {
-    end();
-    ctx.fireChannelInactive();
-  }
-
-  private void mailRead() {
-    State current = state;
-    if (current != null && !closing && !current.answers().isEmpty()) {
-      current.answers().write();
-      current.arrivals().feed();
+  final void release() {
+    if (passwordCheck != null) {
+      passwordCheck.cancel(false);
     }
-    if (state != null) {
-      state.feeds().deliver();
-      state.outbound().flush();
-    }
+    inbound.release();
+    outbound.discard();
+    scheduler.removeAll();
   }
 
   @Override
   public final void channelRead(ChannelHandlerContext ctx, Object read) {
     ByteBuf bytes = (ByteBuf) read;
-    State current = state;
-    if (current == null) {
+    if (isClosing()) {
       bytes.release();
       return;
     }
-    services.stats().countReceived(bytes.readableBytes());
-    current.arrivals().add(bytes);
+    services().stats().countReceived(bytes.readableBytes());
+    inbound.add(bytes);
   }
 
-  private boolean takeOne(ByteBuf bytes) {
-    State current = state();
-    if (closing || !current.answers().isEmpty()) {
+  private boolean takeSome(ByteBuf bytes) {
+    if (isClosing()) {
+      bytes.skipBytes(bytes.readableBytes());
+      return true;
+    }
+    if (!mayTake()) {
       return false;
     }
     try {
@@ -268,54 +375,35 @@ public abstract class StreamConnection extends ChannelInboundHandlerAdapter {
         take(bytes);
       }
     } catch (ProtocolViolation e) {
-      violated(current, e);
+      services().stats().countProtocolError();
+      close(e.reason(), String.valueOf(e.getMessage()));
     }
-    return state != null && !current.outbound().overfull();
-  }
-
-  private void violated(State current, ProtocolViolation violation) {
-    services.stats().countProtocolError();
-    connection().closing(violation.reason(), String.valueOf(violation.getMessage()));
-    current.outbound().flush();
-    closing = true;
-    var ignored = current.ctx().close();
+    return true;
   }
 
   @Override
   public final void channelReadComplete(ChannelHandlerContext ctx) {
-    if (state != null) {
-      state.outbound().flush();
-      ChannelExecutor.of(ctx.channel()).worked();
+    mailRead();
+    if (!hasEnded()) {
+      executor().worked();
     }
   }
 
   @Override
-  public final void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    State current = state;
-    if (current == null || !ctx.channel().isWritable()) {
-      return;
-    }
-    current.arrivals().feed();
-    if (state != null) {
-      current.feeds().deliver();
-      current.outbound().flush();
+  protected final void mailRead() {
+    if (awaitsAnswer() && !isClosing()) {
+      answers.write();
+      proceed();
+    } else {
+      write();
     }
   }
 
   @Override
-  public final void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    ClientConnection.of(ctx.channel()).failing(cause);
-    var ignored = ctx.close();
-  }
-
-  private void end() {
-    State last = state;
-    if (last == null) {
-      return;
+  protected final void writable() {
+    if (awaitsAnswer() && !isClosing()) {
+      answers.write();
     }
-    closed();
-    state = null;
-    last.arrivals().release();
-    last.outbound().discard();
+    proceed();
   }
 }

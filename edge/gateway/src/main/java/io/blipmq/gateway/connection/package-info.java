@@ -2,7 +2,7 @@
  * What all protocols share: types only, which the protocol packages and the gateway import.
  *
  * <pre>
- *   Protocol ──▶ one handler per connection ──▶ GatewayServices (broker, limits, authenticator, stats)
+ *   Protocol ──▶ Connection, StreamConnection ──▶ GatewayServices (broker, limits, authenticator, stats)
  *                        │        ▲
  *                        │        │ Mailbox: what other threads have to tell it
  *                        ▼        │ HandshakeTimeout, ShutdownEvent: what the gateway tells it
@@ -12,9 +12,12 @@
  *                     socket
  * </pre>
  *
- * {@code PendingInput} keeps a connection open until what its peer has sent is handled. A protocol
- * gives the reason for each close, refusal and drop to {@code ClientConnection}, and {@code
- * Incidents} counts and logs it.
+ * {@code Connection} has the life cycle and the keys of every protocol. {@code StreamConnection}
+ * adds buffers, back pressure and limits for all protocols but HTTP, whose codec is Netty's.
+ *
+ * <p>{@code PendingInput} keeps a connection open until what its peer has sent is handled. A
+ * protocol gives the reason for each close, refusal and drop to {@code ClientConnection}, and
+ * {@code Incidents} counts and logs it.
  *
  * <p>A connection belongs to one event loop at a time, which never blocks: everything of a
  * connection runs there, but {@link io.blipmq.gateway.connection.Mailbox#post}. It may move to

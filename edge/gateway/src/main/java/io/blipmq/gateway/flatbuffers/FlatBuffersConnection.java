@@ -28,7 +28,7 @@ final class FlatBuffersConnection extends StreamConnection {
   private boolean introduced;
 
   FlatBuffersConnection(GatewayServices services) {
-    super(services);
+    super(services, "flatbuffers", 0);
     this.buffers = new BufferSplitter(services.limits().maxMessageBytes());
   }
 
@@ -57,7 +57,7 @@ final class FlatBuffersConnection extends StreamConnection {
   private void handle(ClientCommand command) {
     if (!introduced) {
       introduced = true;
-      introduced("flatbuffers", feeds::size);
+      introduced("");
     }
     switch (command) {
       case ClientCommand.Publish publish -> publish(publish);
@@ -88,7 +88,8 @@ final class FlatBuffersConnection extends StreamConnection {
       services().refuseIfFull(feeds.size());
       BrokerTopic topic = subscribed(text);
       MessageFeed feed = new MessageFeed(scheduler(), topic.id(), this::subscriptionEnded);
-      feed.start(services().broker().subscribe(topic.name(), OPTIONS, feed::ready));
+      subscribe(topic.name(), OPTIONS, feed);
+      feed.start();
       feeds.put(text, feed);
     }
     byte[] topic = text.getBytes(StandardCharsets.UTF_8);
@@ -101,7 +102,6 @@ final class FlatBuffersConnection extends StreamConnection {
 
   @Override
   protected void closed() {
-    feeds.values().forEach(scheduler()::remove);
     feeds.clear();
   }
 }

@@ -1,193 +1,190 @@
 package io.blipmq.gateway.frame;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.gateway.connection.Cause;
-import io.blipmq.gateway.connection.ChannelExecutor;
-import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
-import io.blipmq.gateway.connection.InboundBuffer;
-import io.blipmq.gateway.connection.OutboundBuffer;
-import io.blipmq.gateway.connection.ReadGate;
-import io.blipmq.gateway.connection.ShutdownEvent;
+import io.blipmq.gateway.connection.ProtocolViolation;
+import io.blipmq.gateway.connection.StreamConnection;
+import io.blipmq.wire.ClientFrame;
+import io.blipmq.wire.ClientFrameDecoder;
 import io.blipmq.wire.FrameDescriptor;
 import io.blipmq.wire.FrameSplitter;
 import io.blipmq.wire.MalformedFrameException;
+import io.blipmq.wire.PollFrameCodec;
+import io.blipmq.wire.ServerFrame;
+import io.blipmq.wire.ServerFrameEncoder;
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that speaks the native protocol. On its event loop. Whatever goes wrong in here
- * closes this connection and no other.
+ * A connection that speaks the native protocol: it answers HELLO and AUTH, with the checks in the
+ * published order, and passes all other frames to the session. On its event loop.
  */
-final class FrameConnection extends ChannelInboundHandlerAdapter {
+final class FrameConnection extends StreamConnection {
+  @SuppressWarnings("NullAway.Init") // opened sets it before any other call
+  private FrameSplitter splitter;
 
-  private final GatewayServices services;
+  /** Null until HELLO is over. */
+  private @Nullable FrameSession session;
 
-  private @Nullable State state;
-
-  /** What there is while the handler is in a pipeline. */
-  private record State(
-      FrameSplitter splitter,
-      ConnectionParts wiring,
-      ServerHandshake handshake,
-      InboundBuffer arrivals) {
-    OutboundBuffer outbound() {
-      return wiring.outbound();
-    }
-  }
-
+  /** Any number of publishes may be unanswered, as long as they do not hold too many bytes. */
   FrameConnection(GatewayServices services) {
-    this.services = services;
+    super(services, "native", Integer.MAX_VALUE);
   }
 
   @Override
-  public void handlerAdded(ChannelHandlerContext ctx) {
-    FrameSplitter splitter = new FrameSplitter(ctx.alloc(), FrameDescriptor.MAX_LENGTH_BEFORE_AUTH);
-    ConnectionParts parts =
-        new ConnectionParts(
-            ctx,
-            new OutboundBuffer(ctx.channel(), services.stats(), services.buffers()),
-            new ReadGate(ctx.channel()));
-    InboundBuffer inboundBuffer =
-        new InboundBuffer(parts.outbound(), parts.gate(), this::take, splitter::heldBytes);
-    state =
-        new State(splitter, parts, new ServerHandshake(services, parts, splitter), inboundBuffer);
+  protected void opened() {
+    splitter = new FrameSplitter(context().alloc(), FrameDescriptor.MAX_LENGTH_BEFORE_AUTH);
   }
 
   @Override
-  public void handlerRemoved(ChannelHandlerContext ctx) {
-    end();
+  protected int begunBytes() {
+    return splitter.heldBytes();
   }
 
   @Override
-  public void channelInactive(ChannelHandlerContext ctx) {
-    end();
-    ctx.fireChannelInactive();
-  }
-
-  @Override
-  public void channelRead(ChannelHandlerContext ctx, Object read) {
-    ByteBuf bytes = (ByteBuf) read;
-    State current = state;
-    if (current == null) {
-      bytes.release();
-      return;
-    }
-    services.stats().countReceived(bytes.readableBytes());
-    current.arrivals().add(bytes);
-  }
-
-  private boolean take(ByteBuf bytes) {
-    State current = Objects.requireNonNull(state);
+  protected void take(ByteBuf bytes) throws ProtocolViolation {
     try {
-      read(current, bytes);
+      splitter.feed(bytes, this::frame);
     } catch (MalformedFrameException e) {
-      ChannelHandlerContext ctx = current.wiring().ctx();
-      services.stats().countProtocolError();
-      current.outbound().connection().closing(Cause.PROTOCOL_ERROR, e.text());
-      close(ctx);
-    }
-    return !bytes.isReadable();
-  }
-
-  private void read(State current, ByteBuf bytes) {
-    try {
-      current.splitter().feed(bytes, (type, id, payload) -> frame(current, type, id, payload));
+      throw new ProtocolViolation(e.text());
     } finally {
-      FrameSession session = current.handshake().session();
       if (session != null) {
         session.framesRead();
       }
     }
   }
 
-  private boolean frame(State current, int type, long correlationId, ByteBuf payload) {
+  private boolean frame(int type, long correlationId, ByteBuf payload) {
     try {
-      current.handshake().frame(type, correlationId, payload);
+      if (type == FrameDescriptor.HELLO) {
+        hello(correlationId, payload);
+      } else if (type == FrameDescriptor.AUTH) {
+        auth(correlationId, payload);
+      } else if (session != null && isAuthorized()) {
+        session.frame(type, correlationId, payload);
+      } else if (!isKnown(type)) {
+        throw unknown(type);
+      } else if (isAuthorized()) {
+        refuse(correlationId, Nacks.INVALID, "HELLO not performed");
+      } else {
+        refuse(correlationId, Nacks.UNAUTHENTICATED, "unauthenticated");
+      }
     } catch (MalformedFrameException e) {
       if (e.isFatal()) {
         throw e;
       }
-      Nacks.write(current.outbound(), correlationId, 400, e.text());
+      refuse(correlationId, Nacks.INVALID, e.text());
     } catch (BlipException e) {
-      Nacks.write(current.outbound(), correlationId, e);
+      Nacks.write(outbound(), correlationId, e);
     }
-    return !current.outbound().overfull();
+    return mayTake();
   }
 
-  @Override
-  public void channelReadComplete(ChannelHandlerContext ctx) {
-    if (state != null) {
-      state.outbound().flush();
-      ChannelExecutor.of(ctx.channel()).worked();
-    }
+  private void refuse(long correlationId, int code, String text) {
+    Nacks.write(outbound(), correlationId, code, text);
   }
 
-  @Override
-  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    State current = state;
-    if (current == null || !ctx.channel().isWritable()) {
+  /** Whether frames of that type are answered before HELLO; others close the connection. */
+  static boolean isKnown(int type) {
+    return (type >= FrameDescriptor.HELLO && type <= FrameDescriptor.POLL)
+        || (type >= FrameDescriptor.WELCOME && type <= FrameDescriptor.GOODBYE);
+  }
+
+  static MalformedFrameException unknown(int type) {
+    return MalformedFrameException.fatal("unknown frame type " + type);
+  }
+
+  private void hello(long correlationId, ByteBuf payload) {
+    if (session != null) {
+      refuse(correlationId, Nacks.INVALID, "HELLO already performed");
       return;
     }
-    current.arrivals().feed();
-    FrameSession session = session();
-    if (session != null) {
-      session.writable();
+    if (payload.readableBytes() != Short.BYTES) {
+      refuse(correlationId, Nacks.INVALID, "invalid HELLO payload");
+      return;
     }
-    if (state != null) {
-      current.outbound().flush();
+    switch (payload.readUnsignedShort()) {
+      case FrameDescriptor.VERSION_POLL -> {
+        session = new PollSession(this);
+        PollFrameCodec.ack(outbound().buffer(), correlationId, 0);
+      }
+      case FrameDescriptor.VERSION_PUSH -> {
+        session = new PushSession(this);
+        ServerFrameEncoder.encode(outbound().buffer(), correlationId, welcome());
+      }
+      default -> refuse(correlationId, Nacks.UNSUPPORTED_VERSION, "unsupported protocol version");
+    }
+    finishHandshake();
+  }
+
+  private ServerFrame welcome() {
+    GatewayServices services = services();
+    return new ServerFrame.Welcome(
+        FrameDescriptor.VERSION_PUSH,
+        services.authenticator().required(),
+        services.broker().journaled(),
+        services.limits().maxMessageBytes(),
+        FrameDescriptor.MAX_LENGTH,
+        services.serverName(),
+        true);
+  }
+
+  private void auth(long correlationId, ByteBuf payload) {
+    String key = apiKey(payload);
+    if (session == null) {
+      refuse(correlationId, Nacks.INVALID, "HELLO not performed");
+    } else if (isLoggedIn()) {
+      refuse(correlationId, Nacks.INVALID, "already authenticated");
+    } else if (key == null) {
+      refuse(correlationId, Nacks.INVALID, "invalid AUTH payload");
+    } else if (!authenticate(key)) {
+      refuse(correlationId, Nacks.UNAUTHENTICATED, "invalid API key");
+    } else if (session instanceof PollSession) {
+      PollFrameCodec.ack(outbound().buffer(), correlationId, 0);
+    } else {
+      ServerFrameEncoder.encode(outbound().buffer(), correlationId, new ServerFrame.Ok(0));
+    }
+    finishHandshake();
+  }
+
+  private static @Nullable String apiKey(ByteBuf payload) {
+    try {
+      return ClientFrameDecoder.decode(FrameDescriptor.AUTH, payload)
+              instanceof ClientFrame.Auth auth
+          ? auth.apiKey()
+          : null;
+    } catch (MalformedFrameException e) {
+      return null;
+    }
+  }
+
+  private void finishHandshake() {
+    if (session != null && isAuthorized()) {
+      introduced("");
+      splitter.maxLength(FrameDescriptor.MAX_LENGTH);
     }
   }
 
   @Override
-  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (event == ShutdownEvent.BEGUN) {
-      // Fired by another thread.
-      ChannelExecutor.of(ctx.channel()).execute(this::goingDown);
-    } else {
-      ctx.fireUserEventTriggered(event);
+  protected void writeDue() {
+    answers().write();
+    if (session != null) {
+      session.writeDue();
     }
   }
 
-  private void goingDown() {
-    FrameSession session = session();
+  @Override
+  protected void goingDown() {
     if (session != null) {
       session.goingDown();
     }
   }
 
   @Override
-  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    ClientConnection.of(ctx.channel()).failing(cause);
-    close(ctx);
-  }
-
-  private @Nullable FrameSession session() {
-    return state == null ? null : state.handshake().session();
-  }
-
-  private void close(ChannelHandlerContext ctx) {
-    if (state != null) {
-      state.outbound().flush();
-    }
-    var ignored = ctx.close();
-  }
-
-  private void end() {
-    State last = state;
-    if (last == null) {
-      return;
-    }
-    state = null;
-    FrameSession session = last.handshake().session();
+  protected void closed() {
+    splitter.close();
     if (session != null) {
       session.closed();
     }
-    last.splitter().close();
-    last.arrivals().release();
-    last.outbound().discard();
   }
 }

@@ -33,7 +33,7 @@ public final class FrameProtocol implements Protocol {
     }
     return Match.of(
         first.readableBytes() <= FrameDescriptor.TYPE_OFFSET
-            || ServerHandshake.isKnown(first.getUnsignedByte(start + FrameDescriptor.TYPE_OFFSET)));
+            || FrameConnection.isKnown(first.getUnsignedByte(start + FrameDescriptor.TYPE_OFFSET)));
   }
 
   /** With the address alone, where there is one: clients go there. */

@@ -1,6 +1,5 @@
 package io.blipmq.gateway.frame;
 
-import io.blipmq.gateway.connection.Access;
 import io.netty.buffer.ByteBuf;
 
 /** A connection that has said which version it speaks. On the connection's event loop. */
@@ -16,14 +15,11 @@ interface FrameSession {
   /** All frames that have come are read. */
   default void framesRead() {}
 
-  /** The peer has shown an API key: from now on it may do what that one may. */
-  void authenticated(Access shown);
-
-  /** The socket takes bytes again. */
-  void writable();
+  /** Writes the deliveries and replies that are due, as far as the socket takes them. */
+  default void writeDue() {}
 
   /** The server is going down. */
-  void goingDown();
+  default void goingDown() {}
 
   /** The connection is gone. */
   void closed();

@@ -11,13 +11,10 @@ import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
-import io.blipmq.gateway.connection.Access;
-import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
-import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.gateway.connection.PublishAnswers;
-import io.blipmq.gateway.connection.PublishedTopics;
+import io.blipmq.gateway.connection.StreamConnection;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.FrameDescriptor;
 import io.blipmq.wire.MalformedFrameException;
@@ -34,32 +31,19 @@ import java.util.function.Function;
 final class PollSession implements FrameSession {
   private static final int MOST_QOS = QoS.AT_LEAST_ONCE.level();
 
+  private final StreamConnection connection;
   private final GatewayServices services;
   private final OutboundBuffer outbound;
   private final PublishAnswers answers;
-  private final PublishedTopics topics;
   private final Map<Long, PollSubscription> subscriptions = new HashMap<>();
   private long lastSubscription;
-  private Access access;
 
-  PollSession(GatewayServices services, ConnectionParts parts) {
-    this.services = services;
-    this.access = services.anonymousAccess();
-    this.outbound = parts.outbound();
-    ClientConnection.of(parts.ctx().channel()).countSubscriptions(subscriptions::size);
-    Mailbox mailbox = new Mailbox(parts.executor(), this::mailRead, parts::failed);
-    this.answers = parts.answers(services, mailbox);
-    this.topics = new PublishedTopics(parts.ctx().channel(), services);
-  }
-
-  private void mailRead() {
-    answers.write();
-    outbound.flush();
-  }
-
-  @Override
-  public void authenticated(Access shown) {
-    access = shown;
+  PollSession(StreamConnection connection) {
+    this.connection = connection;
+    this.services = connection.services();
+    this.outbound = connection.outbound();
+    this.answers = connection.answers();
+    connection.client().countSubscriptions(subscriptions::size);
   }
 
   @Override
@@ -72,7 +56,7 @@ final class PollSession implements FrameSession {
       case FrameDescriptor.PING ->
           ServerFrameEncoder.encode(outbound.buffer(), correlationId, new ClientFrame.Pong());
       case FrameDescriptor.PONG, FrameDescriptor.NACK -> {}
-      default -> throw ServerHandshake.unknown(type);
+      default -> throw FrameConnection.unknown(type);
     }
   }
 
@@ -88,7 +72,7 @@ final class PollSession implements FrameSession {
       throw new BlipException.TooLarge(
           "payload too large: " + message.size() + " bytes, limit " + limit);
     }
-    BrokerTopic topic = topics.topic(frame.topic(), access);
+    BrokerTopic topic = connection.published().topic(frame.topic(), connection.access());
     Partition partition = topic.partition(message, Routing.byKey());
     if (topic.publishAtOnce(partition, message) < 0) {
       Answer answer = new Answer(correlationId, bytes);
@@ -124,7 +108,7 @@ final class PollSession implements FrameSession {
     checkTopicAndQos(frame.topic(), frame.qos());
     services.refuseIfFull(subscriptions.size());
     TopicName.check(frame.topic());
-    access.subscribe(frame.topic());
+    connection.access().subscribe(frame.topic());
     SubscribeOptions options = SubscribeOptions.unnamed().withQos(QoS.of(frame.qos()));
     ConsumerState consumer = services.broker().subscribe(frame.topic(), options, () -> {});
     consumer.peer(outbound::peer);
@@ -199,12 +183,6 @@ final class PollSession implements FrameSession {
   }
 
   // ---- the connection
-
-  @Override
-  public void writable() {}
-
-  @Override
-  public void goingDown() {}
 
   @Override
   public void closed() {

@@ -8,11 +8,11 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.connection.Access;
-import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.GatheredMessages;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.gateway.connection.PublishAnswers;
 import io.blipmq.gateway.connection.PublishedTopics;
+import io.blipmq.gateway.connection.StreamConnection;
 import io.blipmq.wire.MalformedFrameException;
 import io.blipmq.wire.PublishDecoder;
 import io.blipmq.wire.PublishHeader;
@@ -34,11 +34,11 @@ final class PublishRequests {
   /** What the frames say that the gathered messages came in. */
   private @Nullable PublishHeader gatheredHeader;
 
-  PublishRequests(GatewayServices services, ConnectionParts parts, PublishAnswers answers) {
-    this.best = services.broker().mostDurable();
-    this.outbound = parts.outbound();
-    this.answers = answers;
-    this.topics = new PublishedTopics(parts.ctx().channel(), services);
+  PublishRequests(StreamConnection connection) {
+    this.best = connection.services().broker().mostDurable();
+    this.outbound = connection.outbound();
+    this.answers = connection.answers();
+    this.topics = connection.published();
   }
 
   void publish(Access access, long correlationId, ByteBuf payload) {

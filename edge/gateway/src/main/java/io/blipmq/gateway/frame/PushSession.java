@@ -2,17 +2,14 @@ package io.blipmq.gateway.frame;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
-import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Worker;
 import io.blipmq.gateway.connection.Access;
-import io.blipmq.gateway.connection.ChannelExecutor;
-import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.FeedScheduler;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
-import io.blipmq.gateway.connection.PublishAnswers;
+import io.blipmq.gateway.connection.StreamConnection;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ClientFrameDecoder;
 import io.blipmq.wire.FrameDescriptor;
@@ -25,54 +22,36 @@ import java.util.Map;
 /** A connection of version 2. On the connection's event loop. */
 final class PushSession implements FrameSession {
   private final GatewayServices services;
-  private Access access;
-  private final ChannelExecutor executor;
+  private final StreamConnection connection;
   private final OutboundBuffer outbound;
   private final Mailbox mailbox;
-  private final PublishAnswers answers;
   private final PublishRequests publishes;
   private final AdminRequests admin;
   private final FeedScheduler scheduler;
   private final Map<Integer, PushSubscription> subscriptions = new HashMap<>();
   private final Worker worker = Worker.remote();
   private int lastSubscription;
-  private boolean ended;
 
-  PushSession(GatewayServices services, ConnectionParts parts) {
-    this.services = services;
-    this.access = services.anonymousAccess();
-    this.executor = parts.executor();
-    this.outbound = parts.outbound();
-    ClientConnection.of(parts.ctx().channel()).countSubscriptions(subscriptions::size);
-    this.mailbox = new Mailbox(executor, this::mailRead, parts::failed);
-    this.answers = parts.answers(services, mailbox);
-    this.publishes = new PublishRequests(services, parts, answers);
-    this.admin = new AdminRequests(services, parts, mailbox);
-    this.scheduler = new FeedScheduler(services, outbound, mailbox);
+  PushSession(StreamConnection connection) {
+    this.connection = connection;
+    this.services = connection.services();
+    this.outbound = connection.outbound();
+    this.mailbox = connection.mailbox();
+    this.scheduler = connection.scheduler();
+    this.publishes = new PublishRequests(connection);
+    this.admin =
+        new AdminRequests(services, new ConnectionParts(connection.context(), outbound), mailbox);
   }
 
   FeedScheduler scheduler() {
     return scheduler;
   }
 
-  private void mailRead() {
-    if (!ended) {
-      answers.write();
-      deliver();
-    }
-    // Also when ended: a closed channel lets go of what late answers have written.
-    outbound.flush();
-  }
-
   // ---- requests
 
   @Override
-  public void authenticated(Access shown) {
-    access = shown;
-  }
-
-  @Override
   public void frame(int type, long correlationId, ByteBuf payload) {
+    Access access = connection.access();
     if (type == FrameDescriptor.PUBLISH) {
       publishes.publish(access, correlationId, payload);
       return;
@@ -109,8 +88,8 @@ final class PushSession implements FrameSession {
       case ClientFrame.Ping f ->
           ServerFrameEncoder.encode(outbound.buffer(), correlationId, new ClientFrame.Pong());
       case ClientFrame.Pong f -> {}
-      case ClientFrame.Hello f -> throw ServerHandshake.unknown(type);
-      case ClientFrame.Auth f -> throw ServerHandshake.unknown(type);
+      case ClientFrame.Hello f -> throw FrameConnection.unknown(type);
+      case ClientFrame.Auth f -> throw FrameConnection.unknown(type);
       case ClientFrame.SubscriptionDelete f -> admin().handle(correlationId, f);
       case ClientFrame.TopicCreate f -> admin().handle(correlationId, f);
       case ClientFrame.TopicAlter f -> admin().handle(correlationId, f);
@@ -131,24 +110,14 @@ final class PushSession implements FrameSession {
   }
 
   private AdminRequests admin() {
-    access.manage();
+    connection.access().manage();
     return admin;
   }
 
   private void subscribe(long correlationId, ClientFrame.Subscribe frame) {
-    access.subscribe(frame.pattern());
-    SubscribeOptions options = frame.options();
-    boolean ownLimit = options.capacity() != 0 || options.overflow().isPresent();
-    if (ownLimit && services.broker().holdsPublishersBack(frame.pattern(), options)) {
-      access.holdPublishersBack(frame.pattern());
-    }
-    services.refuseIfFull(subscriptions.size());
-    services.refuseIfGoingDown();
     int id = lastSubscription + 1;
     PushSubscription subscription = new PushSubscription(id, this, outbound, services.limits());
-    ConsumerState consumer =
-        services.broker().subscribe(frame.pattern(), options, subscription::ready);
-    subscription.attach(consumer);
+    ConsumerState consumer = connection.subscribe(frame.pattern(), frame.options(), subscription);
     consumer.join(worker);
     if (frame.reportsProgress()) {
       consumer.expectReports();
@@ -297,18 +266,16 @@ final class PushSession implements FrameSession {
 
   /** A delivery that can't be encoded is given up, once the poll that found it is over. */
   void undeliverable(PushSubscription subscription, int cursor, long offset) {
-    executor.execute(() ->
-        subscription
-            .consumer()
-            .reject(
-                cursor, offset, offset, "its key or a header is too long for the native protocol"));
-  }
-
-  /** A server that is going down lets clients settle what they have, and sends nothing more. */
-  private void deliver() {
-    if (!services.goingDown().get()) {
-      scheduler.deliver();
-    }
+    connection
+        .executor()
+        .execute(() ->
+            subscription
+                .consumer()
+                .reject(
+                    cursor,
+                    offset,
+                    offset,
+                    "its key or a header is too long for the native protocol"));
   }
 
   void ended(PushSubscription subscription, BlipException reason) {
@@ -322,10 +289,13 @@ final class PushSession implements FrameSession {
 
   // ---- the connection
 
+  /** A server that is going down lets clients settle what they have, and sends nothing more. */
   @Override
-  public void writable() {
+  public void writeDue() {
     admin.writable();
-    deliver();
+    if (!services.goingDown().get()) {
+      scheduler.deliver();
+    }
   }
 
   @Override
@@ -341,12 +311,10 @@ final class PushSession implements FrameSession {
 
   @Override
   public void closed() {
-    ended = true;
     if (!services.goingDown().get()) {
       // A client that leaves in an orderly way has unsubscribed.
       worker.lose();
     }
-    subscriptions.values().forEach(scheduler::remove);
     subscriptions.clear();
   }
 }

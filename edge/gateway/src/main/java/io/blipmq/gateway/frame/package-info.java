@@ -3,8 +3,8 @@
  * io.blipmq.gateway.frame.FrameProtocol} is seen from outside.
  *
  * <pre>
- *   bytes ──▶ FrameConnection ── frames ──▶ ServerHandshake ─▶ PollSession  version 1
- *                                                    └──▶ PushSession  version 2
+ *   bytes ──▶ FrameConnection ── frames, after HELLO ─┬──▶ PollSession  version 1
+ *                                                     └──▶ PushSession  version 2
  *                                                           ├─ PublishRequests ─▶ engine
  *                                                           │      ◀─ PublishAnswer, in turn
  *                                                           ├─ PushSubscription × n

@@ -76,7 +76,7 @@ public final class Exchange {
 
   /** What its connection is known by. */
   public ClientConnection connection() {
-    return connection.connection();
+    return connection.client();
   }
 
   /**
@@ -241,7 +241,7 @@ public final class Exchange {
 
   /** Whether the socket takes more; if not, the holder is told when it does. */
   public boolean writable() {
-    return connection.writable();
+    return connection.isWritable();
   }
 
   /** Ends it, because there will be nothing more. */

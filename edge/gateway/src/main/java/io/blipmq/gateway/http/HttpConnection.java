@@ -4,16 +4,10 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.Cause;
-import io.blipmq.gateway.connection.ChannelExecutor;
-import io.blipmq.gateway.connection.ClientConnection;
-import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.Connection;
 import io.blipmq.gateway.connection.HandshakeTimeout;
-import io.blipmq.gateway.connection.Mailbox;
-import io.blipmq.gateway.connection.PublishedTopics;
-import io.blipmq.gateway.connection.ShutdownEvent;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpRequest;
@@ -37,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *              └───▶ REFUSING (the body is thrown away) ──▶ ANSWERING ──▶ … or CLOSING
  * </pre>
  */
-final class HttpConnection extends ChannelInboundHandlerAdapter {
+final class HttpConnection extends Connection {
   private static final Logger LOG = Logger.of(HttpConnection.class);
 
   /** A body that is thrown away so that the connection can be used again; longer ones end it. */
@@ -47,9 +41,6 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private final RequestGate requestGate;
   private @Nullable ResponseWriter responseWriter;
   private @Nullable RequestTimer timer;
-  private @Nullable PublishedTopics published;
-  private @Nullable ChannelHandlerContext ctx;
-  private @Nullable Mailbox mailbox;
 
   private State state = State.IDLE;
   private @Nullable HttpRequest head;
@@ -68,42 +59,19 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   HttpConnection(HttpContext httpContext, RequestGate requestGate) {
+    super(httpContext.services(), "http");
     this.httpContext = httpContext;
     this.requestGate = requestGate;
     this.body = new Body(httpContext.bodies(), httpContext.config().maxBodyBytes());
     requestGate.countBody(body::heldBytes);
   }
 
-  GatewayServices services() {
-    return httpContext.services();
-  }
-
   Semaphore responsePermits() {
     return httpContext.responsePermits();
   }
 
-  ClientConnection connection() {
-    return ClientConnection.of(context().channel());
-  }
-
-  ChannelExecutor executor() {
-    return ChannelExecutor.of(context().channel());
-  }
-
   InetSocketAddress peer() {
     return (InetSocketAddress) context().channel().remoteAddress();
-  }
-
-  Mailbox mailbox() {
-    return Objects.requireNonNull(mailbox);
-  }
-
-  private ChannelHandlerContext context() {
-    return Objects.requireNonNull(ctx);
-  }
-
-  PublishedTopics published() {
-    return Objects.requireNonNull(published);
   }
 
   private RequestTimer watch() {
@@ -115,30 +83,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   @Override
-  public void handlerAdded(ChannelHandlerContext added) {
-    ctx = added;
-    mailbox =
-        new Mailbox(
-            ChannelExecutor.of(added.channel()),
-            () -> {},
-            e -> added.pipeline().fireExceptionCaught(e));
-    timer = new RequestTimer(added.channel(), this::late);
-    published = new PublishedTopics(added.channel(), services());
-    responseWriter = new ResponseWriter(added, httpContext, timer);
+  protected void opened() {
+    timer = new RequestTimer(context().channel(), this::late);
+    responseWriter = new ResponseWriter(context(), httpContext, timer);
   }
 
   @Override
-  public void handlerRemoved(ChannelHandlerContext removed) {
-    end();
-  }
-
-  @Override
-  public void channelInactive(ChannelHandlerContext inactive) {
-    end();
-    inactive.fireChannelInactive();
-  }
-
-  private void end() {
+  protected void closed() {
     state = State.CLOSING;
     body.release();
     if (timer != null) {
@@ -181,7 +132,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     transmission().begin(request);
     requestAdmission = RequestAdmission.of(request, httpContext);
     if (requestAdmission instanceof RequestAdmission.Admitted admitted) {
-      connection().introduced("http", admitted.principal(), "");
+      client().introduced("http", admitted.principal(), "");
     }
     watch().receiving(httpContext.config().requestTimeout().toMillis());
     state =
@@ -327,9 +278,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   // ---- answering
 
   void answer(Exchange answered, Response response) {
-    response
-        .problem()
-        .ifPresent(problem -> connection().refused(problem.cause(), problem.detail()));
+    response.problem().ifPresent(problem -> client().refused(problem.cause(), problem.detail()));
     transmission().answer(response).addListener(written -> sent(answered, written.isSuccess()));
   }
 
@@ -345,7 +294,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     transmission().send(part);
   }
 
-  boolean writable() {
+  boolean isWritable() {
     return context().channel().isWritable();
   }
 
@@ -361,7 +310,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     endExchange(success);
     // After a failed write, requests that were sent ahead are still handled; PendingInput closes.
     if (!success && (transmission().isLast() || !context().channel().isActive())) {
-      var ignored = context().close();
+      closeNow();
     } else if (transmission().isLast()) {
       state = State.CLOSING;
       requestGate.discard();
@@ -380,42 +329,27 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     switch (state) {
       case RECEIVING, REFUSING ->
           refuse(Problem.of(ErrorCode.TIMEOUT, "the request did not arrive in time").response());
-      case IDLE, CLOSING -> connection().close(Cause.IDLE, "");
+      case IDLE, CLOSING -> client().close(Cause.IDLE, "");
       case ANSWERING ->
-          connection()
+          client()
               .close(
                   Cause.NOT_READING, "it read nothing of its response for http.request_timeout_ms");
     }
   }
 
   @Override
-  public void channelWritabilityChanged(ChannelHandlerContext changed) {
+  protected void writable() {
     Exchange current = exchange;
-    if (current != null && changed.channel().isWritable()) {
+    if (current != null) {
       transmission().writable();
       current.held().writable();
     }
   }
 
   @Override
-  public void userEventTriggered(ChannelHandlerContext told, Object event) {
-    if (event == ShutdownEvent.BEGUN) {
-      // Fired by another thread.
-      executor().execute(this::goingDown);
-    } else {
-      told.fireUserEventTriggered(event);
-    }
-  }
-
-  private void goingDown() {
+  protected void goingDown() {
     if (exchange != null) {
       exchange.held().goingDown();
     }
-  }
-
-  @Override
-  public void exceptionCaught(ChannelHandlerContext failed, Throwable cause) {
-    connection().failing(cause);
-    var ignored = failed.close();
   }
 }

@@ -46,7 +46,7 @@ final class JsonLinesConnection extends StreamConnection {
   private boolean introduced;
 
   JsonLinesConnection(GatewayServices services, SingleDeliveries singles) {
-    super(services);
+    super(services, "jsonlines", 0);
     this.singles = singles;
     long most = (long) LINE_FACTOR * services.limits().maxMessageBytes() + LINE_EXTRA;
     this.lines = new LineSplitter((int) Math.min(Integer.MAX_VALUE, most));
@@ -63,7 +63,7 @@ final class JsonLinesConnection extends StreamConnection {
     LineSplitter.Found found = lines.next(in);
     if (found != LineSplitter.Found.NOTHING && !introduced) {
       introduced = true;
-      introduced("jsonlines", feeds::size);
+      introduced("");
     }
     switch (found) {
       case NOTHING -> {}
@@ -110,11 +110,6 @@ final class JsonLinesConnection extends StreamConnection {
       reportRefusal(Cause.of(e.code()), String.valueOf(e.getMessage()));
       fail(e.code().text());
     }
-  }
-
-  @Override
-  protected boolean answersPublishes() {
-    return true;
   }
 
   private void refuse(BadLineException.Reason reason) {
@@ -204,7 +199,8 @@ final class JsonLinesConnection extends StreamConnection {
           topic.partitions().size() > 1
               ? new StartPosition.Latest()
               : new StartPosition.Offset(start);
-      feed.start(services().broker().subscribe(topic.name(), OPTIONS.from(from), feed::ready));
+      subscribe(topic.name(), OPTIONS.from(from), feed);
+      feed.start();
       feeds.put(text, feed);
     } catch (BlipException e) {
       singles.leave(topic.name(), number);

@@ -16,8 +16,6 @@ import io.blipmq.gateway.mqtt.packet.Properties;
 import io.blipmq.gateway.mqtt.packet.ReasonCode;
 import io.netty.buffer.ByteBuf;
 import java.util.HexFormat;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param assigned whether it is given one
  * @param shortened whether its session lives less long than it has asked for
  * @param keepAliveSeconds 0 for none
- * @param access what the client may do
  */
 record ConnectAdmission(
     String clientId,
@@ -36,8 +33,7 @@ record ConnectAdmission(
     long expirySeconds,
     boolean shortened,
     int keepAliveSeconds,
-    Peer.Terms terms,
-    Access access) {
+    Peer.Terms terms) {
   private static final int MAX_CLIENT_ID = 1_024;
 
   /** CONNACK with the properties that it always has, and those that it may have. */
@@ -48,11 +44,11 @@ record ConnectAdmission(
   private static final int EXPIRY_BYTES = 5;
 
   /**
-   * Begins to check who a client is; a password is checked on another thread.
+   * Returns the credentials of a client, for its login.
    *
    * @throws MalformedPacketException with the reason for CONNACK, if it is not let in
    */
-  static CompletableFuture<Optional<Principal>> logIn(
+  static Login login(
       ClientPacket.Connect connect, GatewayServices services, ClientConnection client) {
     String clientId = connect.clientId();
     // So that the log names a client that is refused.
@@ -69,7 +65,7 @@ record ConnectAdmission(
     }
     refuseIfGoingDown(services);
     ClientPacket.Credentials credentials = connect.credentials();
-    return services.login(new Login(credentials.userName(), credentials.password(), clientId));
+    return new Login(credentials.userName(), credentials.password(), clientId);
   }
 
   private static void refuseIfGoingDown(GatewayServices services) {
@@ -82,18 +78,14 @@ record ConnectAdmission(
   /**
    * Judges a CONNECT.
    *
-   * @param login from {@link #logIn}, complete
+   * @param access what the client may do after its login
    * @throws MalformedPacketException with the reason for CONNACK, if it is not let in
    * @throws io.blipmq.api.BlipException.NotPermitted if it may not publish its own will
    */
   static ConnectAdmission of(
-      ClientPacket.Connect connect,
-      CompletableFuture<Optional<Principal>> login,
-      GatewayServices services,
-      MqttContext context) {
+      ClientPacket.Connect connect, Access access, GatewayServices services, MqttContext context) {
     boolean five = connect.version() == PacketDescriptor.VERSION_5;
     refuseIfGoingDown(services);
-    Access access = services.access(principal(connect.credentials(), login));
     boolean assigned = connect.clientId().isEmpty();
     if (assigned && !five && !connect.cleanStart()) {
       // [MQTT-3.1.3-8] of 3.1.1
@@ -134,8 +126,7 @@ record ConnectAdmission(
         expiry,
         expiry < asked,
         keepAlive,
-        terms,
-        access);
+        terms);
   }
 
   /** A will that could never be published is told while there is somebody to tell. */
@@ -169,23 +160,17 @@ record ConnectAdmission(
             maxPacketBytes));
   }
 
-  private static Principal principal(
-      ClientPacket.Credentials credentials, CompletableFuture<Optional<Principal>> login) {
-    if (login.isCompletedExceptionally()) {
-      throw MalformedPacketException.of(
-          ReasonCode.SERVER_BUSY, "too many passwords wait to be checked; connect again later");
+  /** Translates the refusal of a login to the reason for CONNACK. */
+  static MalformedPacketException refusal(ClientPacket.Credentials credentials, BlipException why) {
+    String text = String.valueOf(why.getMessage());
+    if (why instanceof BlipException.QueueFull) {
+      return MalformedPacketException.of(ReasonCode.SERVER_BUSY, text);
     }
-    boolean anonymous = credentials.userName() == null && credentials.password() == null;
-    return login
-        .join()
-        .orElseThrow(() ->
-            anonymous
-                ? MalformedPacketException.of(
-                    ReasonCode.NOT_AUTHORIZED,
-                    "this server wants an API key as password, or a user name and password")
-                : MalformedPacketException.of(
-                    ReasonCode.BAD_USER_NAME_OR_PASSWORD,
-                    "the API key is not valid, or the user name or password is wrong"));
+    return credentials.userName() == null && credentials.password() == null
+        ? MalformedPacketException.of(
+            ReasonCode.NOT_AUTHORIZED,
+            "this server wants an API key as password, or a user name and password")
+        : MalformedPacketException.of(ReasonCode.BAD_USER_NAME_OR_PASSWORD, text);
   }
 
   private static String newClientId() {

@@ -42,8 +42,8 @@ final class DeliveryFlow {
     this.outgoingPublishes = new OutgoingPublishes(peer, session, writer, this);
     this.filters = new EngineFilters(peer.access(), session.subscriptions);
     this.retained = new RetainedFlow(peer, session, this);
-    this.scheduler =
-        new FeedScheduler(peer.services(), peer.outbound(), peer.mailbox(), this::sendFirst);
+    this.scheduler = peer.connection().scheduler();
+    scheduler.writeFirst(this::sendFirst);
   }
 
   OutgoingPublishes acknowledgements() {

@@ -106,7 +106,7 @@ final class OpenSession {
       forgetWill();
     }
     answerPings();
-    peer.connection().close();
+    peer.connection().closeNow();
   }
 
   private void forgetWill() {

@@ -6,24 +6,11 @@ import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
-import io.blipmq.gateway.connection.PublishedTopics;
-import io.blipmq.gateway.connection.ReadGate;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import io.blipmq.gateway.mqtt.packet.PacketEncoder;
 
 /** What the flows of one connection need of it. */
-record Peer(
-    MqttConnection connection,
-    MqttContext hub,
-    GatewayServices services,
-    ChannelExecutor executor,
-    OutboundBuffer outbound,
-    ClientConnection client,
-    ReadGate gate,
-    Mailbox mailbox,
-    PublishedTopics published,
-    Access access,
-    Terms terms) {
+record Peer(MqttConnection connection, MqttContext hub, Terms terms) {
 
   /**
    * What the client has said of itself.
@@ -52,6 +39,30 @@ record Peer(
       long most = maximumPacketSize - AROUND_REASON_BYTES;
       return problemInformation && PacketEncoder.reasonBytes(text) <= most ? text : "";
     }
+  }
+
+  GatewayServices services() {
+    return connection.services();
+  }
+
+  ChannelExecutor executor() {
+    return connection.executor();
+  }
+
+  OutboundBuffer outbound() {
+    return connection.outbound();
+  }
+
+  ClientConnection client() {
+    return connection.client();
+  }
+
+  Mailbox mailbox() {
+    return connection.mailbox();
+  }
+
+  Access access() {
+    return connection.access();
   }
 
   int version() {

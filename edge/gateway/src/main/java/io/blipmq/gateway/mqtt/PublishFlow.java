@@ -63,8 +63,7 @@ final class PublishFlow {
   PublishFlow(Peer peer, Session session) {
     this.peer = peer;
     this.session = session;
-    this.answers =
-        new PublishAnswers(peer.services().limits(), peer.gate(), peer.mailbox(), RECEIVE_MAXIMUM);
+    this.answers = peer.connection().answers();
   }
 
   void publish(ClientPacket.Publish publish) {
@@ -140,7 +139,7 @@ final class PublishFlow {
   private void handOver(
       ClientPacket.Publish publish, String topic, Session.@Nullable Incoming incoming) {
     try {
-      BrokerTopic target = peer.published().topic(topic, peer.access());
+      BrokerTopic target = peer.connection().published().topic(topic, peer.access());
       // A retained one may meet a subscription that there is not yet.
       boolean noLocal = publish.retain() || session.subscriptions.anyNoLocal();
       Message message =

@@ -1,0 +1,203 @@
+package io.blipmq.gateway.connection;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.Optional;
+
+/**
+ * The life cycle of a client's connection, for every protocol: its start and end, who the client
+ * is, the shutdown notice, and the reason for closing. Used on the connection's event loop only,
+ * except for {@link #executor}, {@link #mailbox} and {@link #client}.
+ *
+ * <p>An exception closes this connection and no other. A client that does not {@linkplain
+ * #introduced introduce itself} in time is disconnected, and so is one whose key is revoked.
+ */
+@SuppressWarnings("NullAway.Init") // handlerAdded sets the parts before any other call
+public abstract class Connection extends ChannelInboundHandlerAdapter {
+  private final GatewayServices services;
+  private final String protocol;
+  private ChannelHandlerContext context;
+  private ClientConnection client;
+  private ChannelExecutor executor;
+  private Mailbox mailbox;
+  private PublishedTopics published;
+  private Access access;
+  private boolean loggedIn;
+  private boolean ended;
+
+  /**
+   * Creates the handler for one connection.
+   *
+   * @param protocol its name in logs and in the list of connections
+   */
+  protected Connection(GatewayServices services, String protocol) {
+    this.services = services;
+    this.protocol = protocol;
+    this.access = services.anonymousAccess();
+  }
+
+  // ---- what a protocol implements
+
+  /** Called first, when the parts of the connection are ready for use. */
+  protected void opened() {}
+
+  /** Called once, when the connection has ended: releases everything that the protocol holds. */
+  protected abstract void closed();
+
+  /** Called after letters in the {@link #mailbox} have been read. */
+  protected void mailRead() {}
+
+  /** Called when the socket takes bytes again. */
+  protected abstract void writable();
+
+  /** Called when the server begins to shut down. The server closes the connection later. */
+  protected void goingDown() {}
+
+  // ---- parts
+
+  public final GatewayServices services() {
+    return services;
+  }
+
+  public final ChannelHandlerContext context() {
+    return context;
+  }
+
+  /** Returns what operators see of the connection; report refusals and drops there. */
+  public final ClientConnection client() {
+    return client;
+  }
+
+  public final ChannelExecutor executor() {
+    return executor;
+  }
+
+  public final Mailbox mailbox() {
+    return mailbox;
+  }
+
+  public final PublishedTopics published() {
+    return published;
+  }
+
+  /** Returns whether {@link #closed} has been called. */
+  public final boolean hasEnded() {
+    return ended;
+  }
+
+  // ---- keys
+
+  /** Returns the client's permissions: none before its login, if the server requires one. */
+  public final Access access() {
+    return access;
+  }
+
+  public final boolean isLoggedIn() {
+    return loggedIn;
+  }
+
+  /** Returns whether the client has logged in or needs no login. */
+  public final boolean isAuthorized() {
+    return loggedIn || !services.authenticator().required();
+  }
+
+  /** Logs the client in with an API key. Returns false and changes nothing if it is not valid. */
+  public final boolean authenticate(String apiKey) {
+    Optional<Principal> owner = services.authenticate(apiKey);
+    owner.ifPresent(this::actAs);
+    return owner.isPresent();
+  }
+
+  /** Records the principal in the same task as its check, so that a revocation finds it. */
+  final void actAs(Principal principal) {
+    loggedIn = true;
+    access = services.access(principal);
+    client.introduced(protocol, principal, client.client());
+  }
+
+  /**
+   * Notes that the client has sent a valid command. If it {@linkplain #isAuthorized is authorized},
+   * this ends the hello timeout and logs the connect. May be called again.
+   *
+   * @param name what the client calls itself; empty if the protocol has no such name
+   */
+  public final void introduced(String name) {
+    client.introduced(protocol, access.principal(), name);
+    if (isAuthorized() && HandshakeTimeout.met(context)) {
+      services.stats().log().connected(client);
+    }
+  }
+
+  // ---- the channel
+
+  @Override
+  public final void handlerAdded(ChannelHandlerContext ctx) {
+    context = ctx;
+    client = ClientConnection.of(ctx.channel());
+    executor = ChannelExecutor.of(ctx.channel());
+    mailbox = new Mailbox(executor, this::mailRead, ctx.pipeline()::fireExceptionCaught);
+    published = new PublishedTopics(ctx.channel(), services);
+    acquire();
+    opened();
+  }
+
+  /** Creates the parts that a subclass in this package adds. */
+  void acquire() {}
+
+  /** Releases the parts that a subclass in this package adds. */
+  void release() {}
+
+  @Override
+  public final void handlerRemoved(ChannelHandlerContext ctx) {
+    end();
+  }
+
+  @Override
+  public final void channelInactive(ChannelHandlerContext ctx) {
+    end();
+    ctx.fireChannelInactive();
+  }
+
+  final void end() {
+    if (!ended) {
+      ended = true;
+      try {
+        closed();
+      } finally {
+        release();
+      }
+    }
+  }
+
+  @Override
+  public final void channelWritabilityChanged(ChannelHandlerContext ctx) {
+    if (!ended && ctx.channel().isWritable()) {
+      writable();
+    }
+  }
+
+  @Override
+  public final void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (event == ShutdownEvent.BEGUN) {
+      // Fired by another thread.
+      executor.execute(() -> {
+        if (!ended) {
+          goingDown();
+        }
+      });
+    } else {
+      ctx.fireUserEventTriggered(event);
+    }
+  }
+
+  @Override
+  public final void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+    client.failing(cause);
+    closeNow();
+  }
+
+  /** Closes the connection without waiting for the client to read. */
+  public void closeNow() {
+    var ignored = context.close();
+  }
+}
