@@ -22,6 +22,8 @@ module io.blipmq.server {
       io.blipmq.cli;
   exports io.blipmq.server.config to
       io.blipmq.cli;
+  exports io.blipmq.server.log to
+      io.blipmq.cli;
 
   provides ch.qos.logback.classic.spi.Configurator with
       io.blipmq.server.log.LogSetup;

@@ -202,10 +202,10 @@ public abstract class StreamConnection extends Connection {
       BrokerTopic topic, Message message, Consumer<Optional<ErrorCode>> refused) {
     int limit = services().limits().maxMessageBytes();
     if (message.size() > limit) {
-      String text = "a message of %d bytes for %s; the limit is %d".formatted(message.size(), topic.name(), limit);
-      answers.refuse(
-          new Answer(0, refused),
-          new BlipException.TooLarge(text));
+      String text =
+          "a message of %d bytes for %s; the limit is %d"
+              .formatted(message.size(), topic.name(), limit);
+      answers.refuse(new Answer(0, refused), new BlipException.TooLarge(text));
       return;
     }
     Partition partition = topic.partition(message, Routing.byKey());

@@ -112,6 +112,15 @@ public final class ApiKeys {
     return keys.size();
   }
 
+  /** Returns a short digest by which the nodes of a cluster notice that their keys differ. */
+  public String fingerprint() {
+    List<String> all =
+        keys.stream().map(one -> one.digest + " " + one.owner.permissions()).sorted().toList();
+    return Digest.of(all + " " + required() + " " + anonymous.permissions())
+        .toString()
+        .substring(0, 8);
+  }
+
   /** Who has that key; empty if nobody. */
   public Optional<Principal> find(String key) {
     Digest offered = Digest.of(stripped(key));

@@ -21,9 +21,13 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
   /** Made by Logback. */
   public LogSetup() {}
 
-  /** Warnings to standard error: right for any program until {@link #daemon} says otherwise. */
   @Override
   public ExecutionStatus configure(LoggerContext context) {
+    return command(context);
+  }
+
+  /** Sends warnings to standard error: right for any command until {@link #daemon} is called. */
+  public static ExecutionStatus command(LoggerContext context) {
     if (System.getProperty(OVERRIDE) != null) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
@@ -62,5 +66,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     // It warns of what is usual while a cluster forms, with stack traces.
     boolean details = Level.DEBUG.isGreaterOrEqual(level);
     context.getLogger("org.apache.ratis").setLevel(details ? Level.INFO : Level.ERROR);
+    // It logs a stack trace for a request to a node that has just stopped; the caller handles that.
+    context.getLogger("org.apache.ratis.grpc.client.GrpcClientRpc").setLevel(Level.OFF);
   }
 }
