@@ -469,6 +469,28 @@ public final class Broker implements AutoCloseable {
     return Optional.ofNullable(topics.find(name));
   }
 
+  /** Returns the subscriptions that read a topic, by its name or by a pattern. */
+  public Set<Subscription> readers(String topic) {
+    return Set.copyOf(subscriptions.reading(topic));
+  }
+
+  /** Returns the engine's clocks, so that protocols measure time as it does. */
+  public Environment environment() {
+    return services.environment();
+  }
+
+  /** Deletes the messages before an offset of a topic with one partition. Does not wait. */
+  public void trim(BrokerTopic topic, long before) {
+    locked(() -> {
+      var partition = topic.partitions().getFirst();
+      if (!topic.deleted() && before > partition.purged()) {
+        partition.dropUnread(before);
+        topics.purge(topic, List.of(before));
+      }
+      return topic;
+    });
+  }
+
   /** Returns the group of that name of a topic or pattern. */
   public Optional<Subscription> findGroup(String pattern, String group) {
     return subscriptions.named(pattern, group);
