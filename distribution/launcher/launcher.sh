@@ -75,6 +75,8 @@ quiet='-Xlog:disable -Xlog:all=error:stderr -Xlog:aot*=off:stderr -Xlog:cds*=off
 # broker with little to do has none.
 daemon_flags="-XX:+UseG1GC -XX:G1HeapRegionSize=4m -XX:+UseCompactObjectHeaders"
 daemon_flags="$daemon_flags -XX:+ExitOnOutOfMemoryError"
+# A node that returns at another address is found within seconds; the JVM would remember it for 30.
+daemon_flags="$daemon_flags -Dsun.net.inetaddr.ttl=2 -Dsun.net.inetaddr.negative.ttl=1"
 # An array for a large payload is not cleared before it is filled: a tenth of what such a message costs.
 daemon_flags="$daemon_flags -Dio.netty.uninitializedArrayAllocationThreshold=4096"
 daemon_flags="$daemon_flags -XX:G1PeriodicGCInterval=60000 -XX:TrimNativeHeapInterval=10000 $quiet"

@@ -25,6 +25,9 @@ PATH=$PATH:/usr/sbin package mosquitto mosquitto
 package mosquitto-clients mosquitto_rr
 PATH=$PATH:/usr/sbin package nats-server nats-server
 package redis-server redis-server
+PATH=$PATH:/usr/sbin package haproxy haproxy
+PATH=$PATH:/usr/sbin package nginx-light nginx
+compgen -G '/usr/lib/*/rsyslog/omhiredis.so' >/dev/null || packages+=(rsyslog rsyslog-hiredis)
 package paho.mqtt.c-examples paho_c_sub
 package shellcheck shellcheck
 package python3 /usr/bin/python3
@@ -62,6 +65,16 @@ if ! command -v ruff >/dev/null; then
       "${sudo[@]}" install "$folder/ruff/bin/ruff" /usr/local/bin
   } || echo "clients.sh: ruff could not be installed with micromamba; lint.sh needs it" >&2
   rm -rf "$folder"
+fi
+
+# Valkey, the referee of the Redis protocol, and a Python with a current redis-py.
+if ! command -v valkey-server >/dev/null || ! command -v redis-py-python >/dev/null; then
+  folder=${XDG_CACHE_HOME:-$HOME/.cache}/blipmq/valkey
+  {
+    micromamba create --yes --quiet --prefix "$folder" --channel conda-forge valkey-server=9.1 redis-py=7.4 &&
+      "${sudo[@]}" ln -sf "$folder"/bin/valkey-{server,cli,benchmark} /usr/local/bin &&
+      "${sudo[@]}" ln -sf "$folder/bin/python3" /usr/local/bin/redis-py-python
+  } || echo "clients.sh: Valkey could not be installed with micromamba; its tests are skipped" >&2
 fi
 
 if command -v npm >/dev/null; then
