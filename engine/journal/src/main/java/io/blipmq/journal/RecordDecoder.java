@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.port.LogRecord;
 import java.nio.BufferUnderflowException;
@@ -79,9 +80,13 @@ final class RecordDecoder {
               options(version, payload),
               version < 3 ? LogRecord.TopicOrigin.UNKNOWN : OptionCodes.origin(payload.get()),
               version < 3 ? 0 : payload.getLong(),
-              version < 3 ? 0 : payload.getLong());
+              version < 3 ? 0 : payload.getLong(),
+              TopicSettings.of(RecordTail.decode(payload)));
       case RecordDescriptor.TOPIC_ALTERED ->
-          new LogRecord.TopicAltered(payload.getInt(), options(version, payload));
+          new LogRecord.TopicAltered(
+              payload.getInt(),
+              options(version, payload),
+              TopicSettings.of(RecordTail.decode(payload)));
       case RecordDescriptor.TOPIC_DELETED ->
           new LogRecord.TopicDeleted(payload.getInt(), version < 2 ? 0 : payload.getLong());
       case RecordDescriptor.TOPIC_PURGED ->

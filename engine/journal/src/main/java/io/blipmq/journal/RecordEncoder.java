@@ -38,8 +38,12 @@ final class RecordEncoder {
                   + TextEncoder.bytes(created.name())
                   + optionBytes(created.options())
                   + 1
-                  + 2 * Long.BYTES;
-          case LogRecord.TopicAltered altered -> Integer.BYTES + optionBytes(altered.options());
+                  + 2 * Long.BYTES
+                  + RecordTail.bytes(created.settings().toMap());
+          case LogRecord.TopicAltered altered ->
+              Integer.BYTES
+                  + optionBytes(altered.options())
+                  + RecordTail.bytes(altered.settings().toMap());
           case LogRecord.TopicDeleted ignored -> Integer.BYTES + Long.BYTES;
           case LogRecord.TopicPurged purged -> Integer.BYTES + listBytes(purged.before());
           case LogRecord.SubscriptionPaused ignored -> Integer.BYTES + 1;
@@ -109,10 +113,12 @@ final class RecordEncoder {
             .put(OptionCodes.of(created.origin()))
             .putLong(created.firstOffset())
             .putLong(created.dedupMillis());
+        RecordTail.encode(created.settings().toMap(), target);
       }
       case LogRecord.TopicAltered altered -> {
         begin(RecordDescriptor.TOPIC_ALTERED, target).putInt(altered.topic());
         encode(altered.options(), target);
+        RecordTail.encode(altered.settings().toMap(), target);
       }
       case LogRecord.TopicDeleted deleted ->
           begin(RecordDescriptor.TOPIC_DELETED, target)

@@ -5,6 +5,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.port.LogRecord;
 import java.time.Duration;
@@ -77,7 +78,8 @@ final class FormatRecords {
             TopicOptions.defaults()
                 .withPartitions(3)
                 .withRetention(Retention.ofMessages(5), WhenFull.BLOCK)
-                .withOverflow(OverflowPolicy.BLOCK)));
+                .withOverflow(OverflowPolicy.BLOCK),
+            TopicSettings.unchanged().withBrokerTimestamps()));
     for (int i = 0; i < 12; i++) {
       records.add(
           new LogRecord.Publish(1, 0, 3 + i, 0, 0, List.of(plain(i + " " + "x".repeat(400)))));

@@ -265,7 +265,7 @@ final class OldFormatTest {
               .formatted(created.topic(), created.name(), created.options());
       case LogRecord.TopicDeleted deleted when deleted.nextOffset() == 0 ->
           "TopicDeleted[topic=%d]".formatted(deleted.topic());
-      default -> record.toString();
+      default -> record.toString().replace(", settings=TopicSettings{}", "");
     };
   }
 

@@ -3,6 +3,7 @@ package io.blipmq.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blipmq.api.TopicSettings;
 import io.blipmq.core.port.LogRecord;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -76,9 +77,14 @@ final class RecordCodecPropertyTest {
   @Test
   void refusesWhatEndsTooEarlyOrTooLate() {
     for (int i = 0; i < RECORDS / 10; i++) {
-      byte[] bytes = Records.bytes(Records.random(random));
+      LogRecord record = Records.random(random);
+      byte[] bytes = Records.bytes(record);
+      // A record is whole without its tail, too; only its length and checksum tell.
+      long body = bytes.length - RecordTail.bytes(settings(record).toMap());
       for (int length = 0; length < Math.min(bytes.length, 200); length++) {
-        assertThat(decodes(Arrays.copyOf(bytes, length))).as("seed %d", seed).isFalse();
+        assertThat(decodes(Arrays.copyOf(bytes, length)))
+            .as("seed %d", seed)
+            .isEqualTo(length == body);
       }
       assertThat(decodes(Arrays.copyOf(bytes, bytes.length + 1))).as("seed %d", seed).isFalse();
     }
@@ -93,6 +99,14 @@ final class RecordCodecPropertyTest {
       }
       decodes(bytes);
     }
+  }
+
+  private static TopicSettings settings(LogRecord record) {
+    return switch (record) {
+      case LogRecord.TopicCreated created -> created.settings();
+      case LogRecord.TopicAltered altered -> altered.settings();
+      default -> TopicSettings.unchanged();
+    };
   }
 
   private static boolean decodes(byte[] bytes) {

@@ -5,6 +5,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.port.LogRecord;
 import java.nio.ByteBuffer;
@@ -54,8 +55,9 @@ final class Records {
               options(random),
               List.of(LogRecord.TopicOrigin.values()).get(random.nextInt(3)),
               random.nextLong(),
-              random.nextLong());
-      case 4 -> new LogRecord.TopicAltered(random.nextInt(), options(random));
+              random.nextLong(),
+              settings(random));
+      case 4 -> new LogRecord.TopicAltered(random.nextInt(), options(random), settings(random));
       case 5 -> new LogRecord.TopicDeleted(random.nextInt(), random.nextLong());
       case 6 ->
           new LogRecord.SubscriptionOpened(
@@ -91,6 +93,11 @@ final class Records {
               random.nextInt(), random.nextInt(), random.nextLong(), random.nextLong());
       default -> publish(random);
     };
+  }
+
+  private static TopicSettings settings(RandomGenerator random) {
+    TopicSettings none = TopicSettings.unchanged();
+    return random.nextBoolean() ? none : none.withBrokerTimestamps();
   }
 
   private static LogRecord publish(RandomGenerator random) {

@@ -2,6 +2,7 @@ package io.blipmq.core.port;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import java.util.List;
 import java.util.Map;
 
@@ -133,16 +134,34 @@ public sealed interface LogRecord {
       TopicOptions options,
       TopicOrigin origin,
       long firstOffset,
-      long dedupMillis)
+      long dedupMillis,
+      TopicSettings settings)
       implements LogRecord {
+    /** One with the default settings. */
+    public TopicCreated(
+        int topic,
+        String name,
+        TopicOptions options,
+        TopicOrigin origin,
+        long firstOffset,
+        long dedupMillis) {
+      this(topic, name, options, origin, firstOffset, dedupMillis, TopicSettings.unchanged());
+    }
+
     /** One as the earlier releases wrote it. */
     public TopicCreated(int topic, String name, TopicOptions options) {
       this(topic, name, options, TopicOrigin.UNKNOWN, 0, 0);
     }
   }
 
-  /** A topic's options changed. */
-  record TopicAltered(int topic, TopicOptions options) implements LogRecord {}
+  /** A topic has these options and settings, in place of those it had. */
+  record TopicAltered(int topic, TopicOptions options, TopicSettings settings)
+      implements LogRecord {
+    /** One with the default settings. */
+    public TopicAltered(int topic, TopicOptions options) {
+      this(topic, options, TopicSettings.unchanged());
+    }
+  }
 
   /**
    * A topic is gone, with its messages and what subscriptions knew of it.

@@ -8,6 +8,7 @@ import io.blipmq.api.Retention;
 import io.blipmq.api.Routing;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
@@ -39,6 +40,7 @@ public final class BrokerTopic implements TopicEntry {
   private final DelayedCount delayed = new DelayedCount();
   private volatile @Nullable TrafficCounters trafficCounters;
   private volatile TopicOptions options;
+  private volatile TopicSettings settings = TopicSettings.unchanged();
   private volatile long defaultTtlMillis;
   private volatile boolean deleted;
 
@@ -63,6 +65,7 @@ public final class BrokerTopic implements TopicEntry {
     for (int i = 0; i < options.partitions(); i++) {
       partitions.add(new Partition(this, i, services));
     }
+    apply(created.settings());
   }
 
   @Override
@@ -87,11 +90,17 @@ public final class BrokerTopic implements TopicEntry {
 
   /** The record that creates it again, for a checkpoint. */
   public LogRecord.TopicCreated created() {
-    return new LogRecord.TopicCreated(id, name, options, origin, firstOffset, dedupMillis);
+    return new LogRecord.TopicCreated(
+        id, name, options, origin, firstOffset, dedupMillis, settings());
   }
 
   public TopicOptions options() {
     return options;
+  }
+
+  /** Its settings that differ from the defaults. */
+  public TopicSettings settings() {
+    return partitions.getFirst().stamps() == null ? settings : settings.withBrokerTimestamps();
   }
 
   public List<Partition> partitions() {
@@ -365,8 +374,37 @@ public final class BrokerTopic implements TopicEntry {
     return ttlMillis(message) != 0;
   }
 
-  /** Changes what can be changed; the number of partitions can't. */
-  public void alter(TopicOptions changed) {
+  /**
+   * Changes the settings that are named; under the registry lock.
+   *
+   * @return the record of it
+   * @throws BlipException.InvalidRequest if a setting cannot be undone
+   */
+  public LogRecord.TopicAltered alter(TopicSettings changes) {
+    TopicSettings changed = settings().with(changes);
+    if (settings().brokerTimestamps() && !changed.brokerTimestamps()) {
+      throw new BlipException.InvalidRequest(
+          "the broker sets the timestamps of topic "
+              + name
+              + ", which cannot be undone; delete the topic and create it again");
+    }
+    apply(changed);
+    return alter(options);
+  }
+
+  private void apply(TopicSettings changed) {
+    settings = changed;
+    if (changed.brokerTimestamps()) {
+      partitions.forEach(Partition::stampNextMessage);
+    }
+  }
+
+  /**
+   * Changes what can be changed; the number of partitions can't. Under the registry lock.
+   *
+   * @return the record of it
+   */
+  public LogRecord.TopicAltered alter(TopicOptions changed) {
     if (changed.partitions() != partitions.size()) {
       throw new BlipException.InvalidRequest(
           "topic "
@@ -380,6 +418,7 @@ public final class BrokerTopic implements TopicEntry {
     declare();
     defaultTtlMillis = ttlMillis(changed);
     partitions.forEach(Partition::retentionChanged);
+    return new LogRecord.TopicAltered(id, changed, settings());
   }
 
   /**
@@ -391,7 +430,7 @@ public final class BrokerTopic implements TopicEntry {
    */
   public BrokerTopic stampMessages() {
     for (Partition partition : partitions) {
-      if (partition.stamps() == null && !partition.startStamping()) {
+      if (partition.stampedFrom() == Long.MAX_VALUE && !partition.startStamping()) {
         return rules.successor().apply(name).stampMessages();
       }
     }
@@ -424,6 +463,7 @@ public final class BrokerTopic implements TopicEntry {
 
   /** Takes over what the log says. */
   public void recover(LogRecord.TopicAltered record) {
+    apply(record.settings());
     alter(record.options());
   }
 

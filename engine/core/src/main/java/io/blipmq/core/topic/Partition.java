@@ -236,15 +236,25 @@ public final class Partition {
     return clock == null ? 0 : clock.lastMillis();
   }
 
-  /** Stamps messages from now on; returns false if its topic has gone by itself. */
+  /** Stamps messages from now on, and tells the log; false if its topic has gone by itself. */
   boolean startStamping() {
     return unlessClosed(() -> {
-      if (stamps == null && !deleted) {
-        Stamps started = new Stamps(this, chain.next());
-        started.record();
-        stamps = started;
+      if (!deleted) {
+        stampNextMessage().begin(chain.next());
       }
     });
+  }
+
+  /** Stamps messages from the next one on, which tells the log. */
+  Stamps stampNextMessage() {
+    lock.lock();
+    try {
+      Stamps clock = stamps == null ? new Stamps(this) : stamps;
+      stamps = clock;
+      return clock;
+    } finally {
+      lock.unlock();
+    }
   }
 
   // ---- followers
@@ -793,7 +803,7 @@ public final class Partition {
                 chain.bytes(),
                 history.allLandmarks(chain.next())));
         checkpointRead(log);
-        if (stamps != null) {
+        if (stamps != null && stamps.from() != Long.MAX_VALUE) {
           log.accept(stamps.state());
         }
       }
@@ -1004,9 +1014,7 @@ public final class Partition {
 
   /** Takes over that it stamps its messages. */
   public void recover(LogRecord.Stamped state) {
-    Stamps clock = stamps == null ? new Stamps(this, state.fromOffset()) : stamps;
-    clock.recover(state);
-    stamps = clock;
+    stampNextMessage().recover(state);
     topic.declare();
   }
 

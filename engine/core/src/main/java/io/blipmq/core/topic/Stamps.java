@@ -24,15 +24,14 @@ final class Stamps implements MessageLog.AppendListener {
   private static final long FIRST_MILLIS = 2;
 
   private final Partition partition;
-  private volatile long from;
+  private volatile long from = Long.MAX_VALUE;
   private volatile long lastMillis;
 
   /** Why the log lacks the record; null if it has it, or has not answered yet. */
   private volatile @Nullable BlipException refusal;
 
-  Stamps(Partition partition, long from) {
+  Stamps(Partition partition) {
     this.partition = partition;
-    this.from = from;
   }
 
   long from() {
@@ -52,19 +51,21 @@ final class Stamps implements MessageLog.AppendListener {
     return new LogRecord.Stamped(partition.topic().id(), partition.index(), from, lastMillis);
   }
 
-  /** Appends the state to the log, if there is one. */
-  void record() {
-    refusal = null;
-    partition.services().log().ifPresent(log -> log.append(state(), Durability.MEMORY, this));
+  /**
+   * Makes sure that the log knows of stamps from an offset on. The first offset can go down:
+   * offsets are used again if their messages were refused, or were of QoS 0 before a restart.
+   */
+  void begin(long offset) {
+    if (offset < from || refusal != null) {
+      from = Math.min(from, offset);
+      refusal = null;
+      partition.services().log().ifPresent(log -> log.append(state(), Durability.MEMORY, this));
+    }
   }
 
   /** Returns stamped copies of messages that are stored from an offset on. */
   List<Message> stamp(long offset, List<Message> messages, PublishListener listener) {
-    // Offsets are used again if their messages were refused, or were of QoS 0 before a restart.
-    if (offset < from || refusal != null) {
-      from = Math.min(from, offset);
-      record();
-    }
+    begin(offset);
     long millis = Math.max(partition.services().millis(), Math.max(lastMillis, FIRST_MILLIS));
     lastMillis = millis;
     if (listener instanceof Reporting reporting) {
