@@ -43,7 +43,7 @@ final class ConfigLoader {
 
   private final List<String> warnings;
 
-  private ConfigLoader(List<ConfigLayer> layers, List<String> problems, List<String> warnings) {
+  ConfigLoader(List<ConfigLayer> layers, List<String> problems, List<String> warnings) {
     this.warnings = warnings;
     this.layers = layers;
     this.problems = problems;
@@ -62,7 +62,7 @@ final class ConfigLoader {
     return new ConfigLoader(layers, problems, warnings).config();
   }
 
-  private ServerConfig config() throws ConfigException {
+  ServerConfig config() throws ConfigException {
     checkMemoryLimit();
     checkBackoff();
     checkJournalLimit();
