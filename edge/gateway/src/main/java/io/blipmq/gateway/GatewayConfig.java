@@ -1,13 +1,15 @@
 package io.blipmq.gateway;
 
+import io.blipmq.gateway.connection.AddressRange;
 import io.blipmq.gateway.connection.HttpConfig;
 import io.blipmq.gateway.connection.Limits;
 import io.blipmq.gateway.connection.MqttConfig;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * How a gateway listens.
@@ -20,6 +22,9 @@ import java.util.Optional;
  * @param http what HTTP allows
  * @param mqtt what MQTT keeps
  * @param tls certificates; empty where TLS is not spoken
+ * @param trustedProxies peers that may name the clients for whom they connect
+ * @param relay whether a node that does not lead its cluster relays clients, or redirects them
+ * @param redisAckDeadline how long a Redis client may hold a message without acknowledging it
  */
 public record GatewayConfig(
     List<Listener> listeners,
@@ -30,9 +35,40 @@ public record GatewayConfig(
     Limits limits,
     HttpConfig http,
     MqttConfig mqtt,
-    Optional<TlsConfig> tls) {
+    Optional<TlsConfig> tls,
+    List<AddressRange> trustedProxies,
+    boolean relay,
+    Duration redisAckDeadline) {
   public GatewayConfig {
     listeners = List.copyOf(listeners);
+    trustedProxies = List.copyOf(trustedProxies);
+  }
+
+  /** Trusts no proxy, and relays. */
+  // style: the components of the record
+  public GatewayConfig(
+      List<Listener> listeners,
+      int eventLoops,
+      int maxConnections,
+      Duration helloDeadline,
+      String serverName,
+      Limits limits,
+      HttpConfig http,
+      MqttConfig mqtt,
+      Optional<TlsConfig> tls) {
+    this(
+        listeners,
+        eventLoops,
+        maxConnections,
+        helloDeadline,
+        serverName,
+        limits,
+        http,
+        mqtt,
+        tls,
+        List.of(),
+        true,
+        Duration.ofHours(1));
   }
 
   /** The defaults of the documentation, on that address. */
@@ -56,45 +92,80 @@ public record GatewayConfig(
 
   /** Listens there too. */
   public GatewayConfig with(Listener listener) {
-    List<Listener> listeners = new ArrayList<>(this.listeners);
-    listeners.add(listener);
-    return new GatewayConfig(
-        listeners, eventLoops, maxConnections, helloDeadline, serverName, limits, http, mqtt, tls);
+    return changed(
+        copy -> copy.listeners = Stream.concat(listeners.stream(), Stream.of(listener)).toList());
   }
 
   public GatewayConfig withEventLoops(int eventLoops) {
-    return new GatewayConfig(
-        listeners, eventLoops, maxConnections, helloDeadline, serverName, limits, http, mqtt, tls);
+    return changed(copy -> copy.eventLoops = eventLoops);
   }
 
   public GatewayConfig withMaxConnections(int maxConnections) {
-    return new GatewayConfig(
-        listeners, eventLoops, maxConnections, helloDeadline, serverName, limits, http, mqtt, tls);
+    return changed(copy -> copy.maxConnections = maxConnections);
   }
 
   public GatewayConfig withHelloDeadline(Duration helloDeadline) {
-    return new GatewayConfig(
-        listeners, eventLoops, maxConnections, helloDeadline, serverName, limits, http, mqtt, tls);
+    return changed(copy -> copy.helloDeadline = helloDeadline);
   }
 
   public GatewayConfig withLimits(Limits limits) {
-    return new GatewayConfig(
-        listeners, eventLoops, maxConnections, helloDeadline, serverName, limits, http, mqtt, tls);
+    return changed(copy -> copy.limits = limits);
   }
 
   public GatewayConfig withHttp(HttpConfig http) {
-    return new GatewayConfig(
-        listeners, eventLoops, maxConnections, helloDeadline, serverName, limits, http, mqtt, tls);
+    return changed(copy -> copy.http = http);
   }
 
   public GatewayConfig withMqtt(MqttConfig mqtt) {
-    return new GatewayConfig(
-        listeners, eventLoops, maxConnections, helloDeadline, serverName, limits, http, mqtt, tls);
+    return changed(copy -> copy.mqtt = mqtt);
   }
 
   public GatewayConfig withTls(TlsConfig certificates) {
-    Optional<TlsConfig> tls = Optional.of(certificates);
+    return changed(copy -> copy.tls = Optional.of(certificates));
+  }
+
+  public GatewayConfig withTrustedProxies(List<AddressRange> trustedProxies) {
+    return changed(copy -> copy.trustedProxies = trustedProxies);
+  }
+
+  public GatewayConfig withRelay(boolean relay) {
+    return changed(copy -> copy.relay = relay);
+  }
+
+  public GatewayConfig withRedisAckDeadline(Duration redisAckDeadline) {
+    return changed(copy -> copy.redisAckDeadline = redisAckDeadline);
+  }
+
+  private GatewayConfig changed(Consumer<Copy> change) {
+    Copy copy = new Copy();
+    change.accept(copy);
     return new GatewayConfig(
-        listeners, eventLoops, maxConnections, helloDeadline, serverName, limits, http, mqtt, tls);
+        copy.listeners,
+        copy.eventLoops,
+        copy.maxConnections,
+        copy.helloDeadline,
+        serverName,
+        copy.limits,
+        copy.http,
+        copy.mqtt,
+        copy.tls,
+        copy.trustedProxies,
+        copy.relay,
+        copy.redisAckDeadline);
+  }
+
+  /** The components that can be changed. */
+  private final class Copy {
+    List<Listener> listeners = listeners();
+    int eventLoops = eventLoops();
+    int maxConnections = maxConnections();
+    Duration helloDeadline = helloDeadline();
+    Limits limits = limits();
+    HttpConfig http = http();
+    MqttConfig mqtt = mqtt();
+    Optional<TlsConfig> tls = tls();
+    List<AddressRange> trustedProxies = trustedProxies();
+    boolean relay = relay();
+    Duration redisAckDeadline = redisAckDeadline();
   }
 }

@@ -13,13 +13,16 @@ import java.util.Optional;
  * @param anonymous whether everybody may come in here without an API key, even where others need
  *     one
  * @param ignoresUnknownLogins whether an MQTT login that is neither a key nor a user counts as none
+ * @param proxyProtocol whether every connection must come from a trusted proxy and begin with a
+ *     PROXY header
  */
 public record Listener(
     InetSocketAddress bind,
     Optional<String> protocol,
     Encryption encryption,
     boolean anonymous,
-    boolean ignoresUnknownLogins) {
+    boolean ignoresUnknownLogins,
+    boolean proxyProtocol) {
 
   /** Whether a connection is encrypted. */
   public enum Encryption {
@@ -33,23 +36,27 @@ public record Listener(
 
   /** Every protocol, with TLS or without. */
   public static Listener auto(InetSocketAddress bind) {
-    return new Listener(bind, Optional.empty(), Encryption.TOLD, false, false);
+    return new Listener(bind, Optional.empty(), Encryption.TOLD, false, false, false);
   }
 
   /** One protocol, without TLS. */
   public static Listener fixed(InetSocketAddress bind, String protocol) {
-    return new Listener(bind, Optional.of(protocol), Encryption.NONE, false, false);
+    return new Listener(bind, Optional.of(protocol), Encryption.NONE, false, false, false);
   }
 
   public Listener withEncryption(Encryption changed) {
-    return new Listener(bind, protocol, changed, anonymous, ignoresUnknownLogins);
+    return new Listener(bind, protocol, changed, anonymous, ignoresUnknownLogins, proxyProtocol);
   }
 
   public Listener withAnonymous(boolean changed) {
-    return new Listener(bind, protocol, encryption, changed, ignoresUnknownLogins);
+    return new Listener(bind, protocol, encryption, changed, ignoresUnknownLogins, proxyProtocol);
   }
 
   public Listener withIgnoresUnknownLogins(boolean changed) {
-    return new Listener(bind, protocol, encryption, anonymous, changed);
+    return new Listener(bind, protocol, encryption, anonymous, changed, proxyProtocol);
+  }
+
+  public Listener withProxyProtocol(boolean changed) {
+    return new Listener(bind, protocol, encryption, anonymous, ignoresUnknownLogins, changed);
   }
 }

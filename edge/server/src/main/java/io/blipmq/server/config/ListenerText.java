@@ -2,11 +2,11 @@ package io.blipmq.server.config;
 
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.connection.Protocol;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -18,16 +18,22 @@ import java.util.stream.Stream;
  * @param anonymous whether nobody needs an API key there
  * @param ignoresUnknownLogins whether an unknown login counts as none there; needs {@code
  *     anonymous}
+ * @param proxyProtocol whether connections begin with a PROXY header
  */
 record ListenerText(
-    HostPort bind, String protocol, boolean tls, boolean anonymous, boolean ignoresUnknownLogins) {
+    HostPort bind,
+    String protocol,
+    boolean tls,
+    boolean anonymous,
+    boolean ignoresUnknownLogins,
+    boolean proxyProtocol) {
   private static final String ALL = "auto";
   private static final List<Protocol> PROTOCOLS = Gateway.protocols();
   private static final String TLS = "+tls";
-  private static final String ANONYMOUS = "?anonymous";
+  private static final String ANONYMOUS = "anonymous";
+  private static final String PROXY = "proxy_protocol";
   private static final String IGNORE = "ignore_unknown_logins";
-  private static final Set<String> MEMBERS =
-      Set.of("bind_addr", "protocol", "tls", "anonymous", IGNORE);
+  private static final List<String> FLAGS = List.of(ANONYMOUS, IGNORE, PROXY);
 
   /** What can stand for a protocol. */
   static List<String> protocols() {
@@ -46,52 +52,59 @@ record ListenerText(
       return Optional.empty();
     }
     String scheme = text.substring(0, slashes);
-    String rest = text.substring(slashes + "://".length());
+    String[] rest = text.substring(slashes + "://".length()).split("\\?", 2);
+    List<String> flags = rest.length == 1 ? List.of() : List.of(rest[1].split("&", -1));
     boolean tls = scheme.endsWith(TLS);
-    boolean ignores = rest.endsWith("&" + IGNORE);
-    rest = ignores ? rest.substring(0, rest.length() - IGNORE.length() - 1) : rest;
-    boolean anonymous = rest.endsWith(ANONYMOUS);
-    return of(
-        anonymous ? rest.substring(0, rest.length() - ANONYMOUS.length()) : rest,
-        tls ? scheme.substring(0, scheme.length() - TLS.length()) : scheme,
-        tls,
-        anonymous,
-        ignores);
+    return FLAGS.containsAll(flags)
+        ? of(
+            rest[0], tls ? scheme.substring(0, scheme.length() - TLS.length()) : scheme, tls, flags)
+        : Optional.empty();
   }
 
   /** Reads a table. */
   static Optional<ListenerText> of(Map<String, RawValue> table) {
-    RawValue no = new RawValue.Truth(false);
-    RawValue bind = table.getOrDefault("bind_addr", no);
-    RawValue protocol = table.getOrDefault("protocol", new RawValue.Text(ALL));
-    Optional<Boolean> tls = table.getOrDefault("tls", no).truth();
-    Optional<Boolean> anonymous = table.getOrDefault("anonymous", no).truth();
-    Optional<Boolean> ignores = table.getOrDefault(IGNORE, no).truth();
-    return MEMBERS.containsAll(table.keySet())
-            && bind instanceof RawValue.Text(var address)
-            && protocol instanceof RawValue.Text(var name)
-            && tls.isPresent()
-            && anonymous.isPresent()
-            && ignores.isPresent()
-        ? of(address, name, tls.get(), anonymous.get(), ignores.get())
+    List<String> flags = new ArrayList<>();
+    for (var member : table.entrySet()) {
+      String name = member.getKey();
+      Optional<Boolean> set = member.getValue().truth();
+      if (name.equals("bind_addr") || name.equals("protocol")) {
+        continue;
+      }
+      if (set.isEmpty() || !(name.equals("tls") || FLAGS.contains(name))) {
+        return Optional.empty();
+      }
+      if (set.get()) {
+        flags.add(name);
+      }
+    }
+    return table.get("bind_addr") instanceof RawValue.Text(var address)
+            && table.getOrDefault("protocol", new RawValue.Text(ALL))
+                instanceof RawValue.Text(var name)
+        ? of(address, name, flags.contains("tls"), flags)
         : Optional.empty();
   }
 
   private static Optional<ListenerText> of(
-      String address, String name, boolean tls, boolean anonymous, boolean ignores) {
+      String address, String name, boolean tls, List<String> flags) {
     String protocol = name.toLowerCase(Locale.ROOT);
     return HostPort.parse(address)
         .filter(bind -> bind.port().isPresent() && protocols().contains(protocol))
-        .map(bind -> new ListenerText(bind, protocol, tls, anonymous, ignores));
+        .map(bind ->
+            new ListenerText(
+                bind,
+                protocol,
+                tls,
+                flags.contains(ANONYMOUS),
+                flags.contains(IGNORE),
+                flags.contains(PROXY)));
   }
 
   @Override
   public String toString() {
-    return protocol
-        + (tls ? TLS : "")
-        + "://"
-        + bind
-        + (anonymous ? ANONYMOUS : "")
-        + (ignoresUnknownLogins ? "&" + IGNORE : "");
+    String flags =
+        (anonymous ? "&" + ANONYMOUS : "")
+            + (ignoresUnknownLogins ? "&" + IGNORE : "")
+            + (proxyProtocol ? "&" + PROXY : "");
+    return protocol + (tls ? TLS : "") + "://" + bind + flags.replaceFirst("&", "?");
   }
 }
