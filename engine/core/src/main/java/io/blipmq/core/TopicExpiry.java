@@ -152,19 +152,24 @@ final class TopicExpiry {
         return add.get();
       } catch (BlipException.QueueFull e) {
         // Undoing what the failed attempt has created or woken is no progress.
-        if (budget.stateRefusals() == refusals || !search() || budget.stateBytes() >= before) {
+        if (budget.stateRefusals() == refusals
+            || !search(before)
+            || budget.stateBytes() >= before) {
           throw e;
         }
       }
     }
   }
 
-  /** Frees up to an eighth of the memory for state; returns whether it has freed any. */
-  private boolean search() {
+  /**
+   * Frees what a failed attempt has taken, and up to an eighth of the memory for state beyond that.
+   * Returns whether it has freed any.
+   */
+  private boolean search(long before) {
     if (millis() < nextSearchMillis) {
       return false;
     }
-    long target = budget.stateBytes() - budget.stateLimitBytes() / 8;
+    long target = Math.min(before, budget.stateBytes()) - budget.stateLimitBytes() / 8;
     boolean freed = false;
     for (long left = 2L * watched.size(); left > 0 && budget.stateBytes() > target; left--) {
       freed |= turn(Urgency.FULL);

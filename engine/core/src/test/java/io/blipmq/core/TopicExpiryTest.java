@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Topics that were created by their first use go by themselves. */
 class TopicExpiryTest {
@@ -213,6 +214,19 @@ class TopicExpiryTest {
     Engine.Reader all = engine.setReader("session", "#");
     publish("new", QoS.AT_LEAST_ONCE);
 
+    assertThat(all.poll()).hasSize(1);
+  }
+
+  /** A refused attempt leaves the unread topics awake, and they take more than one search frees. */
+  @ParameterizedTest
+  @ValueSource(ints = {60, 100, 140, 180})
+  void aWildcardSubscriptionFindsRoomForTheUnreadTopicsThatItWakes(int unread) {
+    useOnce(unread, QoS.AT_LEAST_ONCE);
+    crowd();
+
+    Engine.Reader all = engine.setReader("session", "#");
+
+    publish("new", QoS.AT_LEAST_ONCE);
     assertThat(all.poll()).hasSize(1);
   }
 
