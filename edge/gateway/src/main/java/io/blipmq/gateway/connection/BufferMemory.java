@@ -89,7 +89,7 @@ public final class BufferMemory {
         return found;
       }
       if (!buffer.channel.isWritable()) {
-        found.add(new Stalled(buffer.channel.remoteAddress(), buffer.counted, since));
+        found.add(new Stalled(Origin.of(buffer.channel).address(), buffer.counted, since));
       }
     }
     return found;

@@ -74,7 +74,7 @@ public final class ClientConnection {
   void reportTo(Incidents target) {
     incidents = target;
     // A closed socket no longer knows its peer, unless the channel has asked before.
-    var ignored = channel.remoteAddress();
+    var ignored = origin();
     channel.closeFuture().addListener(closed -> ended());
   }
 
@@ -137,6 +137,13 @@ public final class ClientConnection {
     Peer known = peer;
     Map<String, Object> pairs = new LinkedHashMap<>();
     pairs.put("peer", address());
+    if (!origin().node().isEmpty()) {
+      pairs.put("via", origin().node());
+      pairs.put("listener", listener());
+    }
+    if (!origin().certificate().isEmpty()) {
+      pairs.put("certificate", origin().certificate());
+    }
     if (!known.protocol().isEmpty()) {
       pairs.put("protocol", known.protocol());
       pairs.put("principal", known.principal().name());
@@ -190,7 +197,17 @@ public final class ClientConnection {
 
   /** The peer's address and port. */
   public String address() {
-    return ConnectionLog.text(channel.remoteAddress());
+    return ConnectionLog.text(origin().address());
+  }
+
+  /** The address that the client has connected to. */
+  public String listener() {
+    return ConnectionLog.text(origin().listener());
+  }
+
+  /** Where the connection really comes from, behind proxies and relaying nodes. */
+  public Origin origin() {
+    return Origin.of(channel);
   }
 
   /** Empty until it is known. */

@@ -1,7 +1,9 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -34,10 +36,27 @@ public interface MqttAdministration {
   /**
    * Ends a session with all that waits in it; a client that has it is disconnected.
    *
-   * @param ended run when no restart can bring it back, by any thread
+   * @param ended told when no restart can bring it back, or that the journal refused; any thread
    * @return false if there is none
    */
-  boolean endSession(String client, Runnable ended);
+  boolean endSession(String client, RecordedListener ended);
+
+  /** Like the other {@code endSession}, but takes a refusal of the journal for success. */
+  default boolean endSession(String client, Runnable ended) {
+    return endSession(
+        client,
+        new RecordedListener() {
+          @Override
+          public void recorded() {
+            ended.run();
+          }
+
+          @Override
+          public void failed(BlipException reason) {
+            ended.run();
+          }
+        });
+  }
 
   /** Retained messages that a filter matches, by topic, from behind one on. */
   Iterable<Map.Entry<String, Message>> retained(String filter, String after);

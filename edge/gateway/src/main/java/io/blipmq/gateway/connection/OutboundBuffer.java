@@ -37,7 +37,7 @@ public final class OutboundBuffer {
 
   /** Where it goes: {@code 127.0.0.1:51402}. Any thread. */
   public String peer() {
-    return ConnectionLog.text(channel.remoteAddress());
+    return connection.address();
   }
 
   PendingInput input() {

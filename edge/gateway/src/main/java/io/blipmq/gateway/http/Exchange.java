@@ -71,7 +71,12 @@ public final class Exchange {
 
   /** Where the request comes from. */
   public InetSocketAddress peer() {
-    return connection.peer();
+    return (InetSocketAddress) connection.client().origin().address();
+  }
+
+  /** Returns whether the client is on this machine, and not behind a proxy or another node. */
+  public boolean isLocal() {
+    return connection.client().origin().isLocal();
   }
 
   /** What its connection is known by. */

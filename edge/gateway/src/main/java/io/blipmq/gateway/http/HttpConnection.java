@@ -15,7 +15,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
-import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -70,10 +69,6 @@ final class HttpConnection extends Connection {
     return httpContext.responsePermits();
   }
 
-  InetSocketAddress peer() {
-    return (InetSocketAddress) context().channel().remoteAddress();
-  }
-
   private RequestTimer watch() {
     return Objects.requireNonNull(timer);
   }
@@ -124,6 +119,7 @@ final class HttpConnection extends Connection {
   }
 
   private void begin(HttpRequest request) {
+    client().origin().forwardedFor(request.headers().getAll("x-forwarded-for"));
     if (!httpContext.upgrade().isWanted(request)) {
       HandshakeTimeout.met(context());
     }

@@ -2,6 +2,7 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.gateway.connection.MqttAdministration;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,7 @@ record KeptForClients(Supplier<MqttContext> context) implements MqttAdministrati
   }
 
   @Override
-  public boolean endSession(String client, Runnable ended) {
+  public boolean endSession(String client, RecordedListener ended) {
     return context.get().sessions().drop(client, ended);
   }
 

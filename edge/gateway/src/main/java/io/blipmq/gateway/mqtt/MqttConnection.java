@@ -34,6 +34,7 @@ final class MqttConnection extends StreamConnection {
   private @Nullable ConnectAdmission connectAdmission;
   private @Nullable OpenSession open;
   private @Nullable KeepAlive keepAlive;
+  private Runnable whenLeft = () -> {};
 
   /** Whether what is being read has a whole packet. */
   private boolean heard;
@@ -218,8 +219,16 @@ final class MqttConnection extends StreamConnection {
             open.endWithConnection();
           }
           leave(ReasonCode.ADMINISTRATIVE_ACTION, "the session has been ended by hand");
-          // Behind the end that leaving has asked for.
-          executor().execute(left);
+          if (hasEnded()) {
+            left.run();
+          } else {
+            Runnable before = whenLeft;
+            whenLeft =
+                () -> {
+                  before.run();
+                  left.run();
+                };
+          }
         });
   }
 
@@ -276,5 +285,6 @@ final class MqttConnection extends StreamConnection {
     if (connectAdmission != null) {
       mqttContext.sessions().leave(this, connectAdmission.clientId());
     }
+    whenLeft.run();
   }
 }

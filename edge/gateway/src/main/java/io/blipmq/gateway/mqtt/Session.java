@@ -1,5 +1,6 @@
 package io.blipmq.gateway.mqtt;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.gateway.connection.Principal;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
@@ -7,6 +8,8 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +46,9 @@ final class Session {
 
   /** Ends it; null while it is connected, or never ends. */
   @Nullable Timeout expiry;
+
+  /** Its removal from the journal, with the error if that failed; null until it has ended. */
+  @Nullable CompletableFuture<Optional<BlipException>> removal;
 
   /** What is published if the client goes without a word. */
   ClientPacket.@Nullable Publish will;

@@ -6,6 +6,7 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.explain.Amounts;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Authenticator;
@@ -44,7 +45,7 @@ final class Sessions {
   private final Map<String, Slot> slots = new HashMap<>();
 
   /** Sessions that have ended, but not in the journal yet, by client identifier. */
-  private final Map<String, CompletableFuture<Void>> ending = new ConcurrentHashMap<>();
+  private final Map<String, CompletableFuture<?>> ending = new ConcurrentHashMap<>();
 
   /** How many there are that can outlive their connection. */
   private int lasting;
@@ -328,17 +329,17 @@ final class Sessions {
    * Ends a session that can outlive its connection, for those who look after the broker. Whoever
    * has it learns so, and lets go of it.
    *
-   * @param ended run when no restart can bring it back
+   * @param ended told when no restart can bring it back, or that the journal refused
    * @return false if there is none
    */
-  synchronized boolean drop(String clientId, Runnable ended) {
+  synchronized boolean drop(String clientId, RecordedListener ended) {
     Slot slot = slots.get(clientId);
     Session session = slot == null ? null : slot.session;
     if (slot == null || session == null || !session.lasting) {
       return false;
     }
     if (slot.owner != null) {
-      slot.owner.dropped(() -> afterEnd(clientId, Runnable::run, ended));
+      slot.owner.dropped(() -> afterDrop(session, ended));
       return true;
     }
     if (session.expiry != null) {
@@ -346,12 +347,24 @@ final class Sessions {
     }
     end(session);
     slots.remove(clientId);
-    afterEnd(clientId, Runnable::run, ended);
+    afterDrop(session, ended);
     return true;
   }
 
+  /** A connection that had not opened the session yet leaves without ending it. */
+  private synchronized void afterDrop(Session session, RecordedListener ended) {
+    if (session.removal != null) {
+      var ignored =
+          session.removal.thenAccept(
+              error -> error.ifPresentOrElse(ended::failed, ended::recorded));
+    } else if (!drop(session.clientId, ended)) {
+      ended.recorded();
+    }
+  }
+
   private void removeStored(Session session) {
-    CompletableFuture<Void> removed = new CompletableFuture<>();
+    CompletableFuture<Optional<BlipException>> removed = new CompletableFuture<>();
+    session.removal = removed;
     ending.put(session.clientId, removed);
     store.remove(
         session,
@@ -359,13 +372,14 @@ final class Sessions {
           @Override
           public void appended(Durability durability) {
             ending.remove(session.clientId, removed);
-            removed.complete(null);
+            removed.complete(Optional.empty());
           }
 
           @Override
           public void failed(BlipException reason) {
-            // On a full disk, ending a session may be what makes room: nobody is refused for it.
-            appended(Durability.MEMORY);
+            // On a full disk, ending a session may be what makes room: no client is refused for it.
+            ending.remove(session.clientId, removed);
+            removed.complete(Optional.of(reason));
           }
         });
   }
@@ -375,7 +389,7 @@ final class Sessions {
    * none that has just ended, else by the executor.
    */
   void afterEnd(String clientId, Executor executor, Runnable next) {
-    CompletableFuture<Void> removed = ending.get(clientId);
+    CompletableFuture<?> removed = ending.get(clientId);
     if (removed == null) {
       next.run();
     } else {
