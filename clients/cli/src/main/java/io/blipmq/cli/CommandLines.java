@@ -3,6 +3,7 @@ package io.blipmq.cli;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.WhenFull;
+import io.blipmq.journal.tool.RecordDescription;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -70,8 +71,9 @@ final class CommandLines {
         .registerConverter(PayloadFormat.class, text -> word(text, PayloadFormat.values()))
         .registerConverter(WhenFull.class, text -> word(text, WhenFull.values(), WhenFull::text))
         .registerConverter(
-            TopicSettings.Overflow.class, text -> word(text, TopicSettings.Overflow.values()))
-        .registerConverter(RecordType.class, text -> word(text, RecordType.values()))
+            TopicFlags.Overflow.class, text -> word(text, TopicFlags.Overflow.values()))
+        .registerConverter(
+            RecordDescription.Type.class, text -> word(text, RecordDescription.Type.values()))
         .registerConverter(
             CompletionCommand.Target.class, text -> word(text, CompletionCommand.Target.values()))
         .setColorScheme(CommandLine.Help.defaultColorScheme(Ansi.OFF))

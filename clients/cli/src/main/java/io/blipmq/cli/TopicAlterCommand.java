@@ -32,7 +32,7 @@ final class TopicAlterCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "<topic>", description = "The topic.")
   private String topic = "";
 
-  @Mixin private TopicSettings settings = new TopicSettings();
+  @Mixin private TopicFlags settings = new TopicFlags();
 
   @Spec
   @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command

@@ -37,7 +37,7 @@ final class TopicCreateCommand implements Callable<Integer> {
       description = "Number of partitions. It cannot be changed later. Default: 1.")
   private int partitions = 1;
 
-  @Mixin private TopicSettings settings = new TopicSettings();
+  @Mixin private TopicFlags settings = new TopicFlags();
 
   TopicCreateCommand(Blipmq blipmq) {
     this.blipmq = blipmq;

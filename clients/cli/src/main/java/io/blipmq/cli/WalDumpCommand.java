@@ -1,16 +1,15 @@
 package io.blipmq.cli;
 
-import io.blipmq.core.port.LogRecord;
 import io.blipmq.journal.DamagedStretch;
 import io.blipmq.journal.FoundRecord;
 import io.blipmq.journal.tool.Names;
 import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;
+import io.blipmq.journal.tool.RecordDescription;
 import io.blipmq.journal.tool.RecordVisitor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -57,7 +56,7 @@ final class WalDumpCommand implements Callable<Integer> {
   private @Nullable String topic;
 
   @Option(names = "--type", paramLabel = "TYPE", description = "Only records of this type.")
-  private @Nullable RecordType type;
+  private RecordDescription.@Nullable Type type;
 
   @Option(
       names = "--payload",
@@ -88,40 +87,6 @@ final class WalDumpCommand implements Callable<Integer> {
     }
   }
 
-  /** The topic that a record is about. */
-  private static OptionalInt topicOf(FoundRecord.Content content) {
-    return content instanceof FoundRecord.Content.Stored(LogRecord record)
-        ? switch (record) {
-          case LogRecord.Publish publish -> OptionalInt.of(publish.topic());
-          case LogRecord.Delay delay -> OptionalInt.of(delay.topic());
-          case LogRecord.Release release -> OptionalInt.of(release.topic());
-          case LogRecord.Settle settle -> OptionalInt.of(settle.topic());
-          case LogRecord.TopicCreated created -> OptionalInt.of(created.topic());
-          case LogRecord.TopicAltered altered -> OptionalInt.of(altered.topic());
-          case LogRecord.TopicDeleted deleted -> OptionalInt.of(deleted.topic());
-          case LogRecord.TopicPurged purged -> OptionalInt.of(purged.topic());
-          case LogRecord.PartitionState state -> OptionalInt.of(state.topic());
-          case LogRecord.History history -> OptionalInt.of(history.topic());
-          case LogRecord.Stamped stamped -> OptionalInt.of(stamped.topic());
-          case LogRecord.SubscriptionOpened _,
-              LogRecord.SubscriptionPaused _,
-              LogRecord.SubscriptionAltered _,
-              LogRecord.DelayCancelled _,
-              LogRecord.SubscriptionClosed _,
-              LogRecord.FilterAdded _,
-              LogRecord.FilterRemoved _,
-              LogRecord.CheckpointBegin _,
-              LogRecord.CheckpointEnd _,
-              LogRecord.Applied _,
-              LogRecord.TablePut _,
-              LogRecord.TableRemoved _,
-              LogRecord.DedupIds _,
-              LogRecord.ProducerState _ ->
-              OptionalInt.empty();
-        }
-        : OptionalInt.empty();
-  }
-
   /** Prints what is asked for. */
   private final class Records implements RecordVisitor {
     private final LineOutput out;
@@ -136,26 +101,18 @@ final class WalDumpCommand implements Callable<Integer> {
     }
 
     @Override
-    public boolean record(FoundRecord record, Names names) {
-      if (isWanted(record.content(), names)) {
+    public boolean record(FoundRecord found, Names names) {
+      var record = new RecordDescription(found.content(), names);
+      if ((type == null || record.type() == type)
+          && (topic == null || record.topic().equals(Optional.of(topic)))) {
         if (blipmq.json()) {
-          out.print(json.of(record, names));
+          out.print(json.of(found, record));
         } else {
-          out.print(printer.of(record, names));
+          out.print(printer.of(found, record));
         }
         printed++;
       }
       return printed < limit;
-    }
-
-    private boolean isWanted(FoundRecord.Content content, Names names) {
-      if (type != null && RecordType.of(content) != type) {
-        return false;
-      }
-      OptionalInt number = topicOf(content);
-      return Optional.ofNullable(topic)
-          .map(name -> number.isPresent() && names.topic(number.getAsInt()).equals(name))
-          .orElse(true);
     }
 
     @Override

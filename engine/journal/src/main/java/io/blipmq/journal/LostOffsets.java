@@ -76,28 +76,7 @@ public final class LostOffsets {
       case LogRecord.PartitionState state ->
           see(state.topic(), state.partition(), state.nextOffset(), state.nextOffset());
       case LogRecord.TopicCreated created -> begin(created);
-      // The others have no offsets.
-      case LogRecord.Delay ignored -> {}
-      case LogRecord.Settle ignored -> {}
-      case LogRecord.TopicAltered ignored -> {}
-      case LogRecord.TopicDeleted ignored -> {}
-      case LogRecord.TopicPurged ignored -> {}
-      case LogRecord.SubscriptionPaused ignored -> {}
-      case LogRecord.SubscriptionAltered ignored -> {}
-      case LogRecord.DelayCancelled ignored -> {}
-      case LogRecord.SubscriptionOpened ignored -> {}
-      case LogRecord.FilterAdded ignored -> {}
-      case LogRecord.FilterRemoved ignored -> {}
-      case LogRecord.SubscriptionClosed ignored -> {}
-      case LogRecord.CheckpointBegin ignored -> {}
-      case LogRecord.CheckpointEnd ignored -> {}
-      case LogRecord.Applied ignored -> {}
-      case LogRecord.History ignored -> {}
-      case LogRecord.TablePut ignored -> {}
-      case LogRecord.TableRemoved ignored -> {}
-      case LogRecord.ProducerState ignored -> {}
-      case LogRecord.Stamped ignored -> {}
-      case LogRecord.DedupIds ignored -> {}
+      default -> {} // The others have no offsets.
     }
   }
 

@@ -30,28 +30,7 @@ final class Export implements ScanVisitor {
       case LogRecord.Release release ->
           show(release.topic(), release.partition(), release.offset(), List.of(release.message()));
       case LogRecord.Delay delay -> delayed(delay);
-      case LogRecord.Settle ignored -> true;
-      case LogRecord.TopicCreated ignored -> true;
-      case LogRecord.TopicAltered ignored -> true;
-      case LogRecord.TopicDeleted ignored -> true;
-      case LogRecord.TopicPurged ignored -> true;
-      case LogRecord.SubscriptionPaused ignored -> true;
-      case LogRecord.SubscriptionAltered ignored -> true;
-      case LogRecord.DelayCancelled ignored -> true;
-      case LogRecord.SubscriptionOpened ignored -> true;
-      case LogRecord.FilterAdded ignored -> true;
-      case LogRecord.FilterRemoved ignored -> true;
-      case LogRecord.SubscriptionClosed ignored -> true;
-      case LogRecord.CheckpointBegin ignored -> true;
-      case LogRecord.CheckpointEnd ignored -> true;
-      case LogRecord.Applied ignored -> true;
-      case LogRecord.PartitionState ignored -> true;
-      case LogRecord.History ignored -> true;
-      case LogRecord.TablePut ignored -> true;
-      case LogRecord.TableRemoved ignored -> true;
-      case LogRecord.ProducerState ignored -> true;
-      case LogRecord.Stamped ignored -> true;
-      case LogRecord.DedupIds ignored -> true;
+      default -> true;
     };
   }
 

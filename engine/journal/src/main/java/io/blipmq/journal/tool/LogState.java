@@ -65,21 +65,7 @@ final class LogState {
       case LogRecord.Release release -> delayed.remove(release.delayed());
       case LogRecord.DelayCancelled cancelled -> delayed.remove(cancelled.delayed());
       case LogRecord.TopicPurged gone -> purged.put(gone.topic(), gone.before());
-      // The others say nothing about names.
-      case LogRecord.Publish ignored -> {}
-      case LogRecord.TopicAltered ignored -> {}
-      case LogRecord.SubscriptionPaused ignored -> {}
-      case LogRecord.SubscriptionAltered ignored -> {}
-      case LogRecord.CheckpointBegin ignored -> {}
-      case LogRecord.CheckpointEnd ignored -> {}
-      case LogRecord.Applied ignored -> {}
-      case LogRecord.PartitionState ignored -> {}
-      case LogRecord.History ignored -> {}
-      case LogRecord.TablePut ignored -> {}
-      case LogRecord.TableRemoved ignored -> {}
-      case LogRecord.ProducerState ignored -> {}
-      case LogRecord.Stamped ignored -> {}
-      case LogRecord.DedupIds ignored -> {}
+      default -> {} // The others say nothing about names.
     }
   }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** What of a topic can be chosen when it is made, and changed later. */
-final class TopicSettings {
+final class TopicFlags {
   @Option(
       names = "--retain-messages",
       paramLabel = "N",
