@@ -21,6 +21,7 @@ import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.gateway.connection.AddressRange;
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.journal.RecoveryPolicy;
 import java.nio.file.Path;
@@ -99,6 +100,13 @@ final class ConfigKeys {
           "Further addresses for clients, each for all protocols or for one; see"
               + " [Listeners](#listeners).",
           "listener");
+  static final ConfigKey<List<AddressRange>> TRUSTED_PROXIES =
+      key(
+          "server.trusted_proxies",
+          KeyType.addressRanges(),
+          List.of(),
+          "The proxies that may name their clients, by `X-Forwarded-For` or in a PROXY header; see"
+              + " [Proxies](proxies.md).");
 
   static final ConfigKey<Boolean> METRICS_ENABLED =
       key(
@@ -527,6 +535,14 @@ final class ConfigKeys {
           0,
           "The longest keep alive that an MQTT 5 client gets. 0 means as long as it asks for.");
 
+  static final ConfigKey<Integer> REDIS_ACK_DEADLINE_MS =
+      key(
+          "redis.ack_deadline_ms",
+          integer(10, 24 * HOUR_MS),
+          HOUR_MS,
+          "How long an entry of a stream, or a value moved by `BLMOVE`, may stay unacknowledged"
+              + " before it is delivered again.");
+
   static final ConfigKey<String> CLUSTER_NODE =
       key(
           "cluster.node",
@@ -546,8 +562,16 @@ final class ConfigKeys {
           "cluster.advertise",
           address(),
           new HostPort("", OptionalInt.empty()),
-          "Where clients reach this node: the other nodes send them here while it leads. Unless you"
-              + " set it, the host of this node in `cluster.nodes`, with `server.port`.");
+          "Where the Java client and the command line reach this node: the other nodes send them"
+              + " here while it leads. Unless you set it, the host of this node in `cluster.nodes`,"
+              + " with `server.port`.");
+  static final ConfigKey<Boolean> CLUSTER_RELAY =
+      key(
+          "cluster.relay",
+          truth(),
+          true,
+          "Whether a follower relays its clients to the leader. If not, it redirects HTTP with 307"
+              + " and refuses MQTT and Redis clients.");
   static final ConfigKey<Integer> CLUSTER_ELECTION_TIMEOUT_MS =
       key(
           "cluster.election_timeout_ms",

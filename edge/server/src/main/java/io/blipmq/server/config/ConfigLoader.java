@@ -105,27 +105,30 @@ final class ConfigLoader {
     listeners.add(get(TLS_REQUIRED) ? own.withEncryption(Listener.Encryption.TLS) : own);
     get(LISTENERS).forEach(each -> listeners.add(listener(each)));
     return new GatewayConfig(
-        listeners,
-        get(FANOUT_SHARDS),
-        mostConnections(get(MAX_CONNECTIONS), Runtime.getRuntime().maxMemory()),
-        millis(HELLO_TIMEOUT_MS),
-        "BlipMQ " + ServerConfig.version(),
-        Limits.of(
-            get(MAX_MESSAGE_SIZE_BYTES),
-            get(MAX_BATCH),
-            get(MAX_BATCH_BYTES),
-            millis(FLUSH_INTERVAL_MS),
-            get(CACHE_MESSAGES)),
-        http(),
-        new MqttConfig(
-                get(MQTT_MAX_SESSIONS),
-                Duration.ofMillis(get(MQTT_MAX_SESSION_EXPIRY_MS)),
-                get(MQTT_MAX_QUEUED_MESSAGES),
-                get(CLUSTER_NODE).isEmpty() ? Duration.ZERO : millis(CLUSTER_WILL_GRACE_MS))
-            .withQueueQos0(get(MQTT_QUEUE_QOS0_MESSAGES))
-            .withPaceShared(get(ConfigKeys.MQTT_PACE_SHARED))
-            .withMaxKeepAlive(millis(MQTT_MAX_KEEP_ALIVE_MS)),
-        tls());
+            listeners,
+            get(FANOUT_SHARDS),
+            mostConnections(get(MAX_CONNECTIONS), Runtime.getRuntime().maxMemory()),
+            millis(HELLO_TIMEOUT_MS),
+            "BlipMQ " + ServerConfig.version(),
+            Limits.of(
+                get(MAX_MESSAGE_SIZE_BYTES),
+                get(MAX_BATCH),
+                get(MAX_BATCH_BYTES),
+                millis(FLUSH_INTERVAL_MS),
+                get(CACHE_MESSAGES)),
+            http(),
+            new MqttConfig(
+                    get(MQTT_MAX_SESSIONS),
+                    Duration.ofMillis(get(MQTT_MAX_SESSION_EXPIRY_MS)),
+                    get(MQTT_MAX_QUEUED_MESSAGES),
+                    get(CLUSTER_NODE).isEmpty() ? Duration.ZERO : millis(CLUSTER_WILL_GRACE_MS))
+                .withQueueQos0(get(MQTT_QUEUE_QOS0_MESSAGES))
+                .withPaceShared(get(ConfigKeys.MQTT_PACE_SHARED))
+                .withMaxKeepAlive(millis(MQTT_MAX_KEEP_ALIVE_MS)),
+            tls())
+        .withTrustedProxies(get(ConfigKeys.TRUSTED_PROXIES))
+        .withRelay(get(ConfigKeys.CLUSTER_RELAY))
+        .withRedisAckDeadline(millis(ConfigKeys.REDIS_ACK_DEADLINE_MS));
   }
 
   /** As many connections as are configured, or fewer where the heap has no room for them. */
@@ -154,13 +157,20 @@ final class ConfigLoader {
               + ": ignore_unknown_logins treats such clients as anonymous; set anonymous = true"
               + " too");
     }
+    if (text.proxyProtocol() && get(ConfigKeys.TRUSTED_PROXIES).isEmpty()) {
+      problem(
+          LISTENERS,
+          text.bind()
+              + ": proxy_protocol accepts trusted proxies only; set server.trusted_proxies");
+    }
     InetSocketAddress address =
         resolve(LISTENERS, text.bind().host(), text.bind().port().orElse(0), keys);
     Listener listener =
         text.only().isPresent() ? Listener.fixed(address, text.protocol()) : Listener.auto(address);
     return (text.tls() ? listener.withEncryption(Listener.Encryption.TLS) : listener)
         .withAnonymous(text.anonymous())
-        .withIgnoresUnknownLogins(text.ignoresUnknownLogins());
+        .withIgnoresUnknownLogins(text.ignoresUnknownLogins())
+        .withProxyProtocol(text.proxyProtocol());
   }
 
   private HttpConfig http() {

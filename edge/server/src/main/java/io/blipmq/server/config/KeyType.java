@@ -2,6 +2,7 @@ package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.FsyncPolicy;
+import io.blipmq.gateway.connection.AddressRange;
 import java.math.BigInteger;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -121,8 +122,8 @@ record KeyType<T>(
                 + ListenerText.protocols().stream()
                     .map(name -> '"' + name + '"')
                     .collect(Collectors.joining(" or "))
-                + "), tls, anonymous and ignore_unknown_logins (true or false), or a list of texts"
-                + " as \"mqtt+tls://0.0.0.0:8883\"",
+                + "), tls, anonymous, ignore_unknown_logins and proxy_protocol (true or false), or"
+                + " a list of texts as \"mqtt+tls://0.0.0.0:8883\"",
             ListenerText::parse);
     return new KeyType<>(
         texts.expected,
@@ -192,6 +193,10 @@ record KeyType<T>(
     return list(
         "a list of names without a port as \"broker.example\" or \"*\"",
         text -> matching(text, "\\*|[A-Za-z0-9._-]+"));
+  }
+
+  static KeyType<List<AddressRange>> addressRanges() {
+    return list("a list of IP addresses or ranges as \"10.0.0.0/8\"", AddressRange::parse);
   }
 
   private static Optional<String> matching(String text, String pattern) {
