@@ -1,5 +1,6 @@
 package io.blipmq.journal;
 
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,7 +20,13 @@ public record Damage(long segment, long offset, long firstLostId, long lostRecor
 
   /** The name of the file that has the bytes; empty if a whole segment was missing. */
   public String file() {
-    return "damaged-%d-at-%d-lost-%d-%d.bytes".formatted(segment, offset, firstLostId, lostRecords);
+    return String.format(
+        Locale.ROOT,
+        "damaged-%d-at-%d-lost-%d-%d.bytes",
+        segment,
+        offset,
+        firstLostId,
+        lostRecords);
   }
 
   /** The damage that a file's name tells of. */

@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import io.blipmq.api.internal.FolderLock;
 import io.blipmq.api.internal.IncomingJournal;
+import io.blipmq.api.internal.JournalFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -37,9 +38,16 @@ final class FileDisk implements Disk {
     Files.createDirectories(folder);
     Path parent = folder.toAbsolutePath().getParent();
     if (made && parent != null) {
-      syncFolder(parent);
+      JournalFiles.syncFolder(parent);
     }
-    return new FileDisk(folder, FolderLock.take(folder));
+    FolderLock lock = FolderLock.take(folder);
+    try {
+      JournalFiles.renameLocalDigits(folder);
+    } catch (IOException | RuntimeException e) {
+      lock.close();
+      throw e;
+    }
+    return new FileDisk(folder, lock);
   }
 
   @Override
@@ -52,7 +60,8 @@ final class FileDisk implements Disk {
   @Override
   public SegmentFile open(String name) throws IOException {
     return new ChannelFile(
-        FileChannel.open(folder.resolve(name), StandardOpenOption.READ, StandardOpenOption.WRITE));
+        FileChannel.open(folder.resolve(name), StandardOpenOption.READ, StandardOpenOption.WRITE),
+        folder);
   }
 
   @Override
@@ -69,15 +78,16 @@ final class FileDisk implements Disk {
               StandardOpenOption.CREATE,
               StandardOpenOption.TRUNCATE_EXISTING,
               StandardOpenOption.READ,
-              StandardOpenOption.WRITE));
+              StandardOpenOption.WRITE),
+          folder);
     } catch (IOException e) {
-      throw ChannelFile.told(e);
+      throw ChannelFile.told(e, folder, 0);
     }
   }
 
   @Override
   public void delete(String name) throws IOException {
-    Files.deleteIfExists(folder.resolve(name));
+    JournalFiles.delete(folder.resolve(name));
   }
 
   @Override
@@ -92,13 +102,7 @@ final class FileDisk implements Disk {
 
   @Override
   public void syncFolder() throws IOException {
-    syncFolder(folder);
-  }
-
-  private static void syncFolder(Path folder) throws IOException {
-    try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
+    JournalFiles.syncFolder(folder);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 
 /**
  * Byte layout of a segment's index: a header, the partitions sorted by topic and partition, and
@@ -47,7 +48,7 @@ final class IndexDescriptor {
 
   /** The name of a segment's index. */
   static String name(long firstId) {
-    return "%020d".formatted(firstId) + SUFFIX;
+    return String.format(Locale.ROOT, "%020d", firstId) + SUFFIX;
   }
 
   /** Whether a file's name is an index's. */

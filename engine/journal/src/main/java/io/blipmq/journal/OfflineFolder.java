@@ -38,6 +38,7 @@ public final class OfflineFolder implements AutoCloseable {
    */
   public static OfflineFolder toRead(Path folder) throws IOException {
     requireJournal(folder);
+    Disk disk = ReadOnlyDisk.open(folder);
     Optional<FolderLock> lock;
     try {
       lock = Optional.of(FolderLock.take(folder));
@@ -49,7 +50,7 @@ public final class OfflineFolder implements AutoCloseable {
       }
       lock = Optional.empty();
     }
-    return new OfflineFolder(new ReadOnlyDisk(folder), lock);
+    return new OfflineFolder(disk, lock);
   }
 
   /** A folder that somebody else has locked, and closes. */
@@ -66,8 +67,8 @@ public final class OfflineFolder implements AutoCloseable {
     }
     IncomingJournal.refuseIncomplete(folder);
     boolean any =
-        new ReadOnlyDisk(folder)
-            .names().stream().anyMatch(name -> SegmentDescriptor.firstId(name).isPresent());
+        ReadOnlyDisk.open(folder).names().stream()
+            .anyMatch(name -> SegmentDescriptor.firstId(name).isPresent());
     if (!any) {
       throw new IOException(
           folder + " holds no journal: there is no file like " + SegmentDescriptor.name(1));

@@ -1,31 +1,48 @@
 package io.blipmq.journal;
 
+import io.blipmq.api.internal.JournalFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** A folder of the real disk that nothing is changed in, with or without a lock on it. */
 final class ReadOnlyDisk implements Disk {
   private final Path folder;
 
-  ReadOnlyDisk(Path folder) {
+  /** The files that have other names on the disk. */
+  private final Map<String, Path> misnamed;
+
+  private ReadOnlyDisk(Path folder, Map<String, Path> misnamed) {
     this.folder = folder;
+    this.misnamed = misnamed;
+  }
+
+  static ReadOnlyDisk open(Path folder) throws IOException {
+    return new ReadOnlyDisk(folder, JournalFiles.withLocalDigits(folder));
   }
 
   @Override
   public List<String> names() throws IOException {
     try (Stream<Path> files = Files.list(folder)) {
-      return files.map(file -> String.valueOf(file.getFileName())).toList();
+      var others = Set.copyOf(misnamed.values());
+      Stream<String> names =
+          files
+              .filter(file -> !others.contains(file))
+              .map(file -> String.valueOf(file.getFileName()));
+      return Stream.concat(names, misnamed.keySet().stream()).toList();
     }
   }
 
   @Override
   public SegmentFile open(String name) throws IOException {
-    return new ChannelFile(FileChannel.open(folder.resolve(name), StandardOpenOption.READ));
+    Path file = misnamed.getOrDefault(name, folder.resolve(name));
+    return new ChannelFile(FileChannel.open(file, StandardOpenOption.READ), folder);
   }
 
   @Override

@@ -66,6 +66,11 @@ final class Replay {
 
   private IndexBuilder previousIndex = messages;
 
+  /** The segments of an unsynced tail, and where it begins in the first one. */
+  private List<Long> unsynced = List.of();
+
+  private long unsyncedAt;
+
   Replay(JournalContext context, RecoveryPolicy policy, MessageLog.Reader reader) {
     disk = context.disk();
     health = context.health();
@@ -96,6 +101,9 @@ final class Replay {
         disk.willRead(SegmentDescriptor.name(withRecords.get(i + 1)));
       }
       whole = readSegment(i, withRecords);
+    }
+    if (!unsynced.isEmpty()) {
+      new UnsyncedTail(disk, salvage, sizes).cut(unsynced, unsyncedAt, nextId);
     }
     removeWithoutRecords(ids.subList(live, ids.size()));
     checkpoints.mark();
@@ -147,8 +155,10 @@ final class Replay {
     return nextId > marks.syncedId() && nextId > SyncMarks.behind(disk, rest, at, nextId);
   }
 
-  private void cutFrom(int index, long at, List<Long> ids) throws IOException {
-    new UnsyncedTail(disk, salvage, sizes).cut(ids.subList(index, ids.size()), at, nextId);
+  /** Ends the log; the files are cut when they are closed, because Windows deletes no open file. */
+  private void cutFrom(int index, long at, List<Long> ids) {
+    unsynced = ids.subList(index, ids.size());
+    unsyncedAt = at;
   }
 
   private List<Long> segmentIds() throws IOException {

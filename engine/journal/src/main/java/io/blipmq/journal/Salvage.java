@@ -5,6 +5,7 @@ import io.blipmq.api.spi.Logger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Locale;
 import java.util.zip.CRC32;
 
 /** Sets damaged stretches aside and mends the segments they were in; or refuses to start. */
@@ -73,7 +74,7 @@ final class Salvage {
    */
   void cutUnsynced(String segment, long from, long to) throws IOException {
     long id = SegmentDescriptor.firstId(segment).orElseThrow();
-    String copy = "unsynced-%d-at-%d.bytes".formatted(id, from);
+    String copy = String.format(Locale.ROOT, "unsynced-%d-at-%d.bytes", id, from);
     try {
       copy(segment, from, to, copy);
     } catch (DiskFullException e) {

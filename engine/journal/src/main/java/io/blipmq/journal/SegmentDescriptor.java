@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import java.util.OptionalLong;
 
 /**
@@ -57,7 +58,7 @@ final class SegmentDescriptor {
 
   /** The name of the segment whose first record has that id. */
   static String name(long firstId) {
-    return "%020d".formatted(firstId) + SUFFIX;
+    return String.format(Locale.ROOT, "%020d", firstId) + SUFFIX;
   }
 
   /** The id that a file's name says, if it is a segment's name. */

@@ -1,10 +1,10 @@
 package io.blipmq.journal;
 
+import io.blipmq.api.internal.JournalFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
@@ -64,7 +64,7 @@ public final class SegmentRepairer implements AutoCloseable {
       }
       copy.force(true);
     }
-    Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
+    JournalFiles.move(unfinished, target);
     disk.syncFolder();
   }
 

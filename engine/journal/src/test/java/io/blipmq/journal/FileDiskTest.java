@@ -22,12 +22,12 @@ final class FileDiskTest {
   void tellsAFullDiskFromOtherFailures() throws Exception {
     Path full = Path.of("/dev/full");
     assumeTrue(Files.exists(full));
-    try (var file = new ChannelFile(FileChannel.open(full, StandardOpenOption.WRITE))) {
+    try (var file = new ChannelFile(FileChannel.open(full, StandardOpenOption.WRITE), folder)) {
       assertThatThrownBy(() -> file.write(ByteBuffer.allocate(10), 0))
           .isInstanceOf(DiskFullException.class);
     }
     Path file = Files.createFile(folder.resolve("read-only"));
-    try (var readOnly = new ChannelFile(FileChannel.open(file, StandardOpenOption.READ))) {
+    try (var readOnly = new ChannelFile(FileChannel.open(file, StandardOpenOption.READ), folder)) {
       assertThatThrownBy(() -> readOnly.write(ByteBuffer.allocate(10), 0))
           .isNotInstanceOf(DiskFullException.class);
     }

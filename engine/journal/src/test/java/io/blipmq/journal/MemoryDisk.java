@@ -30,6 +30,7 @@ final class MemoryDisk implements Disk {
   private Fault fault = (_, _) -> {};
   private long freeBytes = Long.MAX_VALUE;
   private boolean closed;
+  private final Set<OpenFile> handles = new HashSet<>();
 
   /** What a file holds. */
   private static final class Content {
@@ -161,6 +162,11 @@ final class MemoryDisk implements Disk {
   @Override
   public synchronized void delete(String name) throws IOException {
     fault.at("delete", name);
+    if (handles.stream()
+        .anyMatch(file -> file.name.equals(name) && file.opener.equals(Thread.currentThread()))) {
+      throw new AssertionError(
+          name + " is deleted by a thread that has it open, which fails on Windows");
+    }
     Content gone = files.remove(name);
     if (gone != null && freeBytes < Long.MAX_VALUE) {
       freeBytes += gone.size;
@@ -194,8 +200,11 @@ final class MemoryDisk implements Disk {
   private final class OpenFile implements SegmentFile {
     private final String name;
 
+    private final Thread opener = Thread.currentThread();
+
     OpenFile(String name) {
       this.name = name;
+      handles.add(this);
     }
 
     private Content content() throws IOException {
@@ -285,6 +294,10 @@ final class MemoryDisk implements Disk {
     }
 
     @Override
-    public void close() {}
+    public void close() {
+      synchronized (MemoryDisk.this) {
+        handles.remove(this);
+      }
+    }
   }
 }

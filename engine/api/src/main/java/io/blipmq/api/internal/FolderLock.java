@@ -65,7 +65,8 @@ public final class FolderLock implements AutoCloseable {
             StandardOpenOption.READ,
             StandardOpenOption.WRITE);
     channels.add(channel);
-    if (channel.tryLock() == null) {
+    // Behind the process id: on Windows, nobody else can read what is locked.
+    if (channel.tryLock(PID_BYTES, 1, false) == null) {
       throw new IOException(
           "the journal "
               + place

@@ -2,13 +2,10 @@ package io.blipmq.api.internal;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -38,10 +35,10 @@ import java.util.stream.Stream;
 public final class IncomingJournal implements AutoCloseable {
   private static final String SUMS = "SHA256SUMS";
   private static final String INCOMPLETE = "incomplete";
-  private static final Pattern NAME = Pattern.compile("\\d{20}\\.(wal|idx|reclaimed)");
+  private static final Pattern NAME = JournalFiles.NAME;
 
-  /** What the old journal has beside: what was set aside of it says nothing about the new one. */
-  private static final Pattern OLD = Pattern.compile(NAME + "|(damaged|unsynced)-.*\\.bytes");
+  /** What was set aside of the old journal says nothing about the new one, and goes with it. */
+  private static final Pattern OLD = JournalFiles.ANY_NAME;
 
   private static final Pattern SUM = Pattern.compile("([0-9a-f]{64}) [ *](\\S+)");
 
@@ -66,6 +63,7 @@ public final class IncomingJournal implements AutoCloseable {
     Files.createDirectories(folder);
     var journal = new IncomingJournal(folder, FolderLock.take(folder));
     try {
+      JournalFiles.renameLocalDigits(folder);
       journal.finishSwitch();
       return journal;
     } catch (IOException | RuntimeException e) {
@@ -183,9 +181,9 @@ public final class IncomingJournal implements AutoCloseable {
     Files.createDirectories(incoming);
     for (String name : names(incoming, NAME)) {
       if (sums.containsKey(name)) {
-        sync(incoming.resolve(name));
+        JournalFiles.sync(incoming.resolve(name));
       } else {
-        Files.delete(incoming.resolve(name));
+        JournalFiles.delete(incoming.resolve(name));
       }
     }
     String lines =
@@ -194,31 +192,31 @@ public final class IncomingJournal implements AutoCloseable {
             .collect(Collectors.joining());
     Path unfinished = incoming.resolve(SUMS + ".tmp");
     Files.writeString(unfinished, lines, StandardCharsets.US_ASCII);
-    sync(unfinished);
-    sync(incoming);
-    Files.move(unfinished, incoming.resolve(SUMS), StandardCopyOption.ATOMIC_MOVE);
-    sync(incoming);
+    JournalFiles.sync(unfinished);
+    JournalFiles.syncFolder(incoming);
+    JournalFiles.move(unfinished, incoming.resolve(SUMS));
+    JournalFiles.syncFolder(incoming);
     mark();
     finishSwitch();
   }
 
   /** Lets a broker start without the journal that has only partly arrived; its files stay. */
   public void postpone() throws IOException {
-    Files.deleteIfExists(folder.resolve(INCOMPLETE));
+    JournalFiles.delete(folder.resolve(INCOMPLETE));
   }
 
   /** The folder is no backup, but the journal of a broker, which will change it. */
   public void forgetSums() throws IOException {
-    Files.deleteIfExists(folder.resolve(SUMS));
+    JournalFiles.delete(folder.resolve(SUMS));
   }
 
   /** Deletes what was replaced. */
   public void deleteReplaced() throws IOException {
     if (Files.exists(replaced)) {
       for (String name : names(replaced, OLD)) {
-        Files.delete(replaced.resolve(name));
+        JournalFiles.delete(replaced.resolve(name));
       }
-      Files.delete(replaced);
+      JournalFiles.delete(replaced);
     }
   }
 
@@ -238,30 +236,24 @@ public final class IncomingJournal implements AutoCloseable {
         move(incoming, name, folder);
       }
       move(incoming, SUMS, folder);
-      Files.delete(incoming);
-      sync(folder);
+      JournalFiles.delete(incoming);
+      JournalFiles.syncFolder(folder);
     }
     if (Files.exists(folder.resolve(SUMS))) {
-      Files.delete(folder.resolve(INCOMPLETE));
-      sync(folder);
+      JournalFiles.delete(folder.resolve(INCOMPLETE));
+      JournalFiles.syncFolder(folder);
     }
   }
 
   private static void move(Path from, String name, Path to) throws IOException {
-    Files.move(from.resolve(name), to.resolve(name), StandardCopyOption.REPLACE_EXISTING);
+    JournalFiles.move(from.resolve(name), to.resolve(name));
   }
 
   private void mark() throws IOException {
     Path mark = folder.resolve(INCOMPLETE);
     if (!Files.exists(mark)) {
       Files.createFile(mark);
-      sync(folder);
-    }
-  }
-
-  private static void sync(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-      channel.force(true);
+      JournalFiles.syncFolder(folder);
     }
   }
 

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -148,7 +149,7 @@ public final class Repair implements AutoCloseable {
   }
 
   private static String cutFile(String why, Finding finding) {
-    return "%s-%d-at-%d.bytes".formatted(why, finding.segment(), finding.from());
+    return String.format(Locale.ROOT, "%s-%d-at-%d.bytes", why, finding.segment(), finding.from());
   }
 
   /** Does a step; durable when this returns. */

@@ -1,0 +1,132 @@
+package io.blipmq.api.internal;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The operations on a journal's files that differ between systems and locales. Any thread.
+ *
+ * <p>Windows cannot sync a folder, and syncs a file only if it is open for writing. It does not
+ * delete or move a file while somebody has it open, such as a backup or a virus scanner.
+ */
+public final class JournalFiles {
+  /** The names of segments, indexes and the notes of deleted segments. */
+  static final Pattern NAME = Pattern.compile("\\d{20}\\.(wal|idx|reclaimed)");
+
+  /** Those, and the names of what was set aside. */
+  static final Pattern ANY_NAME = Pattern.compile(NAME + "|(damaged|unsynced)-.*\\.bytes");
+
+  private static final int MAX_ATTEMPTS = 500;
+  private static final long PAUSE_NANOS = 10_000_000;
+
+  private JournalFiles() {}
+
+  private static boolean isPosix(Path path) {
+    return path.getFileSystem().supportedFileAttributeViews().contains("posix");
+  }
+
+  /** Makes a file's contents durable. */
+  public static void sync(Path file) throws IOException {
+    var mode = isPosix(file) ? StandardOpenOption.READ : StandardOpenOption.WRITE;
+    try (FileChannel channel = FileChannel.open(file, mode)) {
+      channel.force(true);
+    }
+  }
+
+  /** Makes the names in a folder durable, where the system has a way to do that. */
+  public static void syncFolder(Path folder) throws IOException {
+    if (isPosix(folder)) {
+      sync(folder);
+    }
+  }
+
+  /** Deletes a file if it exists; on Windows, waits up to 5 seconds until nobody has it open. */
+  public static void delete(Path file) throws IOException {
+    whenClosed(file, () -> Files.deleteIfExists(file));
+  }
+
+  /** Moves a file atomically, over one that is there; waits as {@link #delete} does. */
+  public static void move(Path from, Path to) throws IOException {
+    whenClosed(from, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
+  }
+
+  private interface Change {
+    void run() throws IOException;
+  }
+
+  private static void whenClosed(Path file, Change change) throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        change.run();
+        return;
+      } catch (FileSystemException e) {
+        // Java has no class for a sharing violation, and the system's text is translated.
+        boolean inUse =
+            e.getClass() == FileSystemException.class || e instanceof AccessDeniedException;
+        if (!inUse || isPosix(file) || attempt == MAX_ATTEMPTS) {
+          throw e;
+        }
+        LockSupport.parkNanos(PAUSE_NANOS);
+      }
+    }
+  }
+
+  /**
+   * Finds the files that earlier releases named in the digits of a locale, such as Arabic.
+   *
+   * @return each of them under the name that it should have
+   * @throws IOException if there is a file of that name too
+   */
+  public static Map<String, Path> withLocalDigits(Path folder) throws IOException {
+    Map<String, Path> found = new TreeMap<>();
+    try (Stream<Path> files = Files.list(folder)) {
+      for (Path file : files.toList()) {
+        if (String.valueOf(file.getFileName()).chars().allMatch(c -> c < 128 && c != '?')) {
+          continue;
+        }
+        // The URI has the name's bytes, even if this process's locale cannot decode them.
+        String path = file.toUri().getPath();
+        String name = path.substring(path.lastIndexOf('/') + 1);
+        String ascii = withAsciiDigits(name);
+        if (!ascii.equals(name)
+            && ANY_NAME.matcher(ascii).matches()
+            && (found.put(ascii, file) != null || Files.exists(folder.resolve(ascii)))) {
+          throw new IOException(
+              "%s has the files of two journals, %s and %s; move those of one journal away"
+                  .formatted(folder, ascii, name));
+        }
+      }
+    }
+    return found;
+  }
+
+  private static String withAsciiDigits(String name) {
+    var ascii = new StringBuilder();
+    name.codePoints()
+        .forEach(
+            c -> ascii.appendCodePoint(Character.isDigit(c) ? '0' + Character.digit(c, 10) : c));
+    return ascii.toString();
+  }
+
+  /** Gives the files of {@link #withLocalDigits} their names. The caller has locked the folder. */
+  public static void renameLocalDigits(Path folder) throws IOException {
+    Map<String, Path> files = withLocalDigits(folder);
+    for (Map.Entry<String, Path> file : files.entrySet()) {
+      move(file.getValue(), folder.resolve(file.getKey()));
+    }
+    if (!files.isEmpty()) {
+      syncFolder(folder);
+    }
+  }
+}
