@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -35,8 +33,7 @@ final class ConfigPageTest {
   private static String tables() {
     StringBuilder text = new StringBuilder();
     for (String table : ConfigKeys.tables()) {
-      text.append("\n## [").append(table).append("]\n\n");
-      text.append("| key | default | meaning | takes |\n|---|---|---|---|\n");
+      text.append("\n## [").append(table).append("]\n");
       ConfigKeys.all().stream()
           .filter(key -> key.table().equals(table))
           .forEach(key -> add(text, key));
@@ -45,23 +42,21 @@ final class ConfigPageTest {
   }
 
   private static void add(StringBuilder text, ConfigKey<?> key) {
-    List<String> others = new ArrayList<>();
+    text.append("\n### ").append(key.name()).append("\n\n").append(key.doc()).append("\n\n");
+    String expected = key.type().expected();
+    text.append("- takes: ").append(expected.replace("\" or \"", "\", \"")).append('\n');
+    text.append("- default: `").append(key.defaultText()).append("`\n");
     key.otherPaths().stream()
         .filter(path -> path.startsWith(key.table() + "."))
-        .forEach(path -> others.add(path.substring(key.table().length() + 1)));
+        .map(path -> path.substring(key.table().length() + 1))
+        .forEach(name -> text.append("- also called: `").append(name).append("`\n"));
+    text.append("- environment: `")
+        .append(String.join("` or `", key.environmentNames()))
+        .append('`');
     if (!key.flatName().isEmpty()) {
-      others.add(key.flatName());
+      text.append(" or `").append(key.shortEnvironmentName()).append("`\n");
+      text.append("- in a file without tables: `").append(key.flatName()).append('`');
     }
-    others.remove(key.name());
-    String names = others.isEmpty() ? "" : " Short name: `" + String.join("`, `", others) + "`.";
-    String takes =
-        key.type()
-            .expected()
-            .replace("\" or \"", "\", \"")
-            .replaceFirst("^an integer from (\\d+ to)", "$1")
-            .replace(" (in the environment, separated by commas)", "");
-    text.append(
-        "| `%s` | `%s` | %s%s | %s |\n"
-            .formatted(key.name(), key.defaultText(), key.doc(), names, takes));
+    text.append('\n');
   }
 }
