@@ -308,7 +308,7 @@ public final class Broker implements AutoCloseable {
           return subscriptions.create(pattern, group, options, settings);
         };
     boolean unread = topics.awaitsReader(pattern);
-    return expiry.withRoom(unread ? () -> budget().overdraw(create) : create);
+    return expiry.withRoomToSpare(unread ? () -> budget().overdraw(create) : create);
   }
 
   /** Wakes the dormant topics that a new subscription will read. */
@@ -385,7 +385,7 @@ public final class Broker implements AutoCloseable {
   public void addFilter(ConsumerState consumer, String filter) {
     TopicName.checkPattern(filter);
     locked(() ->
-        expiry.withRoom(() -> {
+        expiry.withRoomToSpare(() -> {
           if (TopicExpiry.mayReadHistory(consumer.subscription())) {
             wake(filter);
           }

@@ -135,7 +135,7 @@ final class TopicExpiry {
 
   // ---- when memory is short
 
-  /** Keeps some memory for state free, with little work; called before and after state is added. */
+  /** Keeps some memory for state free, with little work; called before state is added. */
   void makeRoom() {
     for (int i = 0; i < TURNS_PER_NEW_TOPIC && budget.isStateShort(); i++) {
       turn(Urgency.SHORT);
@@ -159,6 +159,19 @@ final class TopicExpiry {
         }
       }
     }
+  }
+
+  /**
+   * Like {@link #withRoom}, for a subscription, whose cursors may take all that was kept free.
+   * Tables cannot make room themselves, because they are written under other locks.
+   */
+  <T> T withRoomToSpare(Supplier<T> add) {
+    T added = withRoom(add);
+    makeRoom();
+    if (budget.isStateFull()) {
+      search(budget.stateBytes());
+    }
+    return added;
   }
 
   /**

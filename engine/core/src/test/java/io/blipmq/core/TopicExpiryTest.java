@@ -217,6 +217,21 @@ class TopicExpiryTest {
     assertThat(all.poll()).hasSize(1);
   }
 
+  /** Its cursors may fit to the last byte, and its session still has to be stored. */
+  @Test
+  void aWildcardSubscriptionLeavesRoomForOtherState() {
+    for (int topics = 205; topics < 230; topics++) {
+      open(new MemoryLog());
+      useOnce(topics, QoS.AT_MOST_ONCE);
+      pass(Duration.ofSeconds(1));
+
+      engine.setReader("session", "#");
+
+      engine.broker.table("sessions").put("one", Message.of(new byte[4_000]), Table.NOBODY);
+      assertThat(engine.broker.budget().isStateFull()).as("%d topics", topics).isFalse();
+    }
+  }
+
   /** A refused attempt leaves the unread topics awake, and they take more than one search frees. */
   @ParameterizedTest
   @ValueSource(ints = {60, 100, 140, 180})
