@@ -14,7 +14,7 @@ tests:
         values: '90x25'
       - series: 'blipmq_wal_limit_bytes{instance="unlimited"}'
         values: '0x25'
-      - series: 'blipmq_dropped_damage{instance="a"}'
+      - series: 'blipmq_dropped_damage_total{instance="a"}'
         values: '0x25'
     alert_rule_test:
       - alertname: BlipMQJournalRefusesMessages
@@ -91,3 +91,25 @@ tests:
             exp_annotations:
               summary: The absent MQTT client tablet holds 2kiB of the journal of a
               description: End its session, or set mqtt.max_session_expiry_ms or mqtt.max_queued_messages.
+  - interval: 5s
+    input_series:
+      - {series: 'blipmq_cluster_node_up{job="b",instance="n1",node="n2"}', values: '1x30'}
+      - {series: 'blipmq_cluster_node_caught_up{job="b",instance="n1",node="n2"}', values: '1 0x30'}
+      - {series: 'blipmq_cluster_node_up{job="b",instance="n1",node="n3"}', values: '1 0x30'}
+      - {series: 'blipmq_cluster_node_caught_up{job="b",instance="n1",node="n3"}', values: '1 0x30'}
+    alert_rule_test:
+      - {eval_time: 0s, alertname: BlipMQNodeSilent}
+      - eval_time: 1m
+        alertname: BlipMQNodeSilent
+        exp_alerts:
+          - exp_labels: {severity: warning, job: b, node: n3}
+            exp_annotations:
+              summary: "Node n3 does not answer"
+              description: "Start it, or repair the network, before another node fails."
+      - eval_time: 1m
+        alertname: BlipMQNodeBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, job: b, node: n2}
+            exp_annotations:
+              summary: "Node n2 is not caught up"
+              description: "If it does not catch up, check its log, disk and network."

@@ -18,7 +18,7 @@ groups:
           description: "/healthz names the files. Move them away once you have seen to them."
 
       - alert: BlipMQMessagesLost
-        expr: increase(blipmq_dropped_damage[10m]) > 0
+        expr: increase(blipmq_dropped_damage_total[10m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} could not read messages from its journal"
@@ -50,7 +50,7 @@ groups:
           description: "Its consumers are slow, stuck or gone: see blipmq_subscription_consumers and _lag."
 
       - alert: BlipMQMessagesDropped
-        expr: increase(blipmq_dropped_sub_queue_full[10m]) > 0
+        expr: increase(blipmq_dropped_sub_queue_full_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} dropped messages that subscriptions had not read"
@@ -94,6 +94,29 @@ groups:
         annotations:
           summary: "The {{ $labels.kind }} {{ $labels.name }} of {{ $labels.instance }} does not deliver"
           description: "blipmq explain says why. Its messages wait, or become dead letters."
+
+      # No "for": a node reports another one only after seconds. Silence these during an upgrade.
+      - alert: BlipMQNodeSilent
+        expr: min by (job, node) (blipmq_cluster_node_up) == 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} does not answer"
+          description: "Start it, or repair the network, before another node fails."
+
+      - alert: BlipMQNodeBehind
+        expr: min by (job, node) (blipmq_cluster_node_caught_up == 0 and blipmq_cluster_node_up == 1) == 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} is not caught up"
+          description: "If it does not catch up, check its log, disk and network."
+
+      - alert: BlipMQClusterDegraded
+        expr: blipmq_cluster_healthy == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} sees a lasting problem with its cluster"
+          description: "blipmq cluster --check says which."
 
       - alert: BlipMQNodeNotCaughtUp
         expr: blipmq_cluster_caught_up == 0

@@ -13,6 +13,11 @@
 
   <artifactId>blipmq-console</artifactId>
   <name>BlipMQ console</name>
+  <description>The web console of a broker.</description>
+
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
 
   <dependencies>
     <dependency>

@@ -15,6 +15,10 @@
   <name>BlipMQ cluster</name>
   <description>A journal that several nodes have: the log of a broker that survives the loss of a machine.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.blipmq</groupId>

@@ -10,6 +10,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
@@ -30,11 +31,13 @@ import tools.jackson.databind.node.ObjectNode;
       "Examples:",
       "  blipmq cluster demo",
       "  blipmq cluster --addr a:7878,b:7878,c:7878",
+      "  blipmq cluster --check",
       "  blipmq cluster move-leader n2"
     })
 final class ClusterCommand implements Callable<Integer> {
   private static final String CLUSTER = "cluster";
   private static final String LEADER = "leader";
+  private static final String NO_ANSWER = "no answer";
   private static final Duration MOVING = Duration.ofSeconds(10);
   private static final long LOOK_NANOS = 100_000_000;
 
@@ -44,25 +47,34 @@ final class ClusterCommand implements Callable<Integer> {
   @SuppressWarnings("NullAway.Init") // picocli sets it before it calls a command
   private CommandSpec spec;
 
+  @Option(
+      names = "--check",
+      description = "Exit with 1 unless a node leads and all nodes answer and are caught up.")
+  private boolean check;
+
   ClusterCommand(Blipmq blipmq) {
     this.blipmq = blipmq;
   }
 
   @Override
   public Integer call() throws IOException {
-    return status();
+    return status(check);
   }
 
   @Command(
       name = "status",
       description = "Shows the nodes and who leads, as the node that answers sees it.",
       footer = {"", "Example:", "  blipmq cluster status"})
-  Integer status() throws IOException {
+  Integer status(
+      @Option(names = "--check", description = "Exit with 1 unless the cluster is healthy.")
+          boolean checked)
+      throws IOException {
     JsonNode cluster = askLeader(describe());
     List<JsonNode> nodes = cluster.path("nodes").valueStream().toList();
+    int exit = (check || checked) && !isHealthy(cluster) ? ExitCode.FAILED : ExitCode.OK;
     if (blipmq.json() || nodes.isEmpty()) {
       blipmq.found(cluster, true, "a single node, not one of a cluster");
-      return ExitCode.OK;
+      return exit;
     }
     var listing = new Listing(blipmq, "node", "role", "address", "behind");
     for (JsonNode node : nodes) {
@@ -77,10 +89,25 @@ final class ClusterCommand implements Callable<Integer> {
     listing.finish("");
     if (!cluster.has(LEADER)) {
       blipmq.tell("nobody leads: publishing and reading wait until most nodes see each other");
+    } else if (cluster.has("problems")) {
+      cluster.path("problems").forEach(problem -> blipmq.tell(problem.asString()));
     } else if (cluster.has("problem")) {
       blipmq.tell(cluster.path("problem").asString());
     }
-    return ExitCode.OK;
+    return exit;
+  }
+
+  /** A single broker is no healthy cluster. Older nodes do not say, so it follows from the rest. */
+  private static boolean isHealthy(JsonNode cluster) {
+    return cluster
+        .path("healthy")
+        .asBoolean(
+            cluster.path("caught_up").asBoolean(false)
+                && !cluster.has("problem")
+                && cluster
+                    .path("nodes")
+                    .valueStream()
+                    .noneMatch(node -> role(cluster, node).equals(NO_ANSWER)));
   }
 
   /** Only the leader knows how far all others are. */
@@ -104,7 +131,7 @@ final class ClusterCommand implements Callable<Integer> {
     if (name.equals(cluster.path("node").asString(""))) {
       return cluster.path("role").asString();
     }
-    return node.has("lag") ? "follower" : "no answer";
+    return node.has("lag") ? "follower" : NO_ANSWER;
   }
 
   private JsonNode describe() throws IOException {

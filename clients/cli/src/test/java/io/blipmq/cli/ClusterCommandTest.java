@@ -86,10 +86,14 @@ final class ClusterCommandTest {
   }
 
   private Run run(String line) {
+    return run(line, 0);
+  }
+
+  private Run run(String line, int exit) {
     Run run = Run.connecting(BlipMQ::connect);
     run.interactive = true;
     run.environment.put("BLIPMQ_ADDR", "127.0.0.1:1,127.0.0.1:" + follower.getAddress().getPort());
-    assertThat(run.exit(line.split(" "))).as(run.errText()).isZero();
+    assertThat(run.exit(line.split(" "))).as(run.errText()).isEqualTo(exit);
     return run;
   }
 
@@ -108,6 +112,19 @@ final class ClusterCommandTest {
     assertThat(run("cluster status --json").outText()).startsWith("{\"node\":\"n1\"");
     leads = "";
     assertThat(run("cluster").errText()).startsWith("nobody leads");
+  }
+
+  @Test
+  void checkFailsUnlessTheClusterIsHealthy() {
+    // An older node does not say; two of its nodes do not answer.
+    leads = "\"leader\":\"n2\",\"caught_up\":true,";
+    run("cluster --check", 1);
+    leads = "\"leader\":\"n2\",\"healthy\":true,\"problems\":[],";
+    run("cluster --check", 0);
+    leads = "\"leader\":\"n2\",\"healthy\":false,\"problems\":[\"n3 is away\"],";
+    assertThat(run("cluster --check", 1).errText()).isEqualTo("n3 is away\n");
+    run("cluster status --check --json", 1);
+    run("cluster", 0);
   }
 
   /** The others know only some of it. */

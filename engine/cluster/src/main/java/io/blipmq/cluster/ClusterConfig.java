@@ -1,5 +1,6 @@
 package io.blipmq.cluster;
 
+import io.blipmq.api.BlipException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -56,7 +57,20 @@ public record ClusterConfig(
     return nodes == 1 && members.size() > 1;
   }
 
-  /** The usual: 400 ms, 4 GiB for nodes that were away, 1 GiB free. */
+  /**
+   * Refuses a host name that Java cannot match with a certificate.
+   *
+   * @throws BlipException.InvalidRequest if the nodes speak TLS and the name has an underscore
+   */
+  public void checkHost(Member member) {
+    if (tls.isPresent() && member.address().contains("_")) {
+      throw new BlipException.InvalidRequest(
+          "%s: TLS does not allow \"_\" in a host name; use an alias without it, or the IP address"
+              .formatted(member.address()));
+    }
+  }
+
+  /** Defaults: election timeout 400 ms, catch-up log 4 GiB, minimum free space 1 GiB. */
   public static ClusterConfig of(String node, List<Member> members, String advertise, Path folder) {
     return new ClusterConfig(
         node,

@@ -99,12 +99,13 @@ final class ClusterLog implements MessageLog {
   /** {@inheritDoc} Returns when the node leads. */
   @Override
   public void replay(Reader reader) {
-    owner.replayed(this, store.replay(reader));
+    owner.replayed(this, store.replay(reader, counters.replayed::incrementAndGet));
     long pauseAt = threads.nanos();
     Optional<Optional<Shown>> next = Optional.of(Optional.empty());
     do {
       if (next.isPresent() && next.get().isPresent()) {
         next.get().get().records().forEach(record -> reader.read(record, 0));
+        counters.replayed.incrementAndGet();
       }
       long now = threads.nanos();
       if (now - pauseAt >= 0) {
@@ -346,6 +347,16 @@ final class ClusterLog implements MessageLog {
 
   boolean isEmpty() {
     return store.isEmpty();
+  }
+
+  /** Returns whether the engine is still reading records, and so does not lead yet. */
+  boolean isFollowing() {
+    return monitor.locked(() -> state == State.FOLLOWING);
+  }
+
+  /** Returns whether a proposal waits for its commit. */
+  boolean isProposing() {
+    return proposals.first().isPresent();
   }
 
   /** Up to where the journal is synced. */

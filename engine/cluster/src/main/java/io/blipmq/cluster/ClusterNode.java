@@ -165,9 +165,10 @@ public final class ClusterNode implements AutoCloseable {
    * Takes part from now on. Returns at once; lives begin and end on a thread of the node's own.
    *
    * @param journal where this node keeps what is committed; how it syncs does not matter
-   * @throws BlipException.InvalidRequest if there is nothing by which nodes could agree
+   * @throws BlipException.InvalidRequest if the libraries are missing, or a host name is unusable
    */
   public static ClusterNode start(ClusterConfig config, JournalConfig journal, Lives lives) {
+    config.members().forEach(config::checkHost);
     ReplicatorProvider found =
         ServiceLoader.load(ReplicatorProvider.class)
             .findFirst()
@@ -368,7 +369,9 @@ public final class ClusterNode implements AutoCloseable {
         lookOnce();
       } catch (RuntimeException e) {
         // The replicator may be closed at any time.
-        LOG.warn("event=cluster_look_failed node={}: looks again", config.node(), e);
+        if (participation != null) {
+          LOG.warn("event=cluster_look_failed node={}: looks again", config.node(), e);
+        }
       }
     }
   }
@@ -384,11 +387,12 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   private Introduction introduction() {
-    return new Introduction(
-        threads.wall().millis(),
-        standing().applied().index(),
-        parts.freeBytes().getAsLong(),
-        config.advertise());
+    return supervision.introduce(standing(), serves, threads.wall().millis());
+  }
+
+  /** Has this node report others whose API keys have another fingerprint. Any thread. */
+  public void compareKeys(String fingerprint) {
+    supervision.keys(fingerprint);
   }
 
   private LogSnapshot snapshot() {
@@ -422,7 +426,7 @@ public final class ClusterNode implements AutoCloseable {
         supervision.logBytes(),
         counters.copiedBytes.get(),
         supervision.others(),
-        now.leader().isPresent() && supervision.isCaughtUp(now),
+        supervision.isCaughtUp(now, serves),
         problem(now));
   }
 
@@ -434,14 +438,7 @@ public final class ClusterNode implements AutoCloseable {
     if (part != null && !part.applying().problem().isEmpty()) {
       return Optional.of(part.applying().problem());
     }
-    if (now.leader().isEmpty()) {
-      return Optional.of("nobody leads the cluster: most of its nodes have to see each other");
-    }
-    if (supervision.isAlone(now)) {
-      return Optional.of(
-          "the cluster has one node, and waits for a second one to copy its journal");
-    }
-    return supervision.problem();
+    return supervision.problem(now);
   }
 
   /** Adds a node, removes one, or hands over the lead; any node may be asked. */

@@ -64,7 +64,7 @@ final class Exchange {
       return CompletableFuture.failedFuture(e);
     }
     if (question instanceof Question.Introduce) {
-      return CompletableFuture.completedFuture(introduction.get().encode());
+      return CompletableFuture.completedFuture(answer(question));
     }
     var answer = new CompletableFuture<ByteBuffer>();
     threads.start(
@@ -81,7 +81,7 @@ final class Exchange {
 
   private ByteBuffer answer(Question question) {
     return switch (question) {
-      case Question.Introduce ignored -> introduction.get().encode();
+      case Question.Introduce introduce -> introduction.get().encode(introduce);
       case Question.Begin ignored -> snapshots.begin();
       case Question.Read read -> snapshots.read(read);
       case Question.Digest digest -> snapshots.digest(digest);

@@ -5,27 +5,48 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 
 /**
- * What a node says of itself to another one that asks.
+ * What a node says of itself to another one that asks. Three numbers are followed by texts, which
+ * NUL separates. Older nodes send and expect only the first text.
  *
  * @param wallMillis its clock, in milliseconds since 1970
  * @param applied the last entry that it has applied
  * @param freeBytes the space on the disk of its journal
  * @param advertise where clients reach it; empty if it does not know
+ * @param caughtUp whether it considers itself caught up; true if it does not say
+ * @param keys the fingerprint of its API keys; empty if it does not say
  */
-record Introduction(long wallMillis, long applied, long freeBytes, String advertise) {
-  ByteBuffer encode() {
-    byte[] address = advertise.getBytes(UTF_8);
-    return ByteBuffer.allocate(3 * Long.BYTES + address.length)
+record Introduction(
+    long wallMillis,
+    long applied,
+    long freeBytes,
+    String advertise,
+    boolean caughtUp,
+    String keys) {
+  ByteBuffer encode(Question.Introduce question) {
+    String texts =
+        question.detailed() ? String.join("\0", advertise, caughtUp ? "1" : "0", keys) : advertise;
+    byte[] bytes = texts.getBytes(UTF_8);
+    return ByteBuffer.allocate(3 * Long.BYTES + bytes.length)
         .putLong(wallMillis)
         .putLong(applied)
         .putLong(freeBytes)
-        .put(address)
+        .put(bytes)
         .flip();
   }
 
   static Introduction decode(ByteBuffer answer) {
     ByteBuffer source = answer.duplicate();
+    long wallMillis = source.getLong();
+    long applied = source.getLong();
+    long freeBytes = source.getLong();
+    String[] texts = UTF_8.decode(source).toString().split("\0", -1);
+    boolean detailed = texts.length >= 3;
     return new Introduction(
-        source.getLong(), source.getLong(), source.getLong(), UTF_8.decode(source).toString());
+        wallMillis,
+        applied,
+        freeBytes,
+        texts[0],
+        !detailed || texts[1].equals("1"),
+        detailed ? texts[2] : "");
   }
 }

@@ -53,13 +53,14 @@ final class LocalStore {
   }
 
   /** Shows what is there; {@link Reader#lost} included, though more records may follow. */
-  LogPosition replay(Reader reader) {
+  LogPosition replay(Reader reader, Runnable progress) {
     journal.replay(
         new Reader() {
           @Override
           public void read(LogRecord record, long bytes) {
             position.see(record);
             reader.read(record, bytes);
+            progress.run();
           }
 
           @Override

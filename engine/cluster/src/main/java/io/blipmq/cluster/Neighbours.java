@@ -1,92 +1,159 @@
 package io.blipmq.cluster;
 
 import io.blipmq.api.spi.Logger;
+import io.blipmq.cluster.Standing.Role;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
+import java.util.TreeMap;
 
-/** The other nodes, as they answered last. One thread asks; any may look. */
+/**
+ * The other nodes, as they answered last, and how far the cluster's log has recently come.
+ *
+ * <p>A node is <i>caught up</i> if it has applied everything that the leader had committed at some
+ * time in the last five seconds. A count of entries would not do: one has 50 bytes, another 20 MB.
+ *
+ * <p>One thread asks. Answers come on any thread, and any thread may read.
+ */
 final class Neighbours {
   private static final Logger LOG = Logger.of(Neighbours.class);
 
   private static final long ALLOWED_SKEW_MILLIS = 1_000;
+  private static final long MAX_LAG_NANOS = 5_000_000_000L;
 
-  private final Map<String, Seen> seen = new ConcurrentHashMap<>();
-  private final LongSupplier wallMillis;
+  /** An answer counts for this long. */
+  private static final long SILENCE_NANOS = 4_000_000_000L;
 
-  /** An answer, how far that node's clock is ahead at least, and how far its log is behind. */
-  private record Seen(Introduction introduction, long skewMillis, long lagEntries) {}
+  private final NodeThreads threads;
 
-  Neighbours(LongSupplier wallMillis) {
-    this.wallMillis = wallMillis;
+  // Guarded by this.
+
+  private final Map<String, Seen> seen = new TreeMap<>();
+  private final ArrayDeque<Commit> recent = new ArrayDeque<>();
+
+  /** An answer, what follows from it, and when the question was sent and the answer came. */
+  private record Seen(
+      Introduction introduction, NodeStats.OtherNode stats, long askedNanos, long answeredNanos) {}
+
+  /** The leader had committed that entry by then. */
+  private record Commit(long nanos, long index) {}
+
+  Neighbours(NodeThreads threads) {
+    this.threads = threads;
   }
 
-  /** Asks all that are members, and forgets the others; does not wait for the answers. */
+  /** Asks all other members, and forgets nodes that have left; does not wait for the answers. */
   void ask(String self, Replicator replicator) {
     Standing now = replicator.standing();
-    List<Member> members = now.members();
-    seen.keySet().retainAll(members.stream().map(Member::node).toList());
-    for (Member member : members) {
-      if (!member.node().equals(self)) {
-        long before = wallMillis.getAsLong();
-        var unused =
-            replicator
-                .ask(member.node(), new Question.Introduce().encode())
-                .whenComplete((answer, failure) -> {
-                  if (failure == null) {
-                    answered(member.node(), Introduction.decode(answer), before, now.committed());
-                  } else {
-                    LOG.debug("no answer from {}", member, failure);
-                    seen.remove(member.node());
-                  }
-                });
+    List<String> members = now.members().stream().map(Member::node).toList();
+    synchronized (this) {
+      seen.keySet().retainAll(members);
+      if (now.role() == Role.LEADER) {
+        committed(now.committed().index());
+      }
+    }
+    for (String node : members) {
+      if (!node.equals(self)) {
+        ask(node, replicator, now);
       }
     }
   }
 
-  /** Its clock was read at some time between the question and the answer. */
-  private void answered(String node, Introduction answer, long asked, LogPosition committed) {
-    long theirs = answer.wallMillis();
-    long nearest = Math.max(asked, Math.min(theirs, wallMillis.getAsLong()));
-    long lag = Math.max(0, committed.index() - answer.applied());
-    seen.put(node, new Seen(answer, theirs - nearest, lag));
+  private void ask(String node, Replicator replicator, Standing now) {
+    long millis = threads.wall().millis();
+    long nanos = threads.nanos();
+    var unused =
+        replicator
+            .ask(node, new Question.Introduce(true).encode())
+            .whenComplete((answer, failure) -> {
+              if (failure == null) {
+                answered(node, Introduction.decode(answer), now, millis, nanos);
+              } else {
+                LOG.debug("no answer from {}", node, failure);
+                failed(node, nanos);
+              }
+            });
   }
 
-  /** The last entry that one of them has applied. */
-  long lastApplied() {
-    return seen.values().stream().mapToLong(one -> one.introduction().applied()).max().orElse(0);
+  private synchronized void answered(
+      String node, Introduction answer, Standing now, long askedMillis, long askedNanos) {
+    if (now.leader().equals(Optional.of(node))) {
+      committed(Math.max(answer.applied(), now.committed().index()));
+    }
+    // Its clock was read at some time between the question and the answer.
+    long nearest = Math.max(askedMillis, Math.min(answer.wallMillis(), threads.wall().millis()));
+    var stats =
+        new NodeStats.OtherNode(
+            Math.max(0, now.committed().index() - answer.applied()),
+            Duration.ofMillis(answer.wallMillis() - nearest),
+            answer.freeBytes(),
+            answer.caughtUp() && required().map(index -> answer.applied() >= index).orElse(true));
+    seen.put(node, new Seen(answer, stats, askedNanos, threads.nanos()));
+  }
+
+  /** A question may time out after a later one has been answered. */
+  private synchronized void failed(String node, long askedNanos) {
+    seen.computeIfPresent(node, (ignored, last) -> last.askedNanos() > askedNanos ? last : null);
+  }
+
+  private void committed(long index) {
+    recent.removeIf(commit -> threads.nanos() - commit.nanos() > MAX_LAG_NANOS);
+    recent.add(new Commit(threads.nanos(), index));
+  }
+
+  /** The entry that a node needs to be caught up; empty if no leader has been heard of lately. */
+  synchronized Optional<Long> required() {
+    return recent.stream()
+        .filter(commit -> threads.nanos() - commit.nanos() <= MAX_LAG_NANOS)
+        .findFirst()
+        .map(Commit::index);
+  }
+
+  /** The last entry that all these nodes have applied; 0 if one of them does not answer. */
+  synchronized long appliedBy(List<String> nodes) {
+    return nodes.stream()
+        .mapToLong(node -> seen.containsKey(node) ? seen.get(node).introduction().applied() : 0)
+        .min()
+        .orElse(Long.MAX_VALUE);
   }
 
   /** Where clients reach that node. */
-  Optional<String> address(String node) {
+  synchronized Optional<String> address(String node) {
     return Optional.ofNullable(seen.get(node))
         .map(one -> one.introduction().advertise())
         .filter(address -> !address.isEmpty());
   }
 
-  /** By their names. */
-  Map<String, NodeStats.OtherNode> stats() {
-    Map<String, NodeStats.OtherNode> all = new ConcurrentHashMap<>();
-    seen.forEach((node, one) ->
-        all.put(
-            node,
-            new NodeStats.OtherNode(
-                one.lagEntries(),
-                Duration.ofMillis(one.skewMillis()),
-                one.introduction().freeBytes())));
+  /** The nodes that answer, by name. */
+  synchronized Map<String, NodeStats.OtherNode> stats() {
+    Map<String, NodeStats.OtherNode> all = new HashMap<>();
+    seen.forEach((node, one) -> {
+      if (threads.nanos() - one.answeredNanos() <= SILENCE_NANOS) {
+        all.put(node, one.stats());
+      }
+    });
     return all;
   }
 
-  /** Whose clock is too far from this node's, and by how much. */
-  Optional<String> skewed() {
-    return seen.entrySet().stream()
-        .filter(one -> Math.abs(one.getValue().skewMillis()) > ALLOWED_SKEW_MILLIS)
-        .findAny()
-        .map(one ->
+  /** Describes a node whose clock or API keys do not match this node's. */
+  synchronized Optional<String> mismatch(String keys) {
+    for (Map.Entry<String, Seen> other : seen.entrySet()) {
+      long skewMillis = other.getValue().stats().clockSkew().toMillis();
+      if (Math.abs(skewMillis) > ALLOWED_SKEW_MILLIS) {
+        return Optional.of(
             "the clock of %s is %d ms ahead of this node's; delays and expiry follow the leader's: set the clocks by NTP"
-                .formatted(one.getKey(), one.getValue().skewMillis()));
+                .formatted(other.getKey(), skewMillis));
+      }
+      String theirs = other.getValue().introduction().keys();
+      if (!keys.isEmpty() && !theirs.isEmpty() && !theirs.equals(keys)) {
+        return Optional.of(
+            "%s has other API keys than this node, so clients may be refused when the leader changes; configure the same keys on all nodes"
+                .formatted(other.getKey()));
+      }
+    }
+    return Optional.empty();
   }
 }

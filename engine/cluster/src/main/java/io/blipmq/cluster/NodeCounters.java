@@ -11,6 +11,9 @@ final class NodeCounters {
   final AtomicLong elections = new AtomicLong();
   final AtomicLong copiedBytes = new AtomicLong();
 
+  /** Grows while an engine reads the journal or committed entries. */
+  final AtomicLong replayed = new AtomicLong();
+
   /** An entry of this node's is in its journal, so long after it was proposed. */
   void committed(int count, long nanos) {
     batches.incrementAndGet();

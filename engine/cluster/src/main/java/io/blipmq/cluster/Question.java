@@ -14,8 +14,12 @@ import java.nio.ByteBuffer;
  * </pre>
  */
 sealed interface Question {
-  /** Who are you, and how are you? Answered by an {@link Introduction}. */
-  record Introduce() implements Question {}
+  /**
+   * Who are you, and how are you? Answered by an {@link Introduction}.
+   *
+   * @param detailed sent as one more byte, which older nodes neither send nor read
+   */
+  record Introduce(boolean detailed) implements Question {}
 
   /** Your journal, as it is now. */
   record Begin() implements Question {}
@@ -33,7 +37,8 @@ sealed interface Question {
   default ByteBuffer encode() {
     ByteBuffer bytes = ByteBuffer.allocate(1 + 2 * Long.BYTES + Integer.BYTES);
     switch (this) {
-      case Introduce ignored -> bytes.put((byte) 1);
+      case Introduce introduce ->
+          bytes.put(introduce.detailed ? new byte[] {1, 1} : new byte[] {1});
       case Begin ignored -> bytes.put((byte) 2);
       case Read read ->
           bytes.put((byte) 3).putLong(read.snapshot).putInt(read.file).putLong(read.position);
@@ -53,7 +58,7 @@ sealed interface Question {
     ByteBuffer bytes = question.duplicate();
     byte kind = bytes.get();
     return switch (kind) {
-      case 1 -> new Introduce();
+      case 1 -> new Introduce(bytes.hasRemaining());
       case 2 -> new Begin();
       case 3 -> new Read(bytes.getLong(), bytes.getInt(), bytes.getLong());
       case 4 -> new Digest(bytes.getLong(), bytes.getInt());

@@ -37,8 +37,14 @@ public interface Replicator extends AutoCloseable {
    */
   boolean propose(long term, ByteBuffer entry);
 
-  /** This node has kept everything up to there, and needs no entry before it. */
-  void purge(LogPosition kept);
+  /**
+   * Deletes entries that are no longer needed.
+   *
+   * @param kept this node has stored everything up to there
+   * @param appliedByAll no other member needs an entry up to this index; later ones are kept for
+   *     them up to {@link ClusterConfig#catchUpBytes}
+   */
+  void purge(LogPosition kept, long appliedByAll);
 
   /** What this node knows of the cluster. Any thread, does not block. */
   Standing standing();

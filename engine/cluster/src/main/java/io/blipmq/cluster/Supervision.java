@@ -1,11 +1,14 @@
 package io.blipmq.cluster;
 
+import static java.util.stream.Collectors.toMap;
+
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Standing.Role;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -19,25 +22,26 @@ import java.util.stream.Stream;
 final class Supervision {
   private static final Logger LOG = Logger.of(Supervision.class);
 
-  /** Under load there are always some that a node has not applied yet. */
-  private static final long FEW_ENTRIES = 100;
+  /** A leader that has work and makes no progress for so many checks steps down. */
+  private static final int STALLED_CHECKS = 10;
 
-  /** Who leads and lets no clients in for so long is to let another node lead. */
-  private static final long PATIENCE_NANOS = 10_000_000_000L;
+  /** Opening the journal and the listeners shows no progress, and may take this many checks. */
+  private static final int OPENING_CHECKS = 60;
 
   /** A node that has copied the journal has still to read it, and to fetch what came since. */
   private static final int LOOKS_AFTER_COPY = 60;
 
   private final ClusterConfig config;
-  private final NodeThreads threads;
+  private final HealthLog healthLog = new HealthLog();
   private final NodeCounters counters;
   private final LongSupplier freeBytes;
   private final Neighbours neighbours;
 
   private Optional<String> leader = Optional.empty();
-  private LogPosition purged = LogPosition.NONE;
   private int looksUntilPurge;
-  private long idleSinceNanos;
+  private long lastProgress;
+  private int stalledChecks;
+  private volatile String keys = "";
   private volatile long logBytes;
   private volatile String shortage = "";
 
@@ -47,15 +51,13 @@ final class Supervision {
   Supervision(
       ClusterConfig config, NodeThreads threads, NodeCounters counters, LongSupplier freeBytes) {
     this.config = config;
-    this.threads = threads;
     this.counters = counters;
     this.freeBytes = freeBytes;
-    neighbours = new Neighbours(threads.wall()::millis);
-    idleSinceNanos = threads.nanos();
+    neighbours = new Neighbours(threads);
   }
 
   /**
-   * One look.
+   * Runs one health check.
    *
    * @param serves whether an engine of this node leads, and lets clients in
    * @param copied whether a node copies this one's journal, and needs what comes behind it
@@ -68,25 +70,26 @@ final class Supervision {
       counters.elections.incrementAndGet();
     }
     neighbours.ask(config.node(), replicator);
+    Map<String, NodeStats.OtherNode> answers = neighbours.stats();
+    List<String> others =
+        now.members().stream()
+            .map(Member::node)
+            .filter(node -> !node.equals(config.node()))
+            .toList();
+    healthLog.check(
+        others.stream().collect(toMap(node -> node, node -> NodeStats.State.of(answers.get(node)))),
+        neighbours.mismatch(keys));
     looksUntilPurge = copied ? LOOKS_AFTER_COPY : Math.max(0, looksUntilPurge - 1);
-    if (looksUntilPurge == 0) {
-      purge(replicator, log.synced());
+    LogPosition synced = log.synced();
+    if (looksUntilPurge == 0 && !synced.equals(LogPosition.NONE)) {
+      replicator.purge(synced, neighbours.appliedBy(others));
     }
     logBytes = bytesIn(config.folder());
     shortage = shortage(now);
     log.refuseMessages(shortage);
-    letLead(replicator, now, serves);
+    leaveFullDisk(replicator, now);
+    stepDownIfStalled(replicator, now, log, serves);
     return now.role() == Role.CLOSED;
-  }
-
-  private void purge(Replicator replicator, LogPosition synced) {
-    if (synced.index() > purged.index()) {
-      purged = synced;
-      replicator.purge(synced);
-    } else if (!ownShortage().isEmpty()) {
-      // It keeps less for other nodes now.
-      replicator.purge(purged);
-    }
   }
 
   private static long bytesIn(Path folder) {
@@ -123,18 +126,30 @@ final class Supervision {
         : "";
   }
 
-  private void letLead(Replicator replicator, Standing now, boolean serves) {
+  private void leaveFullDisk(Replicator replicator, Standing now) {
     Optional<String> withSpace =
         now.role() == Role.LEADER && !ownShortage().isEmpty() ? nodeWithSpace() : Optional.empty();
     if (withSpace.isPresent()) {
       LOG.warn("event=cluster_lead_given_up node={}: its disk is nearly full", config.node());
       var unused = replicator.change(new Change.MoveLeader(withSpace.get()));
     }
-    if (serves || now.role() != Role.LEADER || isAlone(now)) {
-      idleSinceNanos = threads.nanos();
-    } else if (threads.nanos() - idleSinceNanos > PATIENCE_NANOS) {
-      idleSinceNanos = threads.nanos();
-      LOG.warn("event=cluster_lead_given_up node={}: it lets no clients in", config.node());
+  }
+
+  /**
+   * A leader has work while it lets no clients in yet, and while a proposal is not committed. The
+   * latter stalls if the follower's replies were lost: Ratis does not send such entries again.
+   */
+  private void stepDownIfStalled(
+      Replicator replicator, Standing now, ClusterLog log, boolean serves) {
+    boolean hasWork = !serves || (log.isProposing() && now.committed().equals(now.applied()));
+    long progress = now.applied().index() + counters.replayed.get();
+    boolean stalled =
+        now.role() == Role.LEADER && !isAlone(now) && hasWork && progress == lastProgress;
+    lastProgress = progress;
+    stalledChecks = stalled ? stalledChecks + 1 : 0;
+    if (stalledChecks >= (serves || log.isFollowing() ? STALLED_CHECKS : OPENING_CHECKS)) {
+      stalledChecks = 0;
+      LOG.warn("event=cluster_lead_given_up node={}: it makes no progress", config.node());
       var unused = replicator.change(new Change.StepDown());
     }
   }
@@ -142,7 +157,7 @@ final class Supervision {
   private Optional<String> nodeWithSpace() {
     return neighbours.stats().entrySet().stream()
         .filter(other -> other.getValue().freeBytes() >= config.minFreeBytes())
-        .filter(other -> other.getValue().lagEntries() <= FEW_ENTRIES)
+        .filter(other -> other.getValue().caughtUp())
         .map(Map.Entry::getKey)
         .findAny();
   }
@@ -159,15 +174,29 @@ final class Supervision {
     return neighbours.stats();
   }
 
-  /**
-   * Whether this node is a member, and has nearly all that it knows to be committed, or another one
-   * has applied.
-   */
-  boolean isCaughtUp(Standing now) {
-    long most = Math.max(now.committed().index(), neighbours.lastApplied());
+  /** Returns whether this node is a member, hears a leader, and has what that had a moment ago. */
+  boolean isCaughtUp(Standing now, boolean serves) {
     return now.members().stream().anyMatch(member -> member.node().equals(config.node()))
         && !isAlone(now)
-        && now.applied().index() + FEW_ENTRIES >= most;
+        && now.leader().isPresent()
+        && (serves || now.role() != Role.LEADER)
+        && neighbours.required().filter(index -> now.applied().index() >= index).isPresent();
+  }
+
+  /** Sets the fingerprint of this node's API keys. */
+  void keys(String fingerprint) {
+    keys = fingerprint;
+  }
+
+  /** Describes this node to another one. */
+  Introduction introduce(Standing now, boolean serves, long wallMillis) {
+    return new Introduction(
+        wallMillis,
+        now.applied().index(),
+        freeBytes.getAsLong(),
+        config.advertise(),
+        isCaughtUp(now, serves),
+        keys);
   }
 
   /** Whether the cluster has only its founder yet. */
@@ -181,7 +210,21 @@ final class Supervision {
   }
 
   /** What is wrong, if anything is. */
-  Optional<String> problem() {
-    return shortage.isEmpty() ? neighbours.skewed() : Optional.of(shortage);
+  Optional<String> problem(Standing now) {
+    if (now.leader().isEmpty()) {
+      return Optional.of("nobody leads the cluster: most of its nodes have to see each other");
+    }
+    if (isAlone(now)) {
+      return Optional.of(
+          "the cluster has one node, and waits for a second one to copy its journal");
+    }
+    if (!shortage.isEmpty()) {
+      return Optional.of(shortage);
+    }
+    if (now.members().size() == 2 && config.members().size() > 2) {
+      return Optional.of(
+          "the cluster has only two members, and stops if either fails; start or add a third node");
+    }
+    return neighbours.mismatch(keys);
   }
 }

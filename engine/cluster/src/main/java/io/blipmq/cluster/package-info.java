@@ -12,7 +12,7 @@
  *   a follower's engine, blipmq-node                     │
  *   ClusterLog.replay ◀──────────────────── LocalStore ◀─┘
  *
- *   blipmq-cluster, once a second: Supervision ─▶ Neighbours
+ *   blipmq-cluster, once a second: Supervision ─▶ Neighbours, HealthLog
  *   a node that is too far behind: Exchange ─▶ RemoteSnapshot ═══ SnapshotServer of the leader
  *                                              JournalCopy
  * </pre>

@@ -45,7 +45,8 @@ final class ClusterSimulation implements SimulationWorld {
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final int steps;
   private int life;
-  private long term;
+  private long highestTerm;
+  private boolean overlapped;
 
   /** Where the clients are, and its broker; null while they look for one. */
   private @Nullable SimulatedNode leader;
@@ -93,6 +94,11 @@ final class ClusterSimulation implements SimulationWorld {
       led.start();
     }
     nodes.forEach(node -> node.crash(false));
+  }
+
+  /** Returns whether clients have used a cut-off leader after its successor. */
+  boolean hasOverlapped() {
+    return overlapped;
   }
 
   private void step(int dice) {
@@ -172,10 +178,11 @@ final class ClusterSimulation implements SimulationWorld {
       life++;
     }
     for (SimulatedNode node : nodes) {
-      // Never back to a cut-off leader of an earlier term: the model has one life after the other,
-      // and docs/cluster.md makes no promise for the overlap.
-      if (node.broker().isPresent() && broker == null && node.brokerTerm() >= term) {
-        term = node.brokerTerm();
+      // This may be a cut-off leader of an earlier term, which has not noticed yet.
+      if (node.broker().isPresent() && broker == null) {
+        promises.overlaps(node.brokerTerm() < highestTerm);
+        overlapped |= node.brokerTerm() < highestTerm;
+        highestTerm = Math.max(highestTerm, node.brokerTerm());
         leader = node;
         broker = node.broker().get();
         SimulationTrace.say("life %d: clients go to %s", life, node.name());

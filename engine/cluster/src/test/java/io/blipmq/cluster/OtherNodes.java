@@ -2,7 +2,9 @@ package io.blipmq.cluster;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -11,6 +13,20 @@ final class OtherNodes implements Replicator {
   private List<Member> members;
   final List<Change> changes = new ArrayList<>();
   private long freeBytes = Long.MAX_VALUE;
+
+  /** What this node does; a follower's leader is "a". */
+  Standing.Role role = Standing.Role.LEADER;
+
+  long committed;
+  long applied;
+
+  /** What the others have applied; a node that is missing does not answer. */
+  final Map<String, Long> theirs = new HashMap<>(Map.of("a", 0L, "c", 0L));
+
+  String keys = "";
+
+  /** The arguments of the last purge. */
+  List<Long> purged = List.of();
 
   OtherNodes(List<Member> members) {
     this.members = members;
@@ -27,12 +43,21 @@ final class OtherNodes implements Replicator {
   @Override
   public Standing standing() {
     return new Standing(
-        Standing.Role.LEADER, 1, Optional.empty(), LogPosition.NONE, LogPosition.NONE, members);
+        role,
+        1,
+        Optional.of(role == Standing.Role.LEADER ? "b" : "a"),
+        new LogPosition(1, committed),
+        new LogPosition(1, applied),
+        members);
   }
 
   @Override
   public CompletableFuture<ByteBuffer> ask(String node, ByteBuffer question) {
-    return CompletableFuture.completedFuture(new Introduction(0, 0, freeBytes, "").encode());
+    return theirs.containsKey(node)
+        ? CompletableFuture.completedFuture(
+            new Introduction(0, theirs.get(node), freeBytes, "", true, keys)
+                .encode((Question.Introduce) Question.decode(question)))
+        : new CompletableFuture<>();
   }
 
   @Override
@@ -44,7 +69,9 @@ final class OtherNodes implements Replicator {
   }
 
   @Override
-  public void purge(LogPosition kept) {}
+  public void purge(LogPosition kept, long appliedByAll) {
+    purged = List.of(kept.index(), appliedByAll);
+  }
 
   @Override
   public CompletableFuture<Void> change(Change wanted) {

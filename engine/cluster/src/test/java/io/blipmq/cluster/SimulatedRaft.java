@@ -355,7 +355,7 @@ final class SimulatedRaft {
     }
 
     @Override
-    public void purge(LogPosition kept) {
+    public void purge(LogPosition kept, long appliedByAll) {
       if (random.nextInt(50) == 0) {
         throw new IllegalStateException("the log is closed");
       }

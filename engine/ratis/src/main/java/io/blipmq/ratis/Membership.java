@@ -15,6 +15,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.SetConfigurationRequest.Arguments;
+import org.apache.ratis.server.RaftServer.Division;
 
 /**
  * Makes a node without data a member. If any other node is in a group, it joins that one; if all
@@ -64,7 +65,7 @@ final class Membership implements Runnable {
   @Override
   public void run() {
     try {
-      while (!isMember()) {
+      while (!tryJoinOrFound()) {
         if (closed.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
           return;
         }
@@ -78,8 +79,8 @@ final class Membership implements Runnable {
     closed.countDown();
   }
 
-  /** One round of questions. */
-  private boolean isMember() {
+  /** Asks the other nodes once; returns whether this node is a member now. */
+  private boolean tryJoinOrFound() {
     List<String> silent = new ArrayList<>();
     for (RaftPeer other : others) {
       try {
@@ -107,17 +108,20 @@ final class Membership implements Runnable {
       own.found();
       LOG.info("{} founds the cluster", self.getId());
       return true;
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException e) {
       LOG.warn("can't found the cluster", e);
       return false;
     }
   }
 
-  /** A group without members is one that its node has entered and is not in yet. */
+  /**
+   * A node that has entered a group and is not in it yet knows no members, or only the founder. Its
+   * word does not count: the founder may have lost its disk since.
+   */
   private Optional<RaftGroup> groupOf(RaftPeer other) throws IOException {
     for (RaftGroupId id : peers.groups(other)) {
       RaftGroup group = peers.group(other, id);
-      if (!group.getPeers().isEmpty()) {
+      if (group.getPeers().size() > 1 || group.getPeer(other.getId()) != null) {
         return Optional.of(group);
       }
     }
@@ -126,6 +130,13 @@ final class Membership implements Runnable {
 
   private boolean join(RaftGroup group) {
     try {
+      Optional<Division> entered = own.division();
+      if (entered.isPresent()
+          && !own.isMember()
+          && !entered.get().getMemberId().getGroupId().equals(group.getGroupId())) {
+        LOG.warn("{} was joining a cluster that is gone, and joins the new one", name(self));
+        own.abandon(entered.get());
+      }
       if (own.division().isEmpty()) {
         if (!own.mayEnter(group.getGroupId())) {
           waitFor("its journal to be moved away, which is not from this cluster");
@@ -145,7 +156,7 @@ final class Membership implements Runnable {
       Files.deleteIfExists(lost);
       LOG.info("{} has joined the cluster", self.getId());
       return true;
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException e) {
       // Another node is joining, or this one has much to copy, or nobody leads.
       LOG.debug("not a member yet", e);
       waitFor("the leader of the cluster");

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.ClientId;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** This node's Ratis server, and its part in the one group. */
 final class OwnServer implements AutoCloseable {
   private static final Logger LOG = Logger.of(OwnServer.class);
+  private static final long KEEP_ALIVE_SECONDS = 30;
 
   private final ClusterConfig config;
   private final RaftPeer self;
@@ -36,19 +38,28 @@ final class OwnServer implements AutoCloseable {
   private volatile @Nullable Division division;
 
   private OwnServer(
-      ClusterConfig config, RaftPeer self, LogPosition stored, Applier applier, NodePort port)
+      ClusterConfig config,
+      RaftPeer self,
+      LogPosition stored,
+      Applier applier,
+      NodePort port,
+      Parameters connections)
       throws IOException {
     this.config = config;
     this.self = self;
     this.applier = applier;
     this.stored = stored;
-    Parameters connections = RatisSettings.connections(config);
     var notices =
         new CopyNotices(Duration.ofMillis(Math.min(100, config.electionTimeout().toMillis() / 4)));
     GrpcConfigKeys.Server.setServicesCustomizer(
         connections,
         (grpc, types) ->
-            port.share(grpc).intercept(notices).intercept(new SyncedReplies(this::syncedIndex)));
+            port.share(grpc)
+                // Ends dead connections, and keeps firewalls from dropping idle ones.
+                .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+                .intercept(notices)
+                .intercept(new SyncedReplies(this::syncedIndex))
+                .intercept(new HeartbeatReplies()));
     server =
         RaftServer.newBuilder()
             .setServerId(self.getId())
@@ -60,9 +71,14 @@ final class OwnServer implements AutoCloseable {
 
   /** Goes on in the group whose data are there, if any. */
   static OwnServer start(
-      ClusterConfig config, RaftPeer self, LogPosition stored, Applier applier, NodePort port)
+      ClusterConfig config,
+      RaftPeer self,
+      LogPosition stored,
+      Applier applier,
+      NodePort port,
+      Parameters connections)
       throws IOException {
-    var own = new OwnServer(config, self, stored, applier, port);
+    var own = new OwnServer(config, self, stored, applier, port, connections);
     try {
       own.server.start();
       for (RaftGroupId group : own.server.getGroupIds()) {
@@ -132,6 +148,12 @@ final class OwnServer implements AutoCloseable {
             group.getMemberId().getGroupId(),
             true,
             false));
+  }
+
+  /** Leaves a group that this node has entered and never became a member of. */
+  void abandon(Division group) throws IOException {
+    division = null;
+    forget(group);
   }
 
   /** Makes a new group of this node alone. */

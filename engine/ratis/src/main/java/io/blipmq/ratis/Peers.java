@@ -8,7 +8,10 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.ratis.client.ClientFactory;
 import org.apache.ratis.client.RaftClientRpc;
@@ -40,6 +43,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 final class Peers implements AutoCloseable {
   private final ClientId self = ClientId.randomId();
   private final RaftClientRpc connections;
+
+  /** How often the connection to each node has been replaced after a question failed. */
+  private final Map<String, AtomicLong> replaced = new ConcurrentHashMap<>();
 
   Peers(RaftProperties settings, Parameters parameters) {
     connections =
@@ -127,12 +133,17 @@ final class Peers implements AutoCloseable {
             .setMessage(Message.valueOf(question))
             .setType(RaftClientRequest.staleReadRequestType(-1))
             .build();
+    AtomicLong connection = replaced.computeIfAbsent(node, ignored -> new AtomicLong());
+    long used = connection.get();
     return connections
         .sendRequestAsyncUnordered(request)
         .whenComplete((answered, failure) -> {
-          if (failure != null) {
-            // Otherwise no later request gets through either, though the node may be back.
-            connections.handleException(request.getServerId(), failure, true);
+          // Otherwise no later request gets through either, though the node may be back. Only the
+          // first failure on a connection counts, or the others would end its successor.
+          if (failure != null && connection.compareAndSet(used, used + 1)) {
+            Thread.ofVirtual()
+                .name("blipmq-reconnect")
+                .start(() -> connections.handleException(request.getServerId(), failure, true));
           }
         })
         .thenCompose(reply ->

@@ -17,18 +17,22 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -43,6 +47,7 @@ import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer.Division;
+import org.apache.ratis.thirdparty.com.google.common.util.concurrent.Uninterruptibles;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +67,9 @@ final class RatisReplicator implements Replicator {
   private final Peers questions;
 
   private final NodePort port = new NodePort();
+  private final Optional<NodeCertificates> certificates;
+  private final SilentConnections silent;
+  private final CountDownLatch closed = new CountDownLatch(1);
   private final ClientId proposer = ClientId.randomId();
 
   private volatile @Nullable OwnServer own;
@@ -71,9 +79,14 @@ final class RatisReplicator implements Replicator {
     this.config = config;
     this.self = Peers.peer(self);
     RaftProperties settings = RatisSettings.of(config, self);
-    Parameters parameters = RatisSettings.connections(config);
-    peers = new Peers(settings, parameters);
-    questions = new Peers(settings, parameters);
+    certificates = config.tls().map(NodeCertificates::read);
+    silent = new SilentConnections(config.electionTimeout());
+    peers = new Peers(settings, parameters());
+    questions = new Peers(settings, parameters());
+  }
+
+  private Parameters parameters() {
+    return certificates.map(NodeCertificates::parameters).orElseGet(Parameters::new);
   }
 
   static RatisReplicator open(ClusterConfig config) {
@@ -103,11 +116,12 @@ final class RatisReplicator implements Replicator {
     OwnServer started;
     try {
       LogRepair.repair(config.folder(), stored.index());
-      started = OwnServer.start(config, self, stored, applier, port);
+      started = OwnServer.start(config, self, stored, applier, port, parameters());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     own = started;
+    Thread.ofVirtual().name("blipmq-connections").start(this::keepConnections);
     Path joining = config.folder().resolve("joining");
     if (started.isMember()) {
       return;
@@ -124,6 +138,17 @@ final class RatisReplicator implements Replicator {
     var joins = new Membership(self, others, peers, questions, started, joining);
     membership = joins;
     Thread.ofVirtual().name("blipmq-membership").start(joins);
+  }
+
+  private void keepConnections() {
+    while (!Uninterruptibles.awaitUninterruptibly(closed, 1, TimeUnit.SECONDS)) {
+      try {
+        certificates.ifPresent(NodeCertificates::renew);
+        division().ifPresent(silent::check);
+      } catch (RuntimeException e) {
+        LOG.debug("the server is closing", e);
+      }
+    }
   }
 
   // --- entries ----------------------------------------------------------------------------------
@@ -172,18 +197,24 @@ final class RatisReplicator implements Replicator {
   }
 
   @Override
-  public void purge(LogPosition kept) {
-    division().ifPresent(group -> purge(group, kept));
+  public void purge(LogPosition kept, long appliedByAll) {
+    division().ifPresent(group -> purge(group, kept, appliedByAll));
   }
 
-  private void purge(Division group, LogPosition kept) {
+  private void purge(Division group, LogPosition kept, long appliedByAll) {
     try {
       Path folder = group.getRaftStorage().getStorageDir().getCurrentDir().toPath();
       // What is kept for others must not be the reason why messages are refused.
       long spareBytes = folder.toFile().getUsableSpace() - config.minFreeBytes();
       long unneeded = LogSegment.before(folder, Math.min(config.catchUpBytes(), spareBytes));
       ((ReplicatedMachine) group.getStateMachine()).keep(kept);
-      var unused = group.getRaftLog().purge(Math.min(kept.index(), unneeded));
+      // The leader also sends to a node that is joining, and needs the entry before the next.
+      long[] matches =
+          Objects.requireNonNullElse(group.getInfo().getFollowerMatchIndices(), new long[0]);
+      long needed = LongStream.of(matches).reduce(appliedByAll, Math::min);
+      var unused = group.getRaftLog().purge(Math.min(kept.index(), Math.max(unneeded, needed - 1)));
+    } catch (NoSuchFileException e) {
+      LOG.debug("a segment was renamed or deleted meanwhile", e);
     } catch (IOException e) {
       LOG.warn("can't see how much there is of the cluster's log: deletes nothing of it", e);
     }
@@ -244,6 +275,7 @@ final class RatisReplicator implements Replicator {
   private void carryOut(Change wanted, RaftGroup group) throws IOException {
     switch (wanted) {
       case Change.Add add -> {
+        config.checkHost(add.member());
         if (config.tls().isEmpty() && add.member().isPublic()) {
           throw new InvalidRequest(
               add.member().address()
@@ -266,8 +298,9 @@ final class RatisReplicator implements Replicator {
   }
 
   private void lead(RaftGroup group, RaftPeerId next) throws IOException {
+    // This node first: it usually leads, and a silent one would take seconds.
     peers.tellLeader(
-        group.getPeers(),
+        group.getPeers().stream().sorted(Comparator.comparing(node -> !node.equals(self))).toList(),
         leader ->
             new TransferLeadershipRequest(
                 peers.self(), leader, group.getGroupId(), Peers.call(), next, MOVE_MILLIS));
@@ -310,15 +343,22 @@ final class RatisReplicator implements Replicator {
     }
   }
 
-  /** The follower that has most of the log. */
+  /** The follower that has most of the log, among those that answer. */
   private RaftPeerId mostAdvanced(RaftGroup group) throws IOException {
     Division division = division().orElseThrow();
     RaftPeerId leader = division.getInfo().getLeaderId();
+    long timeoutMillis = 2 * config.electionTimeout().toMillis();
+    List<ByteString> silentNodes =
+        division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+            .filter(follower -> follower.getLastRpcElapsedTimeMs() > timeoutMillis)
+            .map(follower -> follower.getId().getId())
+            .toList();
     return division.getCommitInfos().stream()
+        .filter(info -> !silentNodes.contains(info.getServer().getId()))
         .filter(info -> !RaftPeerId.valueOf(info.getServer().getId()).equals(leader))
         .max(Comparator.comparingLong(info -> info.getCommitIndex()))
         .map(info -> RaftPeerId.valueOf(info.getServer().getId()))
-        .orElseThrow(() -> new IOException("there is no other node in " + group.getPeers()));
+        .orElseThrow(() -> new IOException("no other node answers, of " + group.getPeers()));
   }
 
   private RaftGroup group() throws IOException {
@@ -339,8 +379,12 @@ final class RatisReplicator implements Replicator {
   @Override
   public CompletableFuture<ByteBuffer> ask(String node, ByteBuffer question) {
     try {
+      if (closed.getCount() == 0) {
+        throw new IOException(config.node() + " has left the cluster");
+      }
       return questions
           .ask(node, group(), ByteString.copyFrom(question))
+          .whenComplete((ignored, failure) -> silent.asked(node, failure == null))
           .thenApply(ByteString::asReadOnlyByteBuffer);
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
@@ -349,6 +393,7 @@ final class RatisReplicator implements Replicator {
 
   @Override
   public void close() {
+    closed.countDown();
     Membership joins = membership;
     if (joins != null) {
       joins.close();

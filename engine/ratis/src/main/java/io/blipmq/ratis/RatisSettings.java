@@ -1,27 +1,18 @@
 package io.blipmq.ratis;
 
-import io.blipmq.api.BlipException;
-import io.blipmq.api.internal.PemFiles;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.Member;
 import io.blipmq.cluster.Replicator;
 import java.io.File;
-import java.io.IOException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.client.RaftClientConfigKeys;
-import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.rpc.SupportedRpcType;
-import org.apache.ratis.security.TlsConf.CertificatesConf;
-import org.apache.ratis.security.TlsConf.PrivateKeyConf;
 import org.apache.ratis.server.RaftServerConfigKeys;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
@@ -55,35 +46,11 @@ final class RatisSettings {
     return settings;
   }
 
-  /** With certificates, both sides show theirs. */
-  static Parameters connections(ClusterConfig config) {
-    var parameters = new Parameters();
-    config.tls().ifPresent(tls -> GrpcConfigKeys.TLS.setConf(parameters, tls(tls)));
-    return parameters;
-  }
-
-  private static GrpcTlsConfig tls(ClusterConfig.Tls files) {
-    try {
-      PemFiles.Identity own = PemFiles.identity(files.certificate(), files.key());
-      return GrpcTlsConfig.newBuilder()
-          .setKeyCertificates(new CertificatesConf(own.chain()))
-          .setPrivateKey(new PrivateKeyConf(own.key()))
-          .setTrustCertificates(new CertificatesConf(PemFiles.certificates(files.authority())))
-          .setMutualTls(true)
-          // That of the JDK; Ratis would unpack a native library.
-          .setSslProvider(SslProvider.JDK)
-          .build();
-    } catch (IOException e) {
-      throw new BlipException.InvalidRequest("TLS between nodes: " + e.getMessage());
-    }
-  }
-
   private static void addresses(RaftProperties settings, Member self) {
-    URI address = URI.create("raft://" + self.address());
-    GrpcConfigKeys.Server.setHost(settings, address.getHost());
-    GrpcConfigKeys.Admin.setHost(settings, address.getHost());
-    GrpcConfigKeys.Client.setHost(settings, address.getHost());
-    GrpcConfigKeys.Server.setPort(settings, address.getPort());
+    GrpcConfigKeys.Server.setHost(settings, self.host());
+    GrpcConfigKeys.Admin.setHost(settings, self.host());
+    GrpcConfigKeys.Client.setHost(settings, self.host());
+    GrpcConfigKeys.Server.setPort(settings, self.port());
   }
 
   private static void times(RaftProperties settings, Duration electionTimeout) {
@@ -95,6 +62,8 @@ final class RatisSettings {
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(settings, millis(shortest));
     // Whoever lost the lead may be the only one that has everything, and would wait for 10 s.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(settings, millis(2 * shortest));
+    // A node that joins has just started, and may be slow; by default it has 2.4 s to answer.
+    RaftServerConfigKeys.setStagingTimeout(settings, millis(Math.max(10_000, 6 * shortest)));
     // A node that comes back gets entries soon, not after the 5 s to which Ratis slows down.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(settings, "1ms,10, 100ms,50, 500ms,1000000");
     // An entry goes to the others at once instead of a millisecond after the last one.

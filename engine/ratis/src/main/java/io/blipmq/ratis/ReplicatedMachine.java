@@ -253,7 +253,8 @@ final class ReplicatedMachine extends BaseStateMachine {
       passedOn = last;
       copied.complete(last.equals(LogPosition.NONE) ? null : termIndex(last));
     } catch (CompletionException | CancellationException e) {
-      LOG.warn("the copy of the journal failed, and begins anew", e);
+      // The node has logged the reason, or is stopping.
+      LOG.debug("the copy of the journal failed", e);
       copied.completeExceptionally(e);
     } finally {
       turn.release();

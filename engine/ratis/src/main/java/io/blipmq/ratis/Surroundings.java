@@ -3,6 +3,7 @@ package io.blipmq.ratis;
 import java.lang.Thread.UncaughtExceptionHandler;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.apache.ratis.thirdparty.io.grpc.NameResolverRegistry;
 import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.ReflectionUtils;
 
@@ -25,6 +26,7 @@ final class Surroundings {
     try {
       ReflectionUtils.getClassByName(ExitUtils.class.getName());
       ExitUtils.disableSystemExit();
+      NameResolverRegistry.getDefaultRegistry().register(new NodeNames());
     } catch (ClassNotFoundException e) {
       throw new ExceptionInInitializerError(e);
     } finally {

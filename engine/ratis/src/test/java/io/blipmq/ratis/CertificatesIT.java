@@ -1,6 +1,7 @@
 package io.blipmq.ratis;
 
 import static io.blipmq.ratis.Nodes.await;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,10 +11,12 @@ import io.blipmq.cluster.Member;
 import io.blipmq.testkit.tls.CertificateFiles;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.apache.ratis.conf.Parameters;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +39,15 @@ class CertificatesIT {
             .isInstanceOf(ConnectException.class);
       }
       assertThat(groups(members, folder, ours)).isEqualTo(1);
+
+      // Both the certificate and the authority are renewed while the nodes run.
+      Optional<Tls> renewed = tls(folder, "renewed");
+      Files.copy(renewed.orElseThrow().key(), ours.orElseThrow().key(), REPLACE_EXISTING);
+      Files.copy(
+          renewed.orElseThrow().certificate(), ours.orElseThrow().certificate(), REPLACE_EXISTING);
+      await()
+          .ignoreException(ConnectException.class)
+          .until(() -> groups(members, folder, renewed) == 1);
     }
   }
 
@@ -49,7 +61,11 @@ class CertificatesIT {
       throws IOException {
     var config = new ClusterConfig("b", members, "", folder, Duration.ofSeconds(1), 0, 0, tls);
     try (var peers =
-        new Peers(RatisSettings.of(config, members.getLast()), RatisSettings.connections(config))) {
+        new Peers(
+            RatisSettings.of(config, members.getLast()),
+            tls.map(NodeCertificates::read)
+                .map(NodeCertificates::parameters)
+                .orElseGet(Parameters::new))) {
       return peers.groups(Peers.peer(members.getFirst())).size();
     }
   }

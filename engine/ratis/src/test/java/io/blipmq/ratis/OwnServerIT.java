@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -47,7 +48,12 @@ class OwnServerIT {
     var config = ClusterConfig.of("a", members, "", folder.resolve("a"));
     own =
         OwnServer.start(
-            config, Peers.peer(members.getFirst()), LogPosition.NONE, applier, new NodePort());
+            config,
+            Peers.peer(members.getFirst()),
+            LogPosition.NONE,
+            applier,
+            new NodePort(),
+            new Parameters());
     CodeInjectionForTesting.put(BEFORE_FIRST_WRITE, (_, _, _) -> disk.join());
     address = members.getFirst().address();
     own.enter(group);

@@ -122,7 +122,7 @@ class RatisReplicatorIT {
     wiped.wipe();
     nodes.remove(wiped);
     apply(30);
-    nodes.forEach(node -> node.replicator.purge(node.stored));
+    nodes.forEach(node -> node.replicator.purge(node.stored, 0));
 
     nodes.add(wiped);
     wiped.restart();

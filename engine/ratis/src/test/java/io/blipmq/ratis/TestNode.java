@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** A node whose journal is a list of texts. */
@@ -36,6 +37,9 @@ final class TestNode implements Applier, AutoCloseable {
 
   /** It applies nothing until this is done. */
   volatile CompletableFuture<?> stuck = CompletableFuture.completedFuture(null);
+
+  /** Copies the journal of that leader. */
+  volatile Function<String, CompletableFuture<LogPosition>> copy = this::copyFrom;
 
   volatile LogPosition stored = LogPosition.NONE;
   Replicator replicator;
@@ -101,9 +105,13 @@ final class TestNode implements Applier, AutoCloseable {
     return journal.isEmpty();
   }
 
-  /** The whole journal of the leader is one answer. */
   @Override
   public CompletableFuture<LogPosition> farBehind(String leader) {
+    return copy.apply(leader);
+  }
+
+  /** The whole journal of the leader is one answer. */
+  private CompletableFuture<LogPosition> copyFrom(String leader) {
     return replicator
         .ask(leader, UTF_8.encode("journal"))
         .thenApply(answer -> {

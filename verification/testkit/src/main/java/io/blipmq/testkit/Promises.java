@@ -37,6 +37,7 @@ public final class Promises {
   private final Map<List<String>, Map<Integer, Integer>> highestAttempts =
       new ConcurrentHashMap<>();
   private final boolean exact;
+  private boolean overlap;
   private final List<SentBatch> batchOf = new ArrayList<>();
   private final Map<String, TopicLife> topics = new HashMap<>();
 
@@ -254,7 +255,15 @@ public final class Promises {
    * model that the last one has ended.
    */
   private boolean holdsPlace(SentBatch batch) {
-    return exact || batch.terms.journaled() || policy != Durability.REPLICATED;
+    return (exact && !overlap) || batch.terms.journaled() || policy != Durability.REPLICATED;
+  }
+
+  /**
+   * Says whether the next broker is a cut-off leader whose successor has served already. It may
+   * give QoS 0 messages offsets that the successor has used; all other promises hold.
+   */
+  public synchronized void overlaps(boolean now) {
+    overlap = now;
   }
 
   // ---- groups

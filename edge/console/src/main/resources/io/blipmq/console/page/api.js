@@ -110,12 +110,12 @@ export async function moved() {
 export async function login(key) {
   // A header is Latin-1; the key is UTF-8.
   const bytes = String.fromCharCode(...new TextEncoder().encode(key));
-  const headers = key ? { Authorization: `Bearer ${bytes}` } : undefined;
+  const headers = { 'X-CSRF-Token': 'none', ...(key ? { Authorization: `Bearer ${bytes}` } : {}) };
   me = await send(LOGIN, { method: 'POST', headers });
   token = me.token ?? '';
 }
 
 export async function logout() {
-  await send(LOGOUT, { method: 'POST' });
+  await send(LOGOUT, { method: 'POST', headers: { 'X-CSRF-Token': token } });
   token = '';
 }

@@ -54,6 +54,20 @@ final class ClusterMetrics {
     out.family(batch, Exposition.Type.SUMMARY, "Records in the entries that this node proposed.")
         .sample(batch + "_sum", stats.records())
         .sample(batch + "_count", stats.batches());
+    out.gauge(
+        PREFIX + "healthy",
+        "1 if this node sees nothing wrong with the cluster.",
+        view.problems().isEmpty() ? 1 : 0);
+    String up = PREFIX + "node_up";
+    out.family(up, Exposition.Type.GAUGE, "1 if another node answers this one.");
+    view.others()
+        .forEach(
+            (name, state) -> out.sample(up, state == NodeStats.State.SILENT ? 0 : 1, "node", name));
+    String caughtUp = PREFIX + "node_caught_up";
+    out.family(caughtUp, Exposition.Type.GAUGE, "1 if another node answers and is caught up.");
+    view.others()
+        .forEach((name, state) ->
+            out.sample(caughtUp, state == NodeStats.State.OK ? 1 : 0, "node", name));
     others(out, new TreeMap<>(stats.others()));
   }
 

@@ -3,8 +3,12 @@ package io.blipmq.server.metrics;
 import io.blipmq.cluster.ClusterNode;
 import io.blipmq.cluster.NodeStats;
 import io.blipmq.cluster.Standing;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * A cluster as one of its nodes sees it.
@@ -22,6 +26,54 @@ public record ClusterView(
   /** As pages and metrics write it. */
   public static String text(Standing.Role role) {
     return role.name().toLowerCase(Locale.ROOT);
+  }
+
+  /**
+   * Something that is wrong with the cluster.
+   *
+   * @param code the code of its finding
+   * @param text what is wrong and, after a semicolon, what to do
+   */
+  public record Problem(String code, String title, String text) {}
+
+  /** Returns the states of the other members, by name. */
+  public SortedMap<String, NodeStats.State> others() {
+    SortedMap<String, NodeStats.State> states = new TreeMap<>();
+    standing.members().forEach(member -> states.put(member.node(), stats.state(member.node())));
+    states.remove(node);
+    return states;
+  }
+
+  /** Returns all that is wrong, this node's own problem first; empty if the cluster is healthy. */
+  public List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>();
+    stats
+        .problem()
+        .or(this::behind)
+        .ifPresent(text ->
+            problems.add(new Problem("cluster-degraded", "The cluster needs attention", text)));
+    others()
+        .forEach((name, state) -> {
+          switch (state) {
+            case SILENT ->
+                problems.add(
+                    new Problem(
+                        "cluster-node-silent",
+                        "Node " + name + " does not answer",
+                        "%s gets no answer from %s; start that node, or repair the network, before another one fails"
+                            .formatted(node, name)));
+            case BEHIND ->
+                problems.add(
+                    new Problem(
+                        "cluster-node-behind",
+                        "Node " + name + " is behind",
+                        name
+                            + " has not caught up with the leader; if it does not, check its log,"
+                            + " disk and network"));
+            case OK -> {}
+          }
+        });
+    return problems;
   }
 
   /** Why the node is not up to date; empty if it is. */

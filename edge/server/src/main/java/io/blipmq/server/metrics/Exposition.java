@@ -33,9 +33,10 @@ final class Exposition {
     SUMMARY
   }
 
-  /** A counter without labels. */
+  /** A counter without labels. An old name without {@code _total} is written with it too. */
   Exposition counter(String name, String help, long value) {
-    return family(name, Type.COUNTER, help).sample(name, value);
+    family(name, Type.COUNTER, help).sample(name, value);
+    return name.endsWith("_total") ? this : counter(name + "_total", help, value);
   }
 
   /** A gauge without labels. */

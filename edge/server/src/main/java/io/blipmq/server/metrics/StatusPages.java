@@ -83,17 +83,20 @@ public final class StatusPages {
   }
 
   /** From now on the state is running. */
-  public void running(
+  public synchronized void running(
       Broker broker,
       Optional<Journal> journal,
       GatewayStats connections,
       Supplier<List<ConnectorStats>> connectors) {
     running = new Running(broker, journal, connections, connectors);
+    Optional.ofNullable(cluster).map(ClusterCheck::new).ifPresent(broker.explainer()::add);
   }
 
   /** The daemon is a node of a cluster, which sees it so. */
-  public void cluster(Supplier<ClusterView> view) {
+  public synchronized void cluster(Supplier<ClusterView> view) {
     cluster = view;
+    Optional.ofNullable(running)
+        .ifPresent(now -> now.broker().explainer().add(new ClusterCheck(view)));
   }
 
   /**
@@ -151,7 +154,8 @@ public final class StatusPages {
     return Optional.ofNullable(cluster).map(Supplier::get);
   }
 
-  Response metrics() {
+  /** Returns the page {@code /metrics}. */
+  public Response metrics() {
     Running now = running;
     Optional<ClusterView> view = view();
     if (now != null) {
@@ -220,7 +224,7 @@ public final class StatusPages {
   }
 
   private static Optional<String> problem(ClusterView view) {
-    return view.stats().problem().or(view::behind);
+    return view.problems().stream().map(ClusterView.Problem::text).reduce((a, b) -> a + ". " + b);
   }
 
   private static void write(JsonWriter json, ClusterView view) {
@@ -231,14 +235,14 @@ public final class StatusPages {
   }
 
   /**
-   * Whether the daemon does what it is there for: 200, or 503 with the reason. A node that follows
-   * does when it is up to date.
+   * Whether the daemon does what it is there for: 200, or 503 with the reason. A node of a cluster
+   * does when it is caught up, even with a full journal: consumers need it to make room.
    */
   static Response readiness(
       ServerState state, MessageLog.Health journal, Optional<ClusterView> cluster) {
     if (state == ServerState.STARTING || state == ServerState.STOPPING) {
       return notReady("the broker is " + state.text());
-    } else if (!journal.healthy()) {
+    } else if (cluster.isEmpty() && !journal.healthy()) {
       return notReady("the journal takes no messages: " + journal.reason());
     }
     return cluster

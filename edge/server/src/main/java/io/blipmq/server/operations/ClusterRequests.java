@@ -7,6 +7,7 @@ import static io.blipmq.gateway.http.Routes.Route.with;
 import static io.blipmq.gateway.http.Routes.Route.without;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Change;
 import io.blipmq.cluster.Member;
 import io.blipmq.cluster.NodeStats;
@@ -22,12 +23,11 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The cluster over HTTP: shown, and its nodes changed. On the event loop of the connection.
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * @param cluster empty for a single node
  */
 public record ClusterRequests(Optional<Cluster> cluster) {
-  private static final Logger LOG = LoggerFactory.getLogger(ClusterRequests.class);
+  private static final Logger LOG = Logger.of(ClusterRequests.class);
   private static final String PATH = "/api/v1/cluster";
   private static final String NODES = PATH + "/nodes";
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
@@ -80,9 +80,15 @@ public record ClusterRequests(Optional<Cluster> cluster) {
     json.name("applied").value(standing.applied().index());
     json.name("caught_up").value(view.stats().caughtUp());
     view.stats().problem().ifPresent(problem -> json.name("problem").value(problem));
-    json.name("nodes").beginArray();
+    List<ClusterView.Problem> problems = view.problems();
+    json.name("healthy").value(problems.isEmpty()).name("problems").beginArray();
+    problems.forEach(problem -> json.value(problem.text()));
+    json.endArray().name("nodes").beginArray();
     for (Member member : standing.members()) {
       json.beginObject().name("name").value(member.node()).name("address").value(member.address());
+      NodeStats.State own = view.stats().caughtUp() ? NodeStats.State.OK : NodeStats.State.BEHIND;
+      json.name("state")
+          .value(view.others().getOrDefault(member.node(), own).name().toLowerCase(Locale.ROOT));
       Optional.ofNullable(view.stats().others().get(member.node()))
           .ifPresent(other -> write(json, other));
       json.endObject();
@@ -104,6 +110,14 @@ public record ClusterRequests(Optional<Cluster> cluster) {
     String to = members(exchange, List.of("node")).getOrDefault("node", "");
     if (!to.isEmpty()) {
       known(changed, to);
+    }
+    Map<String, NodeStats.State> others = changed.view().others();
+    if (to.isEmpty()
+        ? !others.isEmpty() && others.values().stream().allMatch(NodeStats.State.SILENT::equals)
+        : others.get(to) == NodeStats.State.SILENT) {
+      throw new BlipException.Conflict(
+          (to.isEmpty() ? "no other node answers" : to + " does not answer")
+              + ", so the lead stays here; see blipmq cluster");
     }
     exchange.changed("cluster.leader_moved", to);
     exchange.answer(Response.empty(HttpResponseStatus.ACCEPTED));

@@ -117,9 +117,18 @@ final class FixedStats {
     return new SyncLatency(bounds, counts, 2_500_000_000L, 26_000_000L);
   }
 
-  /** A cluster of three as n1 sees it, which has heard of n2. */
+  /** A cluster of three as n1 sees it, whose other nodes are well. */
   static ClusterView cluster(
       Standing.Role role, Optional<String> leader, Optional<String> problem) {
+    var well = new NodeStats.OtherNode(59, Duration.ofMillis(-1_500), 61, true);
+    return cluster(role, leader, problem, Map.of("n2", well, "n3", well));
+  }
+
+  static ClusterView cluster(
+      Standing.Role role,
+      Optional<String> leader,
+      Optional<String> problem,
+      Map<String, NodeStats.OtherNode> others) {
     List<Member> members =
         Stream.of("n1", "n2", "n3").map(name -> new Member(name, name + ":7900")).toList();
     Standing standing =
@@ -132,7 +141,7 @@ final class FixedStats {
             latency(1, 2, 4),
             57,
             58,
-            Map.of("n2", new NodeStats.OtherNode(59, Duration.ofMillis(-1_500), 61)),
+            others,
             leader.isPresent() && problem.isEmpty(),
             problem);
     return new ClusterView("n1", standing, leader.map(name -> name + ":7878"), stats);

@@ -2,7 +2,9 @@ package io.blipmq.server.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.cluster.NodeStats;
 import io.blipmq.cluster.Standing;
+import io.blipmq.core.explain.Finding;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.journal.Damage;
@@ -10,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -174,7 +177,10 @@ final class StatusPagesTest {
 
     assertThat(described)
         .containsExactlyInAnyOrderElementsOf(
-            families.stream().filter(name -> !families.contains("blipmq_" + name)).toList());
+            families.stream()
+                .filter(name -> !families.contains("blipmq_" + name))
+                .filter(name -> !families.contains(name + "_total"))
+                .toList());
   }
 
   @Test
@@ -338,6 +344,58 @@ final class StatusPagesTest {
         .contains(
             "\"status\":\"ok\",\"state\":\"following\"",
             "\"cluster\":{\"node\":\"n1\",\"role\":\"follower\",\"leader\":\"n2\",\"reason\":\"\"}");
+  }
+
+  @Test
+  void aSilentOrLaggingNodeShowsInHealthFindingsAndMetrics() {
+    var behind = new NodeStats.OtherNode(9, Duration.ZERO, 61, false);
+    ClusterView view =
+        FixedStats.cluster(
+            Standing.Role.LEADER, Optional.of("n1"), Optional.empty(), Map.of("n2", behind));
+    MessageLog.Health ok = MessageLog.Health.OK;
+
+    Response health =
+        StatusPages.health(ServerState.RUNNING, ok, List.of(), Optional.empty(), Optional.of(view));
+    assertThat(health.status().code()).isEqualTo(200);
+    assertThat(text(health))
+        .contains("degraded", "n2 has not caught up", "n1 gets no answer from n3");
+    assertThat(StatusPages.readiness(ServerState.RUNNING, ok, Optional.of(view)).status().code())
+        .isEqualTo(200);
+    List<Finding> findings = new ArrayList<>();
+    new ClusterCheck(() -> LEADER).run(findings::add);
+    new ClusterCheck(() -> view).run(findings::add);
+    assertThat(findings)
+        .extracting(Finding::title)
+        .containsExactly("Node n2 is behind", "Node n3 does not answer");
+    assertThat(page.text(stats.figures(), Optional.of(view)))
+        .contains(
+            "blipmq_cluster_healthy 0\n",
+            "blipmq_cluster_node_up{node=\"n2\"} 1\n",
+            "blipmq_cluster_node_up{node=\"n3\"} 0\n",
+            "blipmq_cluster_node_caught_up{node=\"n2\"} 0\n");
+    assertThat(samples()).containsEntry("blipmq_cluster_healthy", 1.0);
+  }
+
+  @Test
+  void aNodeWithAFullJournalStaysReadyForConsumers() {
+    var full = new MessageLog.Health(false, "the journal is full");
+    assertThat(
+            StatusPages.readiness(ServerState.RUNNING, full, Optional.of(LEADER)).status().code())
+        .isEqualTo(200);
+  }
+
+  @Test
+  void eachCounterHasANameThatEndsInTotal() {
+    Map<String, Double> samples = samples();
+    List<String> old =
+        metrics()
+            .lines()
+            .filter(line -> line.matches("# TYPE \\S+(?<!_total) counter"))
+            .map(line -> line.split(" ", 4)[2])
+            .toList();
+
+    assertThat(old).contains("blipmq_published", "blipmq_flush_bytes");
+    old.forEach(name -> assertThat(samples).containsEntry(name + "_total", samples.get(name)));
   }
 
   @Test

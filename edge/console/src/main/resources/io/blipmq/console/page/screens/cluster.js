@@ -42,7 +42,7 @@ export default function cluster(app) {
   /** @param {any} node */
   const state = node => (!reached(node) ? html`<span class="tag error">not reachable</span>`
     : node.name === now.leader ? html`<span class="tag ok">leads</span>`
-    : node.lag > 0 ? html`<span class="tag">catching up</span>`
+    : node.state === 'behind' ? html`<span class="tag warning">behind</span>`
     : html`<span class="muted">follows</span>`);
 
   /** @type {import('../table.js').Column<any>[]} */
@@ -69,7 +69,7 @@ export default function cluster(app) {
       ${head(app, 'Cluster')}
       ${!now?.node ? html`<div class="card empty"><strong>This broker is a single node</strong>Three of them survive the loss of a machine.
         To try it: <code>blipmq cluster demo</code></div>` : html`
-        ${health(now, now.nodes.filter((/** @type {any} */ each) => !reached(each)).length)}
+        ${app.live.connected ? health(now, now.nodes.filter((/** @type {any} */ each) => each.state !== 'ok').length) : ''}
         <section class="card" aria-label="Nodes">
           ${table({ label: 'Nodes', rows: now.nodes, key: node => node.name, columns })}
         </section>
@@ -89,11 +89,12 @@ export default function cluster(app) {
  * @param {any} now
  * @param {number} missing
  */
-function health({ nodes, problem }, missing) {
+function health({ nodes, problems }, missing) {
+  const problem = problems.join('. ');
   const spare = Math.floor((nodes.length - 1) / 2) - missing;
   const bad = problem || missing > 0;
   return html`<p class=${bad ? 'state' : 'state ok'} role="status">${icon(bad ? 'dead' : 'check')}<span>
-    <b>${missing > 0 ? `${count(missing, 'node')} ${missing === 1 ? 'is' : 'are'} missing` : problem ? 'Something is wrong' : 'All nodes are there'}</b>
+    <b>${missing > 0 ? `${count(missing, 'node')} ${missing === 1 ? 'is' : 'are'} missing or behind` : problem ? 'Something is wrong' : 'All nodes are there'}</b>
     <span class="muted">${problem ? `${problem}. ` : ''}${spare > 0 ? `The cluster survives the loss of ${count(spare, missing > 0 ? 'more' : 'node', missing > 0 ? 'more' : 'nodes')}.`
       : 'If one more is lost, publishing waits until it is back.'}</span></span></p>`;
 }

@@ -9,7 +9,7 @@ import { head } from '../frame.js';
 import { groupsTable } from '../group-table.js';
 import { icon } from '../icons.js';
 
-const LOOK_MILLIS = 5_000;
+const LOOK_MILLIS = 2_500;
 
 /** @param {import('../app.js').app} app */
 export default function overview(app) {

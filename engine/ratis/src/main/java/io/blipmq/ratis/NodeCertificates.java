@@ -1,0 +1,94 @@
+package io.blipmq.ratis;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.PemFiles;
+import io.blipmq.api.spi.Logger;
+import io.blipmq.cluster.ClusterConfig;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509KeyManager;
+import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509TrustManager;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
+
+/**
+ * This node's certificate and the nodes' authority. Ratis builds its TLS contexts once, so renewed
+ * files go into the key manager and the trust manager. One thread renews.
+ */
+final class NodeCertificates {
+  private static final Logger LOG = Logger.of(NodeCertificates.class);
+
+  private final ClusterConfig.Tls files;
+  private final AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
+  private final AdvancedTlsX509TrustManager trust;
+  private List<List<X509Certificate>> loaded = List.of();
+  private int failures;
+
+  private NodeCertificates(ClusterConfig.Tls files) throws GeneralSecurityException {
+    this.files = files;
+    trust = AdvancedTlsX509TrustManager.newBuilder().build();
+  }
+
+  /**
+   * Reads the files.
+   *
+   * @throws BlipException.InvalidRequest if they are unusable
+   */
+  static NodeCertificates read(ClusterConfig.Tls files) {
+    try {
+      var certificates = new NodeCertificates(files);
+      certificates.loadIfChanged();
+      return certificates;
+    } catch (IOException | GeneralSecurityException e) {
+      throw new BlipException.InvalidRequest("TLS between nodes: " + e.getMessage());
+    }
+  }
+
+  /** Returns settings with which both sides of a connection show their certificates. */
+  Parameters parameters() {
+    var parameters = new Parameters();
+    GrpcConfigKeys.TLS.setConf(
+        parameters,
+        GrpcTlsConfig.newBuilder()
+            .setKeyManager(keys)
+            .setTrustManager(trust)
+            .setMutualTls(true)
+            // That of the JDK; Ratis would unpack a native library.
+            .setSslProvider(SslProvider.JDK)
+            .build());
+    return parameters;
+  }
+
+  /** Takes over renewed files for new connections; keeps the old ones if those are unusable. */
+  void renew() {
+    try {
+      if (loadIfChanged()) {
+        LOG.info("event=cluster_certificate_renewed file={}", files.certificate());
+      }
+      failures = 0;
+    } catch (IOException | GeneralSecurityException e) {
+      // The first failure may be a renewal that has replaced only one of two files.
+      if (++failures == 2) {
+        LOG.warn("event=cluster_certificate_not_renewed reason=\"{}\"", e.getMessage());
+      }
+    }
+  }
+
+  private boolean loadIfChanged() throws IOException, GeneralSecurityException {
+    List<X509Certificate> authorities = PemFiles.certificates(files.authority());
+    List<List<X509Certificate>> now =
+        List.of(PemFiles.certificates(files.certificate()), authorities);
+    if (now.equals(loaded)) {
+      return false;
+    }
+    PemFiles.Identity own = PemFiles.identity(files.certificate(), files.key());
+    trust.updateTrustCredentials(authorities.toArray(X509Certificate[]::new));
+    keys.updateIdentityCredentials(own.chain().toArray(X509Certificate[]::new), own.key());
+    loaded = now;
+    return true;
+  }
+}
