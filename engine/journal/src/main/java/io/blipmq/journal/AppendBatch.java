@@ -1,5 +1,8 @@
 package io.blipmq.journal;
 
+import io.blipmq.api.QoS;
+import io.blipmq.core.table.Tables;
+import io.blipmq.core.table.Table;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import java.util.Arrays;
@@ -26,6 +29,7 @@ final class AppendBatch {
   private long bytes;
   private boolean syncWanted;
   private boolean beginsCheckpoint;
+  private boolean promised;
 
   /** How many have been told how it ended. */
   private int told;
@@ -42,7 +46,20 @@ final class AppendBatch {
     bytes += payload;
     syncWanted |= synced;
     beginsCheckpoint |= record instanceof LogRecord.CheckpointBegin;
+    promised = promised || !isRetainedAtQos0(record, listener);
     size++;
+  }
+
+  private static boolean isRetainedAtQos0(LogRecord record, MessageLog.AppendListener listener) {
+    return record instanceof LogRecord.TablePut put
+        && listener == Table.NOBODY
+        && put.value().qos() == QoS.AT_MOST_ONCE
+        && put.table().equals(Tables.RETAINED);
+  }
+
+  /** Whether it has a record for which the policy's promise holds. */
+  boolean isPromised() {
+    return promised;
   }
 
   int size() {
@@ -105,6 +122,7 @@ final class AppendBatch {
     bytes = 0;
     syncWanted = false;
     beginsCheckpoint = false;
+    promised = false;
   }
 
   private static <T> T there(@Nullable T element) {

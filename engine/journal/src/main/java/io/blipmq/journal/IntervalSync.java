@@ -1,5 +1,6 @@
 package io.blipmq.journal;
 
+import java.util.function.LongSupplier;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -7,22 +8,33 @@ import java.util.function.Consumer;
 /**
  * Syncs a while after a write, on a thread of its own, so that publishers do not wait for it: they
  * have been answered after the write. Under load it syncs once per interval, when idle not at all.
+ *
+ * <p>Records that nobody was promised wait longer. Each sync writes at least a whole page, so a
+ * trickle of them would wear out flash storage.
  */
 final class IntervalSync {
+  private static final long UNPROMISED_NANOS = 5_000_000_000L;
+
   private final Syncer syncer;
   private final long intervalNanos;
   private final Consumer<IOException> failed;
+  private final LongSupplier nanos;
   private final Thread thread;
 
   /** True while a write waits for its sync; set under the lock, so that the wake-up is not lost. */
   private volatile boolean pending;
 
+  /** The same for a write without a promise, and when its sync is due. */
+  private volatile boolean lingering;
+
+  private volatile long lingerUntilNanos;
   private boolean stopped;
 
   /** Tells {@code failed} if a sync fails, once, on its own thread. */
-  IntervalSync(Syncer syncer, Duration interval, Consumer<IOException> failed) {
+  IntervalSync(Syncer syncer, Duration interval, LongSupplier nanos, Consumer<IOException> failed) {
     this.syncer = syncer;
     this.intervalNanos = interval.toNanos();
+    this.nanos = nanos;
     this.failed = failed;
     thread = Thread.ofPlatform().daemon().name("blipmq-journal-sync").unstarted(this::run);
   }
@@ -32,13 +44,23 @@ final class IntervalSync {
   }
 
   /** Something was written; the writer only. */
-  void wrote() {
-    if (!pending) {
+  void wrote(boolean promised) {
+    if (promised && !pending) {
       synchronized (this) {
         pending = true;
         notifyAll();
       }
+    } else if (!promised && !lingering) {
+      synchronized (this) {
+        lingerUntilNanos = nanos.getAsLong() + UNPROMISED_NANOS;
+        lingering = true;
+        notifyAll();
+      }
     }
+  }
+
+  private boolean isDue() {
+    return pending || (lingering && nanos.getAsLong() - lingerUntilNanos >= 0);
   }
 
   private void run() {
@@ -52,10 +74,11 @@ final class IntervalSync {
 
   /** Syncs what was written, if anything was and no sync has failed. */
   boolean step() {
-    if (!pending || syncer.hasFailed()) {
+    if (!isDue() || syncer.hasFailed()) {
       return false;
     }
     pending = false;
+    lingering = false;
     try {
       syncer.sync();
       return true;
@@ -67,8 +90,8 @@ final class IntervalSync {
 
   /** Waits for a write and then for the interval; false if there is nothing more to do. */
   private synchronized boolean awaitDue() throws InterruptedException {
-    while (!pending && !stopped) {
-      wait();
+    while (!isDue() && !stopped) {
+      wait(lingering ? Math.max(1, (lingerUntilNanos - nanos.getAsLong()) / 1_000_000) : 0);
     }
     long due = System.nanoTime() + intervalNanos;
     long left = intervalNanos;

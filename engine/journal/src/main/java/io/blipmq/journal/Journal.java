@@ -66,7 +66,7 @@ public final class Journal implements MessageLog {
     space = new SpaceLimit(config, log, checkpoints, reserve);
     Optional<IntervalSync> intervalSync =
         config.policy() instanceof FsyncPolicy.Interval interval
-            ? Optional.of(new IntervalSync(syncer, interval.interval(), this::syncFailed))
+            ? Optional.of(new IntervalSync(syncer, interval.interval(), config.nanos(), this::syncFailed))
             : Optional.empty();
     var queue =
         new AppendQueue(

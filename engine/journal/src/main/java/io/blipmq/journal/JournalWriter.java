@@ -230,7 +230,7 @@ final class JournalWriter implements Runnable {
     if (sync) {
       syncer.sync();
     } else if (intervalSync.isPresent()) {
-      intervalSync.get().wrote();
+      intervalSync.get().wrote(first.isPromised());
     } else {
       syncer.closeSealed();
     }

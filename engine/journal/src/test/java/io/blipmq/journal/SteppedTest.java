@@ -1,5 +1,11 @@
 package io.blipmq.journal;
 
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.core.table.Tables;
+import io.blipmq.core.table.Table;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Durability;
@@ -10,9 +16,10 @@ import org.junit.jupiter.api.Test;
 final class SteppedTest {
   private final MemoryDisk disk = new MemoryDisk();
   private final Answers answers = new Answers();
+  private long nanos;
 
   private Journal open(String policy) {
-    Journal journal = Journal.openStepped(LogOnDisk.config(policy), disk);
+    Journal journal = Journal.openStepped(LogOnDisk.config(policy).withNanos(() -> nanos), disk);
     journal.replay((_, _) -> {});
     return journal;
   }
@@ -45,6 +52,37 @@ final class SteppedTest {
     assertThat(journal.stepSync()).isTrue();
     assertThat(journal.syncLatency().count()).isEqualTo(1);
     assertThat(journal.stepSync()).isFalse();
+  }
+
+  private static void retain(Journal journal, QoS qos, MessageLog.AppendListener listener) {
+    var put = new LogRecord.TablePut(Tables.RETAINED, "t", Message.builder("x").qos(qos).build());
+    journal.append(put, Durability.MEMORY, listener);
+    journal.stepWriter();
+  }
+
+  @Test
+  void retainedMessagesOfQos0ShareOneSyncInFiveSeconds() {
+    Journal journal = open("interval_ms:20");
+    for (int i = 0; i < 50; i++) {
+      retain(journal, QoS.AT_MOST_ONCE, Table.NOBODY);
+      assertThat(journal.stepSync()).isFalse();
+      nanos += 100_000_000;
+    }
+    assertThat(journal.stepSync()).isTrue();
+    nanos += 10_000_000_000L;
+    assertThat(journal.stepSync()).isFalse();
+  }
+
+  @Test
+  void theyDelayTheSyncOfNothingElse() {
+    Journal journal = open("interval_ms:20");
+    retain(journal, QoS.AT_LEAST_ONCE, Table.NOBODY);
+    assertThat(journal.stepSync()).isTrue();
+    retain(journal, QoS.AT_MOST_ONCE, answers.listener(0));
+    assertThat(journal.stepSync()).isTrue();
+    append(journal, 1);
+    retain(journal, QoS.AT_MOST_ONCE, Table.NOBODY);
+    assertThat(journal.stepSync()).isTrue();
   }
 
   @Test
