@@ -1,10 +1,10 @@
 package io.blipmq.journal;
 
 import io.blipmq.api.QoS;
-import io.blipmq.core.table.Tables;
-import io.blipmq.core.table.Table;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.table.Tables;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +52,7 @@ final class AppendBatch {
 
   private static boolean isRetainedAtQos0(LogRecord record, MessageLog.AppendListener listener) {
     return record instanceof LogRecord.TablePut put
-        && listener == Table.NOBODY
+        && Table.NOBODY.equals(listener)
         && put.value().qos() == QoS.AT_MOST_ONCE
         && put.table().equals(Tables.RETAINED);
   }

@@ -10,20 +10,20 @@ import java.util.OptionalLong;
  * Finds where a start begins to read: the newest segment that begins with a checkpoint of which
  * everything up to its end is there, each record with the next id and a right checksum.
  */
-final class CheckpointFinder {
+public final class CheckpointFinder {
   private static final byte CHECKPOINT_BEGIN = RecordDescriptor.CHECKPOINT_BEGIN;
   private static final byte CHECKPOINT_END = RecordDescriptor.CHECKPOINT_END;
 
   private final Disk disk;
   private final SegmentReader reading;
 
-  CheckpointFinder(Disk disk, SegmentReader reading) {
+  public CheckpointFinder(Disk disk, SegmentReader reading) {
     this.disk = disk;
     this.reading = reading;
   }
 
   /** The index of the segment; −1 if no checkpoint is complete. */
-  int find(List<Long> segments) throws IOException {
+  public int find(List<Long> segments) throws IOException {
     for (int i = segments.size() - 1; i >= 0; i--) {
       OptionalLong number = checkpointAt(segments.get(i));
       if (number.isPresent() && end(segments.subList(i, segments.size()), number) > 0) {

@@ -8,7 +8,7 @@ import java.util.List;
  * Which checkpoints the log has, as they are written or replayed, and how much follows the last.
  * One thread adds, marks and takes back; any may ask what there is.
  */
-final class Checkpoints {
+public final class Checkpoints {
   /** One more than are ever asked for: the last two, and one whose end is not synced yet. */
   private static final int KEPT = 3;
 
@@ -19,7 +19,7 @@ final class Checkpoints {
    * @param end the record that ends it
    * @param bytes what it took, without what was published meanwhile
    */
-  record Complete(long segment, long end, long bytes) {}
+  public record Complete(long segment, long end, long bytes) {}
 
   /** What there is at one time; replaced as a whole. */
   private record State(
@@ -35,12 +35,12 @@ final class Checkpoints {
   private long markedSinceBytes;
 
   /** One from before where a start begins to read. */
-  void found(Complete checkpoint) {
+  public void found(Complete checkpoint) {
     state = new State(false, 0, 0, List.of(checkpoint), SegmentList.NONE);
   }
 
   /** A record of the log, in a segment. */
-  void note(LogRecord record, long id, long bytes, long segment) {
+  public void note(LogRecord record, long id, long bytes, long segment) {
     if (record instanceof LogRecord.CheckpointBegin begin) {
       begin(begin.number(), segment);
     } else if (record instanceof LogRecord.CheckpointEnd end) {
@@ -58,13 +58,13 @@ final class Checkpoints {
   }
 
   /** The segments before the one that has begun. */
-  void list(SegmentList segments) {
+  public void list(SegmentList segments) {
     State now = state;
     state = new State(now.open(), now.number(), now.segment(), now.complete(), segments);
   }
 
   /** The segments before the last one, complete or not. */
-  SegmentList listed() {
+  public SegmentList listed() {
     return state.listed();
   }
 
@@ -83,31 +83,31 @@ final class Checkpoints {
 
   /** So many bytes of any records. */
   @SuppressWarnings("NonAtomicVolatileUpdate") // one thread changes it
-  void add(long bytes) {
+  public void add(long bytes) {
     sinceBytes += bytes;
   }
 
   /** Everything so far stays. */
-  void mark() {
+  public void mark() {
     marked = state;
     markedOpenBytes = openBytes;
     markedSinceBytes = sinceBytes;
   }
 
   /** Takes back what came since the mark. */
-  void rollBack() {
+  public void rollBack() {
     state = marked;
     openBytes = markedOpenBytes;
     sinceBytes = markedSinceBytes;
   }
 
   /** What was written since the last one ended, or since the log began. */
-  long sinceBytes() {
+  public long sinceBytes() {
     return sinceBytes;
   }
 
   /** What the last one took; 0 if there is none. */
-  long lastBytes() {
+  public long lastBytes() {
     List<Complete> complete = state.complete();
     return complete.isEmpty() ? 0 : complete.getLast().bytes();
   }
@@ -117,7 +117,7 @@ final class Checkpoints {
    * a record; no start will need what comes before it, not even if the last one is damaged. 0 if
    * there is none.
    */
-  long fallback(long syncedId) {
+  public long fallback(long syncedId) {
     List<Complete> complete = state.complete();
     boolean one = false;
     for (int i = complete.size() - 1; i >= 0; i--) {

@@ -30,7 +30,7 @@ public record Damage(long segment, long offset, long firstLostId, long lostRecor
   }
 
   /** The damage that a file's name tells of. */
-  static Optional<Damage> ofFile(String name) {
+  public static Optional<Damage> ofFile(String name) {
     Matcher matcher = NAME.matcher(name);
     if (!matcher.matches()) {
       return Optional.empty();

@@ -8,7 +8,7 @@ import java.util.List;
  * after a power cut; names are not durable before {@link #syncFolder}. Calls may come from several
  * threads.
  */
-interface Disk extends AutoCloseable {
+public interface Disk extends AutoCloseable {
   /** The names of all files, in any order. */
   List<String> names() throws IOException;
 

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.ReadOnlyFileSystemException;
 
 /** What the journal says when its disk fails. */
-final class DiskFailures {
+public final class DiskFailures {
   private DiskFailures() {}
 
   /** A failure in words; Java says of some only the file's name. */
@@ -22,7 +22,7 @@ final class DiskFailures {
     };
   }
 
-  static BlipException notOpened(Path folder, IOException cause) {
+  public static BlipException notOpened(Path folder, IOException cause) {
     boolean plain = cause instanceof FileSystemException;
     String text =
         plain
@@ -32,23 +32,23 @@ final class DiskFailures {
     return because(cause, new BlipException.StorageFailed(text));
   }
 
-  static BlipException notReplayed(Disk disk, IOException cause) {
+  public static BlipException notReplayed(Disk disk, IOException cause) {
     return failed(
         "the journal in %s could not be read (%s); check the disk, then start again", disk, cause);
   }
 
-  static BlipException notRead(Disk disk, Throwable cause) {
+  public static BlipException notRead(Disk disk, Throwable cause) {
     return failed(
         "messages in the journal in %s could not be read (%s); check the disk", disk, cause);
   }
 
-  static BlipException failed(Disk disk, Throwable cause) {
+  public static BlipException failed(Disk disk, Throwable cause) {
     return failed(
         "the journal in %s could not be written (%s); check the disk, then restart the broker",
         disk, cause);
   }
 
-  static BlipException full(Disk disk, Throwable cause) {
+  public static BlipException full(Disk disk, Throwable cause) {
     String text =
         "the disk that holds %s is full (%s); make space there, and the journal goes on by itself"
             .formatted(disk.place(), said(cause));

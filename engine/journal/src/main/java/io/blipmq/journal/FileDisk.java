@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** A folder of the real disk, locked against other processes while it is open. */
-final class FileDisk implements Disk {
+public final class FileDisk implements Disk {
   private final Path folder;
   private final FolderLock lock;
 
@@ -26,7 +26,7 @@ final class FileDisk implements Disk {
    *
    * @throws IOException with a message for the operator, if that is not possible
    */
-  static FileDisk open(Path folder) throws IOException {
+  public static FileDisk open(Path folder) throws IOException {
     if (Files.exists(folder) && !Files.isDirectory(folder)) {
       throw new IOException(
           folder

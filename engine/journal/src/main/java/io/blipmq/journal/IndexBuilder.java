@@ -10,12 +10,12 @@ import java.util.Arrays;
  * <p>One thread stages what it appends, without a lock, and publishes it with the write that brings
  * it to the file; any thread may look up what is published.
  */
-final class IndexBuilder {
+public final class IndexBuilder {
   private static final int LEAST = 16;
   private static final int NONE = -1;
 
   /** Sees a partition and from where to where it is in the segment. */
-  interface Visitor {
+  public interface Visitor {
     void partition(int topic, int partition, long firstOffset, long lastOffset, int entries);
   }
 
@@ -66,7 +66,7 @@ final class IndexBuilder {
     }
   }
 
-  IndexBuilder() {
+  public IndexBuilder() {
     this(LEAST, LEAST);
   }
 
@@ -84,12 +84,12 @@ final class IndexBuilder {
   }
 
   /** An empty one with space for as much as this one has. */
-  synchronized IndexBuilder next() {
+  public synchronized IndexBuilder next() {
     return new IndexBuilder(partitions, entries);
   }
 
   /** Messages of a partition, in a record at a position. */
-  void stage(int topic, int partition, long first, long last, long position) {
+  public void stage(int topic, int partition, long first, long last, long position) {
     if (stagedCount == staged.keys.length) {
       staged.grow();
     }
@@ -101,12 +101,12 @@ final class IndexBuilder {
   }
 
   /** A gap record with that id, at a position. */
-  void stageGap(long id, long position) {
+  public void stageGap(long id, long position) {
     stage(IndexDescriptor.GAPS, 0, id, id, position);
   }
 
   /** What has been staged can be looked up. */
-  void publish() {
+  public void publish() {
     if (stagedCount > 0) {
       synchronized (this) {
         for (int i = 0; i < stagedCount; i++) {
@@ -215,7 +215,7 @@ final class IndexBuilder {
     return new IndexEntries(found, places, false);
   }
 
-  synchronized int partitions() {
+  public synchronized int partitions() {
     return partitions;
   }
 
@@ -224,7 +224,7 @@ final class IndexBuilder {
   }
 
   /** Shows all partitions, sorted. */
-  synchronized void partitions(Visitor visitor) {
+  public synchronized void partitions(Visitor visitor) {
     for (long key : sortedKeys()) {
       int at = find(key);
       visitor.partition(

@@ -22,22 +22,22 @@ import java.util.Locale;
  * block of the segment, and none where a block has no record of it. Gap records are there as the
  * messages of topic {@value #GAPS}, with their ids for offsets.
  */
-final class IndexDescriptor {
-  static final int HEADER_BYTES = 32;
-  static final int VERSION = 1;
+public final class IndexDescriptor {
+  public static final int HEADER_BYTES = 32;
+  public static final int VERSION = 1;
   static final int CRC_OFFSET = 12;
-  static final int COVERED_OFFSET = 16;
-  static final int PARTITION_BYTES = 24;
-  static final int ENTRY_BYTES = 16;
+  public static final int COVERED_OFFSET = 16;
+  public static final int PARTITION_BYTES = 24;
+  public static final int ENTRY_BYTES = 16;
 
   /** No topic has this number. */
-  static final int GAPS = 0;
+  public static final int GAPS = 0;
 
   /** A record belongs to the block in which it begins. */
-  static final int BLOCK_BITS = 14;
+  public static final int BLOCK_BITS = 14;
 
   /** "BLIPIDX\0" as a little-endian number. */
-  static final long MAGIC =
+  public static final long MAGIC =
       ByteBuffer.wrap("BLIPIDX\0".getBytes(StandardCharsets.US_ASCII))
           .order(java.nio.ByteOrder.LITTLE_ENDIAN)
           .getLong(0);
@@ -47,31 +47,31 @@ final class IndexDescriptor {
   private IndexDescriptor() {}
 
   /** The name of a segment's index. */
-  static String name(long firstId) {
+  public static String name(long firstId) {
     return String.format(Locale.ROOT, "%020d", firstId) + SUFFIX;
   }
 
   /** Whether a file's name is an index's. */
-  static boolean isName(String name) {
+  public static boolean isName(String name) {
     return name.endsWith(SUFFIX);
   }
 
   /** The name of the segment that an index of that name belongs to. */
-  static String segment(String name) {
+  public static String segment(String name) {
     return name.substring(0, name.length() - SUFFIX.length()) + ".wal";
   }
 
   /** A partition of a topic as one number, in the order of the index. */
-  static long key(int topic, int partition) {
+  public static long key(int topic, int partition) {
     return ((long) topic << 32) | (partition & 0xFFFF_FFFFL);
   }
 
   /** Where the block behind the one of a position begins. */
-  static long blockEnd(long position) {
+  public static long blockEnd(long position) {
     return ((position >> BLOCK_BITS) + 1) << BLOCK_BITS;
   }
 
-  static long bytes(long partitions, long entries) {
+  public static long bytes(long partitions, long entries) {
     return HEADER_BYTES + partitions * PARTITION_BYTES + entries * ENTRY_BYTES;
   }
 }

@@ -6,6 +6,6 @@ package io.blipmq.journal;
  * @param more whether more follow
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
-record IndexEntries(long[] offsets, long[] positions, boolean more) {
+public record IndexEntries(long[] offsets, long[] positions, boolean more) {
   static final IndexEntries NONE = new IndexEntries(new long[0], new long[0], false);
 }

@@ -11,7 +11,7 @@ import java.util.zip.CRC32;
  * Writes an {@link IndexBuilder} to a file beside its segment. Not synced, and no failure if the
  * disk does not take it: an index that is missing or bad is made anew from the segment.
  */
-final class IndexWriter {
+public final class IndexWriter {
   private static final Logger LOG = Logger.of(IndexWriter.class);
   private static final int BUFFER_BYTES = 64 << 10;
 
@@ -27,7 +27,7 @@ final class IndexWriter {
   }
 
   /** The bytes of the index that was written; 0 if the disk did not take it. */
-  static long write(Disk disk, long segment, long segmentBytes, IndexBuilder index) {
+  public static long write(Disk disk, long segment, long segmentBytes, IndexBuilder index) {
     String name = IndexDescriptor.name(segment);
     try (SegmentFile file = disk.create(name)) {
       return new IndexWriter(file).write(segmentBytes, index);
@@ -39,7 +39,7 @@ final class IndexWriter {
   }
 
   /** Removes a segment's index, if it is there and the disk allows it. */
-  static void discard(Disk disk, long segment) {
+  public static void discard(Disk disk, long segment) {
     try {
       disk.delete(IndexDescriptor.name(segment));
     } catch (IOException e) {
@@ -51,7 +51,7 @@ final class IndexWriter {
   }
 
   /** Removes the indexes of segments that are gone. */
-  static void discardOrphans(Disk disk) throws IOException {
+  public static void discardOrphans(Disk disk) throws IOException {
     for (String name : disk.names()) {
       if (IndexDescriptor.isName(name) && !disk.holds(IndexDescriptor.segment(name))) {
         disk.delete(name);

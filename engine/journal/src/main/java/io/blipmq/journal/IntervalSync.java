@@ -1,9 +1,9 @@
 package io.blipmq.journal;
 
-import java.util.function.LongSupplier;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * Syncs a while after a write, on a thread of its own, so that publishers do not wait for it: they

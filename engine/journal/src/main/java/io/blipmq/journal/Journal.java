@@ -66,7 +66,8 @@ public final class Journal implements MessageLog {
     space = new SpaceLimit(config, log, checkpoints, reserve);
     Optional<IntervalSync> intervalSync =
         config.policy() instanceof FsyncPolicy.Interval interval
-            ? Optional.of(new IntervalSync(syncer, interval.interval(), config.nanos(), this::syncFailed))
+            ? Optional.of(
+                new IntervalSync(syncer, interval.interval(), config.nanos(), this::syncFailed))
             : Optional.empty();
     var queue =
         new AppendQueue(
@@ -154,7 +155,15 @@ public final class Journal implements MessageLog {
     }
     long start = System.nanoTime();
     try {
-      LogEnd end = new Replay(context, config.recovery(), reader).run();
+      LogEnd end =
+          new Replay(
+                  context.disk(),
+                  context.health(),
+                  context.checkpoints(),
+                  context.names(),
+                  config.recovery(),
+                  reader)
+              .run();
       segments.resume(end);
       LOG.debug(
           "event=journal_open folder={} policy={} bytes={} next_record={} millis={}",

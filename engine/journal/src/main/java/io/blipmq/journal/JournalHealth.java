@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** How a journal is: what it refuses appends with, and what was damaged. Any thread. */
-final class JournalHealth {
+public final class JournalHealth {
   private static final Logger LOG = Logger.of(JournalHealth.class);
   private static final int MOST_DESCRIBED = 1_000;
   private static final int MOST_SAID = 16;
@@ -28,30 +28,30 @@ final class JournalHealth {
   /** What is lost, by the file that has the damaged bytes; guarded by itself. */
   private final Map<String, Set<String>> lostMessages = new LinkedHashMap<>();
 
-  JournalHealth(String place) {
+  public JournalHealth(String place) {
     this.place = place;
   }
 
   /** The reason why appends are refused now; the same for all of them. */
-  Optional<BlipException> failure() {
+  public Optional<BlipException> failure() {
     return Optional.ofNullable(failure);
   }
 
   /** Appends are refused from now on. The first reason that nothing but a restart mends stays. */
-  synchronized void fail(BlipException reason) {
+  public synchronized void fail(BlipException reason) {
     if (!(failure instanceof BlipException.StorageFailed)) {
       failure = reason;
     }
   }
 
   /** Appends are taken again; only after a full disk. */
-  synchronized void recover() {
+  public synchronized void recover() {
     if (failure instanceof BlipException.StorageFull) {
       failure = null;
     }
   }
 
-  synchronized void damaged(Damage damage) {
+  public synchronized void damaged(Damage damage) {
     if (!damages.contains(damage)) {
       damages.add(damage);
     }
@@ -62,7 +62,7 @@ final class JournalHealth {
     refusesDamage = true;
   }
 
-  boolean refusesDamage() {
+  public boolean refusesDamage() {
     return refusesDamage;
   }
 
@@ -72,13 +72,13 @@ final class JournalHealth {
   }
 
   /** Whether that place is known to be damaged. */
-  boolean knows(Damage damage) {
+  public boolean knows(Damage damage) {
     return damages.stream()
         .anyMatch(one -> one.segment() == damage.segment() && one.offset() == damage.offset());
   }
 
   /** Says what is lost by damage; false if that has been said already. */
-  boolean describe(Damage damage, String lost) {
+  public boolean describe(Damage damage, String lost) {
     synchronized (lostMessages) {
       return lostMessages.size() < MOST_DESCRIBED
           && lostMessages.computeIfAbsent(damage.file(), key -> new LinkedHashSet<>()).add(lost);
@@ -108,7 +108,7 @@ final class JournalHealth {
   }
 
   /** Messages could not be read back, for the time being; or empty if they could again. */
-  void readFailed(String reason) {
+  public void readFailed(String reason) {
     readFailure = reason;
   }
 
@@ -124,11 +124,11 @@ final class JournalHealth {
     }
   }
 
-  List<Damage> damages() {
+  public List<Damage> damages() {
     return List.copyOf(damages);
   }
 
-  MessageLog.Health health() {
+  public MessageLog.Health health() {
     BlipException reason = failure;
     if (reason != null) {
       return new MessageLog.Health(false, String.valueOf(reason.getMessage()));

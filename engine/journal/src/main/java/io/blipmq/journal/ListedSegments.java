@@ -12,16 +12,16 @@ import java.util.Set;
  * Compares the segments that a checkpoint lists with those that are there. Looks at the beginning
  * and the size of each; into one only if something is not as it was. Changes nothing. One thread.
  */
-final class ListedSegments {
+public final class ListedSegments {
   private final Disk disk;
   private final SegmentReader reading = new SegmentReader();
 
-  ListedSegments(Disk disk) {
+  public ListedSegments(Disk disk) {
     this.disk = disk;
   }
 
   /** What the checkpoint lists that begins a segment; nothing if an older BlipMQ wrote it. */
-  SegmentList of(long checkpoint) throws IOException {
+  public SegmentList of(long checkpoint) throws IOException {
     try (SegmentFile file = disk.open(SegmentDescriptor.name(checkpoint))) {
       SegmentReader segment = reading.on(file);
       long at = SegmentDescriptor.HEADER_BYTES;
@@ -55,7 +55,7 @@ final class ListedSegments {
   }
 
   /** Each of them that nobody gave back, as far as it was synced through an id. */
-  List<ListedSegment> states(SegmentList list, long syncedId) throws IOException {
+  public List<ListedSegment> states(SegmentList list, long syncedId) throws IOException {
     List<ListedSegment> states = new ArrayList<>();
     for (SegmentList.Entry listed : list.segments()) {
       long id = listed.firstId();

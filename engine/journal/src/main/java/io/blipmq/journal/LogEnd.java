@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param syncedId through which record the log says that it was synced
  * @param lastMark the record that said something like that last; 0 if none did
  */
-record LogEnd(
+public record LogEnd(
     long nextId,
     Optional<Segment> segment,
     IndexBuilder index,
@@ -21,13 +21,13 @@ record LogEnd(
     long syncedId,
     long lastMark) {
   /** What all segments take. */
-  long storedBytes() {
+  public long storedBytes() {
     return sealed.stream().mapToLong(SealedSegment::size).sum()
         + segment.map(Segment::size).orElse(0L);
   }
 
   /** The sealed segments that hold something of which the log does not say that it was synced. */
-  List<Long> unsynced() {
+  public List<Long> unsynced() {
     long first = 0;
     for (SealedSegment one : sealed) {
       first = one.firstId() <= syncedId + 1 ? one.firstId() : first;

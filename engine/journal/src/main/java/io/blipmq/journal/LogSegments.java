@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Which segments there are, as far as they can be read: the sealed ones, and the active one up to
  * what has been confirmed. The writer adds, the reading thread removes; any thread may ask.
  */
-final class LogSegments {
+public final class LogSegments {
   /**
    * What there is to read of a segment.
    *
@@ -21,7 +21,7 @@ final class LogSegments {
    * @param index of the active one; null if the index is in a file
    * @param verified whether that file's checksum has been found right
    */
-  record View(long firstId, long end, @Nullable IndexBuilder index, boolean verified) {}
+  public record View(long firstId, long end, @Nullable IndexBuilder index, boolean verified) {}
 
   private record Sealed(long size, long indexBytes) {
     long bytes() {
@@ -46,7 +46,7 @@ final class LogSegments {
   private long activeEnd;
 
   /** Begins where a replay ended. */
-  synchronized void resume(LogEnd end) {
+  public synchronized void resume(LogEnd end) {
     for (SealedSegment one : end.sealed()) {
       put(one.firstId(), new Sealed(one.size(), 0));
     }
@@ -59,7 +59,7 @@ final class LogSegments {
   }
 
   /** There is a new active segment. */
-  synchronized void began(long id, IndexBuilder of) {
+  public synchronized void began(long id, IndexBuilder of) {
     activeId = id;
     index = of;
     confirmedEnd = 0;
@@ -68,19 +68,19 @@ final class LogSegments {
   }
 
   /** Records were written to the active segment. */
-  synchronized void grew(long end, long bytes) {
+  public synchronized void grew(long end, long bytes) {
     activeEnd = end;
     activeBytes = bytes;
     usedBytes = sealedBytes + activeEnd;
   }
 
   /** Everything written is confirmed. */
-  synchronized void confirmed() {
+  public synchronized void confirmed() {
     confirmedEnd = activeEnd;
   }
 
   /** The active segment is sealed. */
-  synchronized void sealed(long size, long indexBytes) {
+  public synchronized void sealed(long size, long indexBytes) {
     put(activeId, new Sealed(size, indexBytes));
     if (indexBytes > 0) {
       verified.add(activeId);
@@ -89,7 +89,7 @@ final class LogSegments {
   }
 
   /** The active segment and those from an id on are taken back; of that one, so much is left. */
-  synchronized void tookBack(long from, long size) {
+  public synchronized void tookBack(long from, long size) {
     noActive();
     for (long id : List.copyOf(sealed.tailMap(from, true).keySet())) {
       remove(id);
@@ -116,7 +116,7 @@ final class LogSegments {
   }
 
   /** A sealed segment is gone. */
-  synchronized void remove(long id) {
+  public synchronized void remove(long id) {
     Sealed gone = sealed.remove(id);
     verified.remove(id);
     sealedBytes -= gone == null ? 0 : gone.bytes();
@@ -136,7 +136,7 @@ final class LogSegments {
    * The segments and their indexes, as far as they are confirmed. Nothing may be written meanwhile:
    * a sealed segment can have records that are not confirmed yet.
    */
-  synchronized List<LogSnapshot.StoredFile> confirmedFiles() {
+  public synchronized List<LogSnapshot.StoredFile> confirmedFiles() {
     List<LogSnapshot.StoredFile> files = new ArrayList<>();
     sealed.forEach((id, segment) -> {
       files.add(new LogSnapshot.StoredFile(SegmentDescriptor.name(id), segment.size()));
@@ -151,7 +151,7 @@ final class LogSegments {
   }
 
   /** What there is to read of a segment; null if there is none of that name. */
-  synchronized @Nullable View view(long id) {
+  public synchronized @Nullable View view(long id) {
     if (id == activeId && index != null) {
       return new View(id, confirmedEnd, index, true);
     }
@@ -160,7 +160,7 @@ final class LogSegments {
   }
 
   /** The oldest segment with a larger name; 0 if there is none. */
-  synchronized long after(long id) {
+  public synchronized long after(long id) {
     Long next = sealed.higherKey(id);
     return next != null ? next : activeId > id ? activeId : 0;
   }
@@ -171,12 +171,12 @@ final class LogSegments {
   }
 
   /** The names of the sealed segments, oldest first. */
-  synchronized List<Long> sealed() {
+  public synchronized List<Long> sealed() {
     return List.copyOf(sealed.keySet());
   }
 
   /** What there is on disk, oldest first. */
-  synchronized List<StoredSegment> stored() {
+  public synchronized List<StoredSegment> stored() {
     List<StoredSegment> all = new ArrayList<>();
     sealed.forEach((id, one) -> all.add(new StoredSegment(id, one.bytes(), false)));
     if (activeId != 0) {
@@ -186,18 +186,18 @@ final class LogSegments {
   }
 
   /** What a sealed segment takes, with its index; 0 if it is gone. */
-  synchronized long bytes(long id) {
+  public synchronized long bytes(long id) {
     Sealed one = sealed.get(id);
     return one == null ? 0 : one.bytes();
   }
 
   /** What all take. */
-  synchronized long storedBytes() {
+  public synchronized long storedBytes() {
     return sealedBytes + activeBytes;
   }
 
   /** The same, without what is only allocated. Does not wait. */
-  long usedBytes() {
+  public long usedBytes() {
     return usedBytes;
   }
 }

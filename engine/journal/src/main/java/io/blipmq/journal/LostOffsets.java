@@ -91,7 +91,7 @@ public final class LostOffsets {
   }
 
   /** Messages of a partition, from an offset to before another. */
-  void see(int topic, int partition, long first, long end) {
+  public void see(int topic, int partition, long first, long end) {
     int at = place(IndexDescriptor.key(topic, partition));
     long expected = next[at] - KNOWN;
     if (gaps.size() > gapsSeen[at] && expected >= 0 && first > expected) {

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** A folder of the real disk that nothing is changed in, with or without a lock on it. */
-final class ReadOnlyDisk implements Disk {
+public final class ReadOnlyDisk implements Disk {
   private final Path folder;
 
   /** The files that have other names on the disk. */
@@ -23,7 +23,7 @@ final class ReadOnlyDisk implements Disk {
     this.misnamed = misnamed;
   }
 
-  static ReadOnlyDisk open(Path folder) throws IOException {
+  public static ReadOnlyDisk open(Path folder) throws IOException {
     return new ReadOnlyDisk(folder, JournalFiles.withLocalDigits(folder));
   }
 

@@ -11,7 +11,7 @@ import java.util.Map;
  * disk is when segments have to go. It stays until no checkpoint that a start may use lists the
  * segment. The reading thread only.
  */
-final class Reclaimed {
+public final class Reclaimed {
   private static final String SUFFIX = ".reclaimed";
 
   private final Disk disk;
@@ -22,22 +22,22 @@ final class Reclaimed {
 
   private boolean known;
 
-  Reclaimed(Disk disk, LogSegments log) {
+  public Reclaimed(Disk disk, LogSegments log) {
     this.disk = disk;
     this.log = log;
   }
 
   /** The name of a segment's note. */
-  static String name(long segment) {
+  public static String name(long segment) {
     return SegmentDescriptor.name(segment).replace(SegmentDescriptor.SUFFIX, SUFFIX);
   }
 
-  static boolean isNote(String name) {
+  public static boolean isNote(String name) {
     return name.endsWith(SUFFIX);
   }
 
   /** Notes that these go; durable when this returns. */
-  void note(List<Long> segments) throws IOException {
+  public void note(List<Long> segments) throws IOException {
     for (long id : segments) {
       disk.create(name(id)).close();
     }
@@ -45,13 +45,13 @@ final class Reclaimed {
   }
 
   /** These are gone: nothing that begins from now on lists them. */
-  void gone(List<Long> segments) {
+  public void gone(List<Long> segments) {
     long newest = log.newest();
     segments.forEach(id -> notes.put(id, newest));
   }
 
   /** Removes the notes that no start needs which reads from that checkpoint or a later one. */
-  void forgetBefore(long checkpoint) throws IOException {
+  public void forgetBefore(long checkpoint) throws IOException {
     if (!known) {
       known = true;
       long newest = log.newest();

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Payloads back to records; the mirror of {@link RecordEncoder}. Keeps nothing, any thread. */
-final class RecordDecoder {
+public final class RecordDecoder {
   private RecordDecoder() {}
 
   /**
@@ -24,7 +24,7 @@ final class RecordDecoder {
    * @throws MalformedRecordException whatever is wrong with the bytes
    * @throws NewerRecordException if the type or its version is unknown
    */
-  static LogRecord decode(ByteBuffer payload)
+  public static LogRecord decode(ByteBuffer payload)
       throws MalformedRecordException, NewerRecordException {
     try {
       byte type = payload.get();

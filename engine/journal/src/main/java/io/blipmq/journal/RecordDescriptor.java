@@ -17,23 +17,23 @@ import java.util.zip.CRC32;
  * <p>The CRC covers id, length and payload. Id 0 does not exist: where one would be, nothing has
  * been written.
  */
-final class RecordDescriptor {
-  static final int HEADER_BYTES = 16;
-  static final int LENGTH_OFFSET = 8;
-  static final int CRC_OFFSET = 12;
+public final class RecordDescriptor {
+  public static final int HEADER_BYTES = 16;
+  public static final int LENGTH_OFFSET = 8;
+  public static final int CRC_OFFSET = 12;
 
   /** The bytes of type and version, with which every payload begins. */
-  static final int PREFIX_BYTES = 2;
+  public static final int PREFIX_BYTES = 2;
 
   /** The smallest record. */
-  static final int MIN_BYTES = HEADER_BYTES + PREFIX_BYTES;
+  public static final int MIN_BYTES = HEADER_BYTES + PREFIX_BYTES;
 
   /** The largest payload that can be appended. */
-  static final int MAX_PAYLOAD_BYTES = 1 << 30;
+  public static final int MAX_PAYLOAD_BYTES = 1 << 30;
 
-  static final byte PUBLISH = 1;
+  public static final byte PUBLISH = 1;
   static final byte DELAY = 2;
-  static final byte RELEASE = 3;
+  public static final byte RELEASE = 3;
   static final byte SETTLE = 4;
   static final byte TOPIC_CREATED = 5;
   static final byte TOPIC_ALTERED = 6;
@@ -42,13 +42,13 @@ final class RecordDescriptor {
   static final byte SUBSCRIPTION_CLOSED = 9;
 
   /** Says through which record the log was synced when it was appended. */
-  static final byte SYNCED = 13;
+  public static final byte SYNCED = 13;
 
   /** Stands where damage was: the records from its id to the one before the next are lost. */
-  static final byte GAP = 14;
+  public static final byte GAP = 14;
 
-  static final byte CHECKPOINT_BEGIN = 15;
-  static final byte CHECKPOINT_END = 16;
+  public static final byte CHECKPOINT_BEGIN = 15;
+  public static final byte CHECKPOINT_END = 16;
   static final byte PARTITION_STATE = 17;
   static final byte PRODUCER_STATE = 18;
   static final byte FILTER_ADDED = 19;
@@ -59,8 +59,8 @@ final class RecordDescriptor {
   /** A {@link #SETTLE} that says only what has been settled since the last one. */
   static final byte SETTLE_MORE = 23;
 
-  /** Follows the beginning of a checkpoint: the {@link SegmentList} before it. */
-  static final byte SEGMENTS = 24;
+  /** Follows the beginning of a checkpoint: the list of the segments before it. */
+  public static final byte SEGMENTS = 24;
 
   static final byte HISTORY = 25;
   static final byte TOPIC_PURGED = 26;
@@ -72,29 +72,29 @@ final class RecordDescriptor {
   static final byte STAMPED = 32;
 
   /** The largest number of a type. */
-  static final byte NEWEST_TYPE = STAMPED;
+  public static final byte NEWEST_TYPE = STAMPED;
 
   /** The newest version that any type's body has. */
-  static final byte NEWEST_BODY = 4;
+  public static final byte NEWEST_BODY = 4;
 
   /** A record of type {@link #SYNCED}, with its header. */
-  static final int SYNC_MARK_BYTES = MIN_BYTES + Long.BYTES;
+  public static final int SYNC_MARK_BYTES = MIN_BYTES + Long.BYTES;
 
   /** Where in a record the type is. */
-  static final int TYPE_OFFSET = HEADER_BYTES;
+  public static final int TYPE_OFFSET = HEADER_BYTES;
 
   /** Where in a record the body begins. */
-  static final int BODY_OFFSET = MIN_BYTES;
+  public static final int BODY_OFFSET = MIN_BYTES;
 
   private RecordDescriptor() {}
 
   /** Whether the record at the buffer's position stands where damage was. */
-  static boolean isGap(ByteBuffer record) {
+  public static boolean isGap(ByteBuffer record) {
     return record.get(record.position() + TYPE_OFFSET) == GAP;
   }
 
   /** The newest version of a type's body; those before it are read too. */
-  static byte version(byte type) {
+  public static byte version(byte type) {
     return switch (type) {
       case PUBLISH -> 4;
       case TOPIC_CREATED -> 3;
@@ -112,7 +112,7 @@ final class RecordDescriptor {
     return publishVersion % 2 == 0;
   }
 
-  static boolean hasArrival(byte publishVersion) {
+  public static boolean hasArrival(byte publishVersion) {
     return publishVersion > 2;
   }
 
@@ -123,7 +123,7 @@ final class RecordDescriptor {
    * <p>Id and length stand side by side with the payload for a moment, in the place of the CRC, so
    * that one call sees all three: half of what a checksum of a small record costs is the call.
    */
-  static void finish(ByteBuffer buffer, int start, long id, CRC32 crc) {
+  public static void finish(ByteBuffer buffer, int start, long id, CRC32 crc) {
     int end = buffer.position();
     int length = end - start - HEADER_BYTES;
     int covered = start + Integer.BYTES;
@@ -140,7 +140,7 @@ final class RecordDescriptor {
   }
 
   /** The CRC of the record in the buffer between two indexes; position and limit stay. */
-  static int checksum(ByteBuffer buffer, int start, int end, CRC32 crc) {
+  public static int checksum(ByteBuffer buffer, int start, int end, CRC32 crc) {
     int position = buffer.position();
     int limit = buffer.limit();
     crc.reset();

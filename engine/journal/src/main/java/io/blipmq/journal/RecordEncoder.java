@@ -13,14 +13,14 @@ import java.util.List;
  * called by any. Numbers of topics, partitions and subscriptions are u32, everything that counts
  * further is u64, lists and texts begin with their length as u32.
  */
-final class RecordEncoder {
+public final class RecordEncoder {
   private static final int DURATION_BYTES = Long.BYTES + Integer.BYTES;
   private static final int PUBLISH_BYTES = 2 * Integer.BYTES + 3 * Long.BYTES + Integer.BYTES;
 
   private final StoredMessageEncoder messages = new StoredMessageEncoder();
 
   /** What {@link #encode} writes, in bytes. */
-  static long bytes(LogRecord record) {
+  public static long bytes(LogRecord record) {
     return RecordDescriptor.PREFIX_BYTES
         + switch (record) {
           case LogRecord.Publish publish ->
@@ -99,7 +99,7 @@ final class RecordEncoder {
         + 1;
   }
 
-  void encode(LogRecord record, ByteBuffer target) {
+  public void encode(LogRecord record, ByteBuffer target) {
     switch (record) {
       case LogRecord.Publish publish -> encode(publish, target);
       case LogRecord.Delay delay -> encode(delay, target);

@@ -15,10 +15,10 @@ import java.util.TreeMap;
  * <p>A broker skips a name that it does not know, unless the name begins with {@code !}: then it
  * does not start, and says which name it lacks.
  */
-final class RecordTail {
+public final class RecordTail {
   private RecordTail() {}
 
-  static long bytes(Map<String, String> tags) {
+  public static long bytes(Map<String, String> tags) {
     long bytes = 0;
     for (Map.Entry<String, String> tag : tags.entrySet()) {
       bytes += TextEncoder.bytes(tag.getKey()) + TextEncoder.bytes(tag.getValue());

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
  * Looks into a record that carries messages of a partition, without decoding it. Moves along from
  * record to record; one thread.
  */
-final class RecordView {
+public final class RecordView {
   private static final int TOPIC = RecordDescriptor.BODY_OFFSET;
   private static final int PARTITION = TOPIC + Integer.BYTES;
   private static final int OFFSET = PARTITION + Integer.BYTES;
@@ -22,7 +22,7 @@ final class RecordView {
   private long arrival;
 
   /** Looks at the record in the buffer; false if it carries no messages of a partition. */
-  boolean on(ByteBuffer record) {
+  public boolean on(ByteBuffer record) {
     int start = record.position();
     byte type = record.get(start + RecordDescriptor.TYPE_OFFSET);
     boolean published = type == RecordDescriptor.PUBLISH;
@@ -44,32 +44,32 @@ final class RecordView {
     return count > 0;
   }
 
-  boolean isOf(int wantedTopic, int wantedPartition) {
+  public boolean isOf(int wantedTopic, int wantedPartition) {
     return topic == wantedTopic && partition == wantedPartition;
   }
 
   /** The first message's offset. */
-  long first() {
+  public long first() {
     return first;
   }
 
   /** The offset behind the last message's. */
-  long end() {
+  public long end() {
     return first + count;
   }
 
   /** The arrival number of the messages, or 0. The buffer's limit was the end of the record. */
-  long arrival() {
+  public long arrival() {
     return arrival;
   }
 
   /** Where in the record the messages begin. */
-  int messages() {
+  public int messages() {
     return messages;
   }
 
   /** Adds the record to an index. */
-  void stage(IndexBuilder index, long position) {
+  public void stage(IndexBuilder index, long position) {
     index.stage(topic, partition, first, first + count - 1, position);
   }
 }

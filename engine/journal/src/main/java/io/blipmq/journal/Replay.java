@@ -29,7 +29,7 @@ import java.util.TreeMap;
  * confirmed, and is cut off; anything else that cannot be read is damage. Salvaged damage becomes a
  * gap record in its place, so that the next start finds a log without holes.
  */
-final class Replay {
+public final class Replay {
   private static final Logger LOG = Logger.of(Replay.class);
 
   private static final int PUBLISHED_AT_ONCE = 4_096;
@@ -71,16 +71,22 @@ final class Replay {
 
   private long unsyncedAt;
 
-  Replay(JournalContext context, RecoveryPolicy policy, MessageLog.Reader reader) {
-    disk = context.disk();
-    health = context.health();
-    checkpoints = context.checkpoints();
-    names = context.names();
+  public Replay(
+      Disk disk,
+      JournalHealth health,
+      Checkpoints checkpoints,
+      TopicNames names,
+      RecoveryPolicy policy,
+      MessageLog.Reader reader) {
+    this.disk = disk;
+    this.health = health;
+    this.checkpoints = checkpoints;
+    this.names = names;
     this.reader = reader;
     salvage = new Salvage(disk, policy, health);
   }
 
-  LogEnd run() throws IOException {
+  public LogEnd run() throws IOException {
     List<Long> ids = segmentIds();
     for (long id : ids) {
       sizes.put(id, SegmentHeaders.check(disk, id));

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.zip.CRC32;
 
 /** Sets damaged stretches aside and mends the segments they were in; or refuses to start. */
-final class Salvage {
+public final class Salvage {
   private static final Logger LOG = Logger.of(Salvage.class);
   private static final int COPY_BYTES = 1 << 20;
 
@@ -17,7 +17,7 @@ final class Salvage {
   private final RecoveryPolicy policy;
   private final JournalHealth health;
 
-  Salvage(Disk disk, RecoveryPolicy policy, JournalHealth health) {
+  public Salvage(Disk disk, RecoveryPolicy policy, JournalHealth health) {
     this.disk = disk;
     this.policy = policy;
     this.health = health;
@@ -58,7 +58,7 @@ final class Salvage {
   }
 
   /** Copies a stretch of a segment that is in use to a file of its own, if the disk takes it. */
-  void keep(String segment, long from, long to, Damage damage) {
+  public void keep(String segment, long from, long to, Damage damage) {
     try {
       copy(segment, from, to, damage.file());
       disk.syncFolder();
@@ -114,7 +114,7 @@ final class Salvage {
   }
 
   /** Writes a gap over so many bytes: here were that record and perhaps some after it. */
-  void writeGap(String segment, long at, long bytes, long id) throws IOException {
+  public void writeGap(String segment, long at, long bytes, long id) throws IOException {
     IndexWriter.discard(disk, SegmentDescriptor.firstId(segment).orElseThrow());
     ByteBuffer gap = ByteBuffer.allocate(Math.toIntExact(bytes)).order(ByteOrder.LITTLE_ENDIAN);
     gap.position(RecordDescriptor.HEADER_BYTES);
@@ -126,7 +126,7 @@ final class Salvage {
   }
 
   /** Makes a segment that has only a gap, and says its size. */
-  long writeOnlyGap(long segment) throws IOException {
+  public long writeOnlyGap(long segment) throws IOException {
     String name = SegmentDescriptor.name(segment);
     disk.create(name).close();
     writeHeader(name);
@@ -136,7 +136,7 @@ final class Salvage {
   }
 
   /** Ends a segment at a position, with a gap there for that record and those behind it. */
-  long writeGapAtEnd(long segment, long at, long id) throws IOException {
+  public long writeGapAtEnd(long segment, long at, long id) throws IOException {
     String name = SegmentDescriptor.name(segment);
     truncate(name, at);
     writeGap(name, at, RecordDescriptor.MIN_BYTES, id);
@@ -144,7 +144,7 @@ final class Salvage {
   }
 
   /** Writes a segment's header over what is there. */
-  void writeHeader(String segment) throws IOException {
+  public void writeHeader(String segment) throws IOException {
     ByteBuffer header =
         ByteBuffer.allocate(SegmentDescriptor.HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     SegmentDescriptor.putHeader(header);
@@ -159,7 +159,7 @@ final class Salvage {
   }
 
   /** Cuts a segment, durably. */
-  void truncate(String segment, long size) throws IOException {
+  public void truncate(String segment, long size) throws IOException {
     IndexWriter.discard(disk, SegmentDescriptor.firstId(segment).orElseThrow());
     try (SegmentFile file = disk.open(segment)) {
       file.truncate(size);

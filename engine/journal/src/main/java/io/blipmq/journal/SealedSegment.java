@@ -6,4 +6,4 @@ package io.blipmq.journal;
  * @param firstId its first record
  * @param size its bytes
  */
-record SealedSegment(long firstId, long size) {}
+public record SealedSegment(long firstId, long size) {}

@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
  * has only the record's own pages to bring to the disk and not the file's size and blocks too.
  * Zeros and not holes, because a hole is filled at the sync.
  */
-final class Segment {
+public final class Segment {
   private static final long FIRST_STEP_BYTES = 256 << 10;
   private static final long LARGEST_STEP_BYTES = 4 << 20;
 
@@ -33,27 +33,27 @@ final class Segment {
   private long syncedChanges;
 
   /** A file whose records end at {@code end} and which is {@code allocated} bytes long. */
-  Segment(long firstId, SegmentFile file, long end, long allocated) {
+  public Segment(long firstId, SegmentFile file, long end, long allocated) {
     this.firstId = firstId;
     this.file = file;
     this.end = end;
     this.allocated = allocated;
   }
 
-  long firstId() {
+  public long firstId() {
     return firstId;
   }
 
-  long end() {
+  public long end() {
     return end;
   }
 
   /** What it takes on disk. */
-  long size() {
+  public long size() {
     return Math.max(end, allocated);
   }
 
-  void write(ByteBuffer source) throws IOException {
+  public void write(ByteBuffer source) throws IOException {
     int bytes = source.remaining();
     file.write(source, end);
     end += bytes;
@@ -65,7 +65,7 @@ final class Segment {
    *
    * @param zeros a buffer of zeros, of any capacity
    */
-  void allocate(long upTo, long limit, ByteBuffer zeros) throws IOException {
+  public void allocate(long upTo, long limit, ByteBuffer zeros) throws IOException {
     if (upTo > allocated) {
       long step = Math.clamp(allocated, FIRST_STEP_BYTES, LARGEST_STEP_BYTES);
       long target = Math.max(upTo, Math.min(limit, upTo + step));
@@ -79,7 +79,7 @@ final class Segment {
   }
 
   /** No more writes will come; gives back what was allocated and not used. */
-  void seal() throws IOException {
+  public void seal() throws IOException {
     if (allocated > end) {
       file.truncate(end);
       allocated = end;
@@ -88,12 +88,12 @@ final class Segment {
     sealed = true;
   }
 
-  boolean isSealed() {
+  public boolean isSealed() {
     return sealed;
   }
 
   /** Under the syncer's lock; true if there was anything to sync. */
-  boolean sync() throws IOException {
+  public boolean sync() throws IOException {
     long covered = changes;
     if (covered == syncedChanges) {
       return false;
@@ -104,7 +104,7 @@ final class Segment {
   }
 
   /** Under the syncer's lock. */
-  void close() throws IOException {
+  public void close() throws IOException {
     file.close();
   }
 

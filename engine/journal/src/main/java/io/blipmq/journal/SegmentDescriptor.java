@@ -19,10 +19,10 @@ import java.util.OptionalLong;
  * <p>A segment's file is named by the id of its first record, in twenty digits, and ends in {@code
  * .wal}.
  */
-final class SegmentDescriptor {
-  static final int HEADER_BYTES = 32;
-  static final int VERSION_OFFSET = 8;
-  static final int VERSION = 1;
+public final class SegmentDescriptor {
+  public static final int HEADER_BYTES = 32;
+  public static final int VERSION_OFFSET = 8;
+  public static final int VERSION = 1;
 
   /** "BLIPWAL\0" as a little-endian number. */
   static final long MAGIC =
@@ -30,18 +30,18 @@ final class SegmentDescriptor {
           .order(java.nio.ByteOrder.LITTLE_ENDIAN)
           .getLong(0);
 
-  static final String SUFFIX = ".wal";
+  public static final String SUFFIX = ".wal";
   private static final int DIGITS = 20;
 
   private SegmentDescriptor() {}
 
   /** Writes a header at the buffer's position. */
-  static void putHeader(ByteBuffer target) {
+  public static void putHeader(ByteBuffer target) {
     target.putLong(MAGIC).putInt(VERSION).putInt(0).putLong(0).putLong(0);
   }
 
   /** Whether a header of this version, with nothing in what is reserved, is at the position. */
-  static boolean isHeader(ByteBuffer source) {
+  public static boolean isHeader(ByteBuffer source) {
     int at = source.position();
     return source.getLong(at) == MAGIC
         && source.getInt(at + VERSION_OFFSET) == VERSION
@@ -51,18 +51,18 @@ final class SegmentDescriptor {
   }
 
   /** The version of the header at the position, 0 if there is none. */
-  static int version(ByteBuffer source) {
+  public static int version(ByteBuffer source) {
     int at = source.position();
     return source.getLong(at) == MAGIC ? source.getInt(at + VERSION_OFFSET) : 0;
   }
 
   /** The name of the segment whose first record has that id. */
-  static String name(long firstId) {
+  public static String name(long firstId) {
     return String.format(Locale.ROOT, "%020d", firstId) + SUFFIX;
   }
 
   /** The id that a file's name says, if it is a segment's name. */
-  static OptionalLong firstId(String name) {
+  public static OptionalLong firstId(String name) {
     if (name.length() != DIGITS + SUFFIX.length() || !name.endsWith(SUFFIX)) {
       return OptionalLong.empty();
     }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /** One open file of a {@link Disk}. One thread writes; another may sync at the same time. */
-interface SegmentFile extends AutoCloseable {
+public interface SegmentFile extends AutoCloseable {
   /** The file's size in bytes. */
   long size() throws IOException;
 

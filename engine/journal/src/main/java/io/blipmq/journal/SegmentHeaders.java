@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /** What a start looks at in every segment, whether it reads it or not. */
-final class SegmentHeaders {
+public final class SegmentHeaders {
   private SegmentHeaders() {}
 
   /**
@@ -14,7 +14,7 @@ final class SegmentHeaders {
    *
    * @throws BlipException.StorageFailed if a newer BlipMQ wrote it
    */
-  static long check(Disk disk, long id) throws IOException {
+  public static long check(Disk disk, long id) throws IOException {
     String name = SegmentDescriptor.name(id);
     try (SegmentFile file = disk.open(name)) {
       ByteBuffer header =
@@ -47,7 +47,7 @@ final class SegmentHeaders {
   }
 
   /** Whether a segment has its header. */
-  static boolean isThere(SegmentReader segment) throws IOException {
+  public static boolean isThere(SegmentReader segment) throws IOException {
     return segment.size() >= SegmentDescriptor.HEADER_BYTES
         && SegmentDescriptor.isHeader(segment.bytes(0, SegmentDescriptor.HEADER_BYTES));
   }

@@ -10,7 +10,7 @@ import java.util.zip.CRC32;
  * The index of a sealed segment, looked up on the disk: what is needed of it is read, never the
  * whole. One thread.
  */
-final class SegmentIndex implements AutoCloseable {
+public final class SegmentIndex implements AutoCloseable {
   private static final int BUFFER_BYTES = 16 << 10;
 
   /** How many entries are handed out at once. */
@@ -32,8 +32,8 @@ final class SegmentIndex implements AutoCloseable {
    *
    * @param verified whether its checksum has been found right before
    */
-  static Optional<SegmentIndex> open(Disk disk, long segment, long segmentBytes, boolean verified)
-      throws IOException {
+  public static Optional<SegmentIndex> open(
+      Disk disk, long segment, long segmentBytes, boolean verified) throws IOException {
     String name = IndexDescriptor.name(segment);
     SegmentFile file;
     try {
@@ -157,12 +157,12 @@ final class SegmentIndex implements AutoCloseable {
   }
 
   /** Sees a partition and from where to where it is here; says whether it wants to see more. */
-  interface Visitor {
+  public interface Visitor {
     boolean partition(int topic, int partition, long firstOffset, long lastOffset);
   }
 
   /** Shows all partitions, sorted. */
-  void partitions(Visitor visitor) throws IOException {
+  public void partitions(Visitor visitor) throws IOException {
     ByteBuffer entries = newBuffer().limit(0);
     long entriesAt = 0;
     int at = 0;

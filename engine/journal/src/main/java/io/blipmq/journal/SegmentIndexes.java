@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The indexes of all segments: the active one's from memory, a sealed one's from its file, which is
  * made anew if it is missing or bad. The reading thread only.
  */
-final class SegmentIndexes {
+public final class SegmentIndexes {
   private static final Logger LOG = Logger.of(SegmentIndexes.class);
   private static final int PUBLISHED_AT_ONCE = 4_096;
 
@@ -23,13 +23,13 @@ final class SegmentIndexes {
   private long madeOf;
   private long madeBytes;
 
-  SegmentIndexes(Disk disk, LogSegments segments) {
+  public SegmentIndexes(Disk disk, LogSegments segments) {
     this.disk = disk;
     this.segments = segments;
   }
 
   /** Where to look for a partition's messages from an offset on. */
-  IndexEntries entries(LogSegments.View segment, int topic, int partition, long from)
+  public IndexEntries entries(LogSegments.View segment, int topic, int partition, long from)
       throws IOException {
     if (segment.index() != null) {
       return segment.index().entries(topic, partition, from);
@@ -44,7 +44,8 @@ final class SegmentIndexes {
   }
 
   /** Shows the partitions of a sealed segment until the visitor has seen enough. */
-  void partitions(LogSegments.View segment, SegmentIndex.Visitor visitor) throws IOException {
+  public void partitions(LogSegments.View segment, SegmentIndex.Visitor visitor)
+      throws IOException {
     Optional<SegmentIndex> found = open(segment);
     if (found.isPresent()) {
       try (SegmentIndex index = found.get()) {
@@ -88,7 +89,7 @@ final class SegmentIndexes {
   }
 
   /** The index of a segment whose records end there, from the segment itself. */
-  static IndexBuilder make(Disk disk, long segment, long end) throws IOException {
+  public static IndexBuilder make(Disk disk, long segment, long end) throws IOException {
     var index = new IndexBuilder();
     var view = new RecordView();
     try (SegmentFile file = disk.open(SegmentDescriptor.name(segment))) {

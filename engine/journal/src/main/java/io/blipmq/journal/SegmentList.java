@@ -18,8 +18,8 @@ import java.util.Map;
  * <p>The next id is the one behind the segment's last record, the checksum that of its first.
  * Immutable.
  */
-record SegmentList(List<Entry> segments) {
-  static final SegmentList NONE = new SegmentList(List.of());
+public record SegmentList(List<Entry> segments) {
+  public static final SegmentList NONE = new SegmentList(List.of());
 
   private static final int ENTRY_BYTES = 3 * Long.BYTES + Integer.BYTES;
 
@@ -31,10 +31,10 @@ record SegmentList(List<Entry> segments) {
    * @param bytes the size of the file
    * @param checksum of the first record, to tell the segment from another one of that name
    */
-  record Entry(long firstId, long nextId, long bytes, int checksum) {}
+  public record Entry(long firstId, long nextId, long bytes, int checksum) {}
 
   /** The list of a checkpoint that begins now; what this one has of a segment is not looked up. */
-  SegmentList next(Disk disk, LogSegments log, long checkpoint) throws IOException {
+  public SegmentList next(Disk disk, LogSegments log, long checkpoint) throws IOException {
     Map<Long, Entry> known = new HashMap<>();
     segments.forEach(one -> known.put(one.firstId(), one));
     List<Long> ids = log.sealed();
@@ -56,11 +56,11 @@ record SegmentList(List<Entry> segments) {
   }
 
   /** What the record's body takes. */
-  int bytes() {
+  public int bytes() {
     return Integer.BYTES + segments.size() * ENTRY_BYTES;
   }
 
-  void encode(ByteBuffer target) {
+  public void encode(ByteBuffer target) {
     target.putInt(segments.size());
     for (Entry one : segments) {
       target
@@ -72,7 +72,7 @@ record SegmentList(List<Entry> segments) {
   }
 
   /** Reads a body that begins at the buffer's position and ends at its limit. */
-  static SegmentList decode(ByteBuffer source) throws MalformedRecordException {
+  public static SegmentList decode(ByteBuffer source) throws MalformedRecordException {
     int count = source.remaining() < Integer.BYTES ? -1 : source.getInt();
     if (count < 0 || source.remaining() != (long) count * ENTRY_BYTES) {
       throw new MalformedRecordException("a list of segments that is not as long as it says");

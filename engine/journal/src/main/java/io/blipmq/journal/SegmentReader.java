@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * one go than when it is jumped about in, and as large as a record where that is larger still.
  * Knows what a valid record looks like, not what is in it. One thread.
  */
-final class SegmentReader {
+public final class SegmentReader {
   private static final int WINDOW_BYTES = 1 << 20;
   private static final int LEAST_BYTES = 16 << 10;
 
@@ -26,12 +26,12 @@ final class SegmentReader {
   private long base;
 
   /** Goes over to a segment, with the same window. */
-  SegmentReader on(SegmentFile next) throws IOException {
+  public SegmentReader on(SegmentFile next) throws IOException {
     return on(next, next.size());
   }
 
   /** The same, as if the segment ended at a position. */
-  SegmentReader on(SegmentFile next, long end) {
+  public SegmentReader on(SegmentFile next, long end) {
     file = next;
     size = end;
     base = 0;
@@ -43,12 +43,12 @@ final class SegmentReader {
     return this;
   }
 
-  long size() {
+  public long size() {
     return size;
   }
 
   /** The bytes from a position on, as the buffer's remaining ones; valid until the next call. */
-  ByteBuffer bytes(long position, int length) throws IOException {
+  public ByteBuffer bytes(long position, int length) throws IOException {
     if (position < base || position + length > base + window.limit()) {
       refill(position, length);
     }
@@ -83,7 +83,7 @@ final class SegmentReader {
   /**
    * The size of the valid record at a position with an id of that range, header included; else 0.
    */
-  int record(long position, long leastId, long largestId) throws IOException {
+  public int record(long position, long leastId, long largestId) throws IOException {
     if (position + RecordDescriptor.MIN_BYTES > size) {
       return 0;
     }
@@ -106,7 +106,7 @@ final class SegmentReader {
   }
 
   /** The id of the record at a position. */
-  long id(long position) throws IOException {
+  public long id(long position) throws IOException {
     ByteBuffer header = bytes(position, Long.BYTES);
     return header.getLong(header.position());
   }
@@ -115,7 +115,7 @@ final class SegmentReader {
    * Where the next valid record with at least that id begins, at a position or later; −1 if
    * nowhere.
    */
-  long find(long from, long leastId) throws IOException {
+  public long find(long from, long leastId) throws IOException {
     long largestId = largestId(leastId, from);
     for (long at = from; at + RecordDescriptor.MIN_BYTES <= size; at++) {
       long id = id(at);
@@ -127,7 +127,7 @@ final class SegmentReader {
   }
 
   /** Where the record after a damaged one begins, if the damaged one's length can be believed. */
-  long findBehind(long damaged, long damagedId) throws IOException {
+  public long findBehind(long damaged, long damagedId) throws IOException {
     if (damaged + RecordDescriptor.HEADER_BYTES <= size) {
       ByteBuffer header = bytes(damaged, RecordDescriptor.HEADER_BYTES);
       int length = header.getInt(header.position() + RecordDescriptor.LENGTH_OFFSET);
@@ -147,7 +147,7 @@ final class SegmentReader {
   }
 
   /** Where the last byte that is not zero ends, at a position or later; the position if none. */
-  long contentEnd(long from) throws IOException {
+  public long contentEnd(long from) throws IOException {
     long end = from;
     for (long at = from; at < size; ) {
       int length = (int) Math.min(WINDOW_BYTES, size - at);

@@ -9,13 +9,13 @@ import java.nio.charset.StandardCharsets;
 /**
  * Messages back from bytes; the mirror of {@link StoredMessageEncoder}. Keeps nothing, any thread.
  */
-final class StoredMessageDecoder {
+public final class StoredMessageDecoder {
   /** The smallest header: two empty texts. */
   private static final int LEAST_HEADER_BYTES = 2 * Integer.BYTES;
 
   private StoredMessageDecoder() {}
 
-  static Message decode(ByteBuffer source) throws MalformedRecordException {
+  public static Message decode(ByteBuffer source) throws MalformedRecordException {
     int flags = source.get();
     if ((flags & ~StoredMessageDescriptor.ALL_FLAGS) != 0) {
       throw new MalformedRecordException("message flags " + flags);
@@ -38,7 +38,7 @@ final class StoredMessageDecoder {
   }
 
   /** Moves behind a message. */
-  static void skip(ByteBuffer source) throws MalformedRecordException {
+  public static void skip(ByteBuffer source) throws MalformedRecordException {
     int flags = source.get();
     int size = source.getInt();
     int numbers =

@@ -9,7 +9,7 @@ import java.util.List;
  * Through which record a log says that it was synced, as far as it has been read. What is missing
  * beyond that, a power cut may have taken: the disk had not been asked to keep it.
  */
-final class SyncMarks {
+public final class SyncMarks {
   private long lastMark;
   private long syncedId;
 
@@ -57,7 +57,7 @@ final class SyncMarks {
   }
 
   /** The same for the last of these segments, rising, that says it at all. */
-  static long newest(Disk disk, Collection<Long> segments) throws IOException {
+  public static long newest(Disk disk, Collection<Long> segments) throws IOException {
     for (long id : List.copyOf(segments).reversed()) {
       long synced = behind(disk, List.of(id), SegmentDescriptor.HEADER_BYTES, id);
       if (synced > 0) {

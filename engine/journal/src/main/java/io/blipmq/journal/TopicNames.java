@@ -5,11 +5,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** The names of topics, for messages to people. Any thread. */
-final class TopicNames {
+public final class TopicNames {
   private final Map<Integer, String> names = new HashMap<>();
 
   /** Sees a record that may say or end a name. */
-  void see(LogRecord record) {
+  public void see(LogRecord record) {
     if (record instanceof LogRecord.TopicCreated created) {
       put(created);
     } else if (record instanceof LogRecord.TopicDeleted deleted) {
@@ -26,7 +26,7 @@ final class TopicNames {
   }
 
   /** A topic's name, or its number. */
-  synchronized String of(int topic) {
+  public synchronized String of(int topic) {
     String name = names.get(topic);
     return name == null ? "topic number " + topic : name;
   }

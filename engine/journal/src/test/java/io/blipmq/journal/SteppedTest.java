@@ -1,14 +1,14 @@
 package io.blipmq.journal;
 
-import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.port.LogRecord;
-import io.blipmq.api.Message;
-import io.blipmq.api.QoS;
-import io.blipmq.core.table.Tables;
-import io.blipmq.core.table.Table;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Durability;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.table.Tables;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
