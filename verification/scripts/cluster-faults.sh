@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
 # Runs the load and the checks of cluster-kill-loop.sh against other faults: partitions, pauses, full
-# disks, damaged files, wrong clocks, lost disks, restarts. Fault.java lists them. Each node has its
-# own network namespace, a small disk and a certificate; nothing is visible outside of this script.
+# disks, damaged files, wrong clocks, lost disks, new addresses, restarts. Fault.java lists them. Each
+# node has its own network namespace, a small disk and a certificate; nothing is visible outside of
+# this script. --delay holds each packet between two nodes for so long, in each direction.
 #
-#   verification/scripts/cluster-faults.sh [all | FAULT,FAULT,... [times [seed]]]
+#   verification/scripts/cluster-faults.sh [--delay MILLISECONDS] [all | FAULT,FAULT,... [times [seed]]]
 #
-# Requires root, 3 GB of memory for the disks, and Debian's iproute2, nftables, openssl and libfaketime.
+# Requires root, 3 GB of memory for the disks, and Debian's iproute2, nftables, openssl, python3 and
+# libfaketime.
 # Ends with 0 if every promise was kept; else with 1, and the nodes' logs are left where it says.
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
@@ -18,8 +20,16 @@ if [[ ${1:-} != --inside ]]; then
 fi
 folder=$2
 shift 2
+delay=0
+if [[ ${1:-} == --delay ]]; then
+  delay=$2
+  shift 2
+fi
 cd "$folder"
 
+# Nodes know each other by name. Machine.java changes their addresses in this copy.
+cp /etc/hosts hosts
+mount --bind hosts /etc/hosts
 mount -t tmpfs names /run
 ip link set lo up
 ip link add name switch up type bridge
@@ -35,13 +45,32 @@ for i in 1 2 3; do
   ip netns add "n$i"
   ip link add name "port$i" up master switch type veth peer name eth0 netns "n$i"
   ip -n "n$i" address add "10.78.0.$i/24" dev eth0
+  ip -n "n$i" address add "10.78.0.1$i/24" dev eth0
+  echo "10.78.0.1$i n$i.nodes" >>hosts
   ip -n "n$i" link set eth0 up
   ip -n "n$i" link set lo up
   mkdir -p "n$i/wal"
   mount -t tmpfs -o size=1g disk "n$i/wal"
-  certify -subj "/CN=n$i" -addext "subjectAltName=IP:10.78.0.$i" -CA ca.pem -CAkey ca.key \
+  certify -subj "/CN=n$i" -addext "subjectAltName=DNS:n$i.nodes,IP:10.78.0.$i" -CA ca.pem -CAkey ca.key \
     -keyout "n$i/node.key" -out "n$i/node.pem"
 done
+
+if ((delay > 0)); then
+  # Nodes send to each other by way of the switch, which routes those packets through a TUN device.
+  ip tuntap add mode tun name delay
+  ip link set delay up txqueuelen 10000
+  echo 1 >/proc/sys/net/ipv4/ip_forward
+  for device in all delay; do
+    echo 0 >"/proc/sys/net/ipv4/conf/$device/rp_filter"
+  done
+  ip rule add iif switch lookup 100
+  ip route add default dev delay table 100
+  for i in 1 2 3; do
+    ip -n "n$i" route add 10.78.0.0/25 via 10.78.0.254
+  done
+  "$root/verification/scripts/cluster-delay.py" delay "$delay" &
+  trap 'kill $!' EXIT
+fi
 
 PROGRAM_JAVA_OPTS='-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1'
 program stress io.blipmq.stress.ClusterKillLoop "$broker_jar" "$folder" namespaces \

@@ -46,7 +46,7 @@ final class ClusterProcesses implements AutoCloseable {
       nodes.add(new Machine("n" + i, host, broker.sparePort(), own, broker));
     }
     String members =
-        nodes.stream().map(node -> node.name() + "=" + node.clusterAddress()).collect(joining(","));
+        nodes.stream().map(node -> "%s=%s:%d".formatted(node.name(), namespaces ? node.hostName() : node.host(), node.clusterPort())).collect(joining(","));
     for (Machine node : nodes) {
       node.broker()
           .with("BIND_ADDR", node.host())
@@ -69,6 +69,10 @@ final class ClusterProcesses implements AutoCloseable {
       if (namespaces) {
         node.broker()
             .inNamespace(node.name())
+            // As the launcher sets them.
+            .withJvmFlag("-Dsun.net.inetaddr.ttl=2")
+            .withJvmFlag("-Dsun.net.inetaddr.negative.ttl=1")
+            .with("BLIPMQ_CLUSTER_ADVERTISE", node.host())
             .with("BLIPMQ_SERVER_ALLOW_PUBLIC_WITHOUT_KEYS", "true")
             .with("BLIPMQ_TLS_CERTIFICATES", "node.pem")
             .with("BLIPMQ_TLS_KEYS", "node.key")

@@ -4,6 +4,10 @@ package io.blipmq.stress;
 enum Fault {
   /** SIGKILL. */
   LEADER_KILLED,
+  /** Its machine vanishes without closing a connection, and it returns at another address. */
+  LEADER_MOVED,
+  /** The same for a follower, whose old connections the leader has to replace. */
+  FOLLOWER_MOVED,
   /** The next leader is killed too, as soon as it serves. */
   TWO_LEADERS_KILLED,
   ALL_KILLED,

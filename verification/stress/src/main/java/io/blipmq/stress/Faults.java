@@ -30,12 +30,10 @@ final class Faults {
       case LEADER_KILLED -> {
         leader.broker().kill();
         awaitConfirmation();
-        // A JVM takes several times as long to start beside the load, and this is done 200 times.
-        load.withoutPublishers(() -> {
-          leader.broker().start();
-          cluster.awaitHealthy();
-        });
+        leader.broker().start();
       }
+      case LEADER_MOVED -> move(leader);
+      case FOLLOWER_MOVED -> move(follower);
       case TWO_LEADERS_KILLED -> {
         leader.broker().kill();
         Machine next = cluster.leader();
@@ -130,11 +128,18 @@ final class Faults {
   }
 
   private void partition(Machine node, List<Machine> unheard, List<Machine> unreached) {
-    unheard.forEach(other -> node.ignore(other.host()));
-    unreached.forEach(other -> other.ignore(node.host()));
+    unheard.forEach(other -> node.ignore(other.hosts()));
+    unreached.forEach(other -> other.ignore(node.hosts()));
     expectService();
     pause(A_WHILE);
     cluster.nodes().forEach(Machine::reconnect);
+  }
+
+  private void move(Machine node) throws IOException {
+    node.changeAddress();
+    kill(node);
+    node.broker().start();
+    letLead(node);
   }
 
   private void freeze(Duration time) {

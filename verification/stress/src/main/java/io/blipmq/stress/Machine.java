@@ -14,9 +14,30 @@ import java.util.stream.Stream;
  * own only where {@code cluster-faults.sh} has made them.
  */
 record Machine(String name, String host, int clusterPort, Path folder, BrokerProcess broker) {
-  /** Where the other nodes reach it. */
-  String clusterAddress() {
-    return host + ":" + clusterPort;
+  /** Its name in the hosts file of {@code cluster-faults.sh}. */
+  String hostName() {
+    return name + ".nodes";
+  }
+
+  /** One of the two addresses that its name can stand for; n3 has 10.78.0.13 and 10.78.0.23. */
+  private String nodeAddress(int which) {
+    return "10.78.0." + which + name.substring(1);
+  }
+
+  /** All addresses from which it sends. */
+  String hosts() {
+    return String.join(", ", host, nodeAddress(1), nodeAddress(2));
+  }
+
+  /** Gives its name another address. Connections to the old one fall silent. */
+  void changeAddress() throws IOException {
+    Path file = folder.resolveSibling("hosts");
+    String names = Files.readString(file);
+    int now = names.contains(nodeAddress(1) + " " + hostName()) ? 1 : 2;
+    String next = nodeAddress(3 - now);
+    run("ip", "-n", name, "address", "delete", nodeAddress(now) + "/24", "dev", "eth0");
+    run("ip", "-n", name, "address", "add", next + "/24", "dev", "eth0");
+    Files.writeString(file, names.replace(nodeAddress(now) + " " + hostName(), next + " " + hostName()));
   }
 
   /** Where clients reach it. */
