@@ -78,6 +78,9 @@ final class ClusterSimulation implements SimulationWorld {
     for (int i = 0; i < steps; i++) {
       step(random.nextInt(1_000));
     }
+    if (random.nextInt(4) == 0) {
+      overlap();
+    }
     drain();
     for (SimulatedNode node : nodes) {
       if (node.problem().isPresent()) {
@@ -122,6 +125,45 @@ final class ClusterSimulation implements SimulationWorld {
     } else if (broker != null) {
       use(random.nextInt(100));
     }
+  }
+
+  /**
+   * Has clients publish to a leader, and then use its cut-off predecessor. Chance alone does that
+   * once in thousands of histories.
+   */
+  private void overlap() {
+    findLeader().crash(false);
+    followLeader();
+    SimulatedNode cutOff = awaitBrokerAmong(nodes);
+    raft.connect(cutOff.name(), false);
+    SimulatedNode next = awaitBrokerAmong(nodes.stream().filter(node -> node != cutOff).toList());
+    connect(next);
+    for (int i = 0; i < 20; i++) {
+      publisher.publish(TOPICS[random.nextInt(TOPICS.length)]);
+      settle(random.nextInt(30));
+    }
+    next.crash(false);
+    followLeader();
+    for (int i = 0; i < 60 && broker != null; i++) {
+      use(random.nextInt(100));
+      settle(random.nextInt(30));
+      followLeader();
+    }
+  }
+
+  private SimulatedNode awaitBrokerAmong(List<SimulatedNode> some) {
+    for (int i = 0; i < 200; i++) {
+      nodes.stream().filter(node -> node.hasStopped() || !node.isUp()).forEach(SimulatedNode::start);
+      advance(Duration.ofSeconds(1));
+      settle(MOST_ROUNDS);
+      for (SimulatedNode node : some) {
+        if (node.broker().isPresent()) {
+          return node;
+        }
+      }
+      raft.elect();
+    }
+    throw new AssertionError("nobody leads, though a majority is there");
   }
 
   /** A process ends, or begins again. */
@@ -180,17 +222,21 @@ final class ClusterSimulation implements SimulationWorld {
     for (SimulatedNode node : nodes) {
       // This may be a cut-off leader of an earlier term, which has not noticed yet.
       if (node.broker().isPresent() && broker == null) {
-        promises.overlaps(node.brokerTerm() < highestTerm);
-        overlapped |= node.brokerTerm() < highestTerm;
-        highestTerm = Math.max(highestTerm, node.brokerTerm());
-        leader = node;
-        broker = node.broker().get();
-        SimulationTrace.say("life %d: clients go to %s", life, node.name());
-        makeTopics();
-        groups.forEach(SimulationGroup::restarted);
-        publisher.restarted();
+        connect(node);
       }
     }
+  }
+
+  private void connect(SimulatedNode node) {
+    promises.overlaps(node.brokerTerm() < highestTerm);
+    overlapped |= node.brokerTerm() < highestTerm;
+    highestTerm = Math.max(highestTerm, node.brokerTerm());
+    leader = node;
+    broker = node.broker().orElseThrow();
+    SimulationTrace.say("life %d: clients go to %s", life, node.name());
+    makeTopics();
+    groups.forEach(SimulationGroup::restarted);
+    publisher.restarted();
   }
 
   private void makeTopics() {

@@ -1,5 +1,7 @@
 package io.blipmq.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -17,7 +19,11 @@ final class ClusterSimulationTest {
   private static final int HISTORIES = Boolean.getBoolean("blipmq.campaign") ? 10_000 : 200;
   private static final int MOST_FAILURES = 100;
 
+  /** The seed with which an overlap of leaders was first seen. */
+  private static final long FIRST_OVERLAP = 3401;
+
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger overlaps = new AtomicInteger();
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -25,17 +31,22 @@ final class ClusterSimulationTest {
     Long only = Long.getLong("blipmq.seed");
     long from = Long.getLong("blipmq.seeds", 0);
     LongStream seeds =
-        only == null ? LongStream.range(from, from + HISTORIES) : LongStream.of(only);
+        only == null ? LongStream.concat(LongStream.range(from, from + HISTORIES), LongStream.of(FIRST_OVERLAP)) : LongStream.of(only);
     seeds.parallel().filter(ignored -> failures.size() < MOST_FAILURES).forEach(this::run);
     if (!failures.isEmpty()) {
       String all = failures.stream().map(Throwable::getMessage).collect(Collectors.joining("\n"));
       throw new AssertionError(all, failures.peek());
     }
+    if (only == null) {
+      assertThat(overlaps).as("histories with an overlap of leaders").hasValueGreaterThan(10);
+    }
   }
 
   private void run(long seed) {
     try {
-      new ClusterSimulation(seed).run();
+      var simulation = new ClusterSimulation(seed);
+      simulation.run();
+      overlaps.addAndGet(simulation.hasOverlapped() ? 1 : 0);
     } catch (RuntimeException | AssertionError e) {
       String failure = "-Dblipmq.seed=" + seed + ": " + e.getMessage();
       System.out.println(failure);
