@@ -119,7 +119,7 @@ final class BrowserSessions implements Authenticator {
 
   /** Gives whoever has shown a key a cookie; without keys, whoever sits at this machine. */
   void login(Exchange exchange) {
-    if (!keys.required() && !exchange.peer().getAddress().isLoopbackAddress()) {
+    if (!keys.required() && !exchange.isLocal()) {
       throw new BlipException.NotPermitted(
           "without API keys, the console is only there for browsers on the broker's own machine;"
               + " set auth.allowed_api_keys to use it from others");
