@@ -153,7 +153,9 @@ final class ClusterSimulation implements SimulationWorld {
 
   private SimulatedNode awaitBrokerAmong(List<SimulatedNode> some) {
     for (int i = 0; i < 200; i++) {
-      nodes.stream().filter(node -> node.hasStopped() || !node.isUp()).forEach(SimulatedNode::start);
+      nodes.stream()
+          .filter(node -> node.hasStopped() || !node.isUp())
+          .forEach(SimulatedNode::start);
       advance(Duration.ofSeconds(1));
       settle(MOST_ROUNDS);
       for (SimulatedNode node : some) {

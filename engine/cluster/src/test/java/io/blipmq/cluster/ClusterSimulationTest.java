@@ -1,10 +1,11 @@
 package io.blipmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.concurrent.atomic.AtomicInteger;
+
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -31,7 +32,10 @@ final class ClusterSimulationTest {
     Long only = Long.getLong("blipmq.seed");
     long from = Long.getLong("blipmq.seeds", 0);
     LongStream seeds =
-        only == null ? LongStream.concat(LongStream.range(from, from + HISTORIES), LongStream.of(FIRST_OVERLAP)) : LongStream.of(only);
+        only == null
+            ? LongStream.concat(
+                LongStream.range(from, from + HISTORIES), LongStream.of(FIRST_OVERLAP))
+            : LongStream.of(only);
     seeds.parallel().filter(ignored -> failures.size() < MOST_FAILURES).forEach(this::run);
     if (!failures.isEmpty()) {
       String all = failures.stream().map(Throwable::getMessage).collect(Collectors.joining("\n"));

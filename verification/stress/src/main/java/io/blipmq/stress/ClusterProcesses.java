@@ -46,7 +46,14 @@ final class ClusterProcesses implements AutoCloseable {
       nodes.add(new Machine("n" + i, host, broker.sparePort(), own, broker));
     }
     String members =
-        nodes.stream().map(node -> "%s=%s:%d".formatted(node.name(), namespaces ? node.hostName() : node.host(), node.clusterPort())).collect(joining(","));
+        nodes.stream()
+            .map(node ->
+                "%s=%s:%d"
+                    .formatted(
+                        node.name(),
+                        namespaces ? node.hostName() : node.host(),
+                        node.clusterPort()))
+            .collect(joining(","));
     for (Machine node : nodes) {
       node.broker()
           .with("BIND_ADDR", node.host())

@@ -37,7 +37,8 @@ record Machine(String name, String host, int clusterPort, Path folder, BrokerPro
     String next = nodeAddress(3 - now);
     run("ip", "-n", name, "address", "delete", nodeAddress(now) + "/24", "dev", "eth0");
     run("ip", "-n", name, "address", "add", next + "/24", "dev", "eth0");
-    Files.writeString(file, names.replace(nodeAddress(now) + " " + hostName(), next + " " + hostName()));
+    Files.writeString(
+        file, names.replace(nodeAddress(now) + " " + hostName(), next + " " + hostName()));
   }
 
   /** Where clients reach it. */
