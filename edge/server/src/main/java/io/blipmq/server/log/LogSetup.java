@@ -13,21 +13,20 @@ import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import org.slf4j.LoggerFactory;
 
-/** Configures Logback in code. Found by Logback as a service, which makes an instance. */
+/**
+ * Configures Logback in code. Only the command line registers it as a service, so that a program
+ * with an embedded broker keeps its own logging.
+ */
 @ConfiguratorRank(value = ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
-public final class LogSetup extends ContextAwareBase implements Configurator {
+public class LogSetup extends ContextAwareBase implements Configurator {
   private static final String OVERRIDE = "logback.configurationFile";
 
   /** Made by Logback. */
   public LogSetup() {}
 
+  /** Sends warnings to standard error: right for any command until {@link #daemon} is called. */
   @Override
   public ExecutionStatus configure(LoggerContext context) {
-    return command(context);
-  }
-
-  /** Sends warnings to standard error: right for any command until {@link #daemon} is called. */
-  public static ExecutionStatus command(LoggerContext context) {
     if (System.getProperty(OVERRIDE) != null) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
