@@ -32,6 +32,11 @@
     </dependency>
     <dependency>
       <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-journal</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
       <artifactId>blipmq-testkit</artifactId>
       <scope>test</scope>
     </dependency>

@@ -2,6 +2,8 @@ package io.blipmq.server;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.connectors.bridge.Bridge;
 import io.blipmq.connectors.bridge.BridgeOptions;
 import io.blipmq.connectors.bridge.BridgeStats;
@@ -12,6 +14,7 @@ import io.blipmq.core.EmbeddedBroker;
 import io.blipmq.core.explain.Check;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
+import io.blipmq.core.table.Table;
 import io.blipmq.server.config.BridgeEntry;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.config.WebhookEntry;
@@ -34,7 +37,7 @@ final class Connectors implements AutoCloseable, Check {
   private static final String CONNECTING = "the first attempt is under way";
 
   private final Map<WebhookEntry, Webhook> webhooks = new LinkedHashMap<>();
-  private final Map<BridgeOptions, Bridge> bridges = new LinkedHashMap<>();
+  private final Map<BridgeEntry, Bridge> bridges = new LinkedHashMap<>();
 
   private Connectors() {}
 
@@ -42,17 +45,24 @@ final class Connectors implements AutoCloseable, Check {
       throws StartFailedException {
     Connectors connectors = new Connectors();
     BlipMQ own = new EmbeddedBroker(broker);
+    forgetRemovedBridges(config, broker);
     String label = "";
     try {
       for (WebhookEntry entry : config.webhooks()) {
         label = "webhook " + entry.name();
         connectors.webhooks.put(
             entry, Webhook.start(own, entry.topic(), entry.group(), entry.endpoint()));
+        if (entry.longestBackoff().isPresent()) {
+          own.topics()
+              .alterGroup(
+                  entry.topic(),
+                  entry.group().group().orElseThrow(),
+                  GroupSettings.unchanged().withRetryBackoffMax(entry.longestBackoff().get()));
+        }
       }
       for (BridgeEntry entry : config.bridges()) {
-        BridgeOptions options = entry.options();
-        label = "bridge " + options.name();
-        connectors.bridges.put(options, Bridge.start(own, options));
+        label = "bridge " + entry.options().name();
+        connectors.bridges.put(entry, Bridge.start(own, entry.options(), entry.mqtt()));
       }
     } catch (BlipException e) {
       connectors.close();
@@ -61,28 +71,42 @@ final class Connectors implements AutoCloseable, Check {
     return connectors;
   }
 
+  /** The key of a bridge's note begins with its name and its remote broker. */
+  private static void forgetRemovedBridges(ServerConfig.Connectors config, Broker broker) {
+    Table notes = broker.table(BrokerTables.BRIDGES);
+    for (String key : notes.entries().keySet()) {
+      if (config.bridges().stream()
+          .map(BridgeEntry::options)
+          .noneMatch(bridge -> key.startsWith(bridge.name() + " " + bridge.remote() + " "))) {
+        notes.remove(key, Table.NOBODY);
+      }
+    }
+  }
+
   /** How each of them is doing, by kind and name. */
   List<ConnectorStats> stats() {
     List<ConnectorStats> all = new ArrayList<>();
-    bridges.forEach((options, bridge) -> all.add(stats(options, bridge.stats())));
+    bridges.forEach((entry, bridge) -> all.add(stats(entry, bridge)));
     webhooks.forEach((entry, webhook) -> all.add(stats(entry, webhook.stats())));
     all.sort(Comparator.comparing(ConnectorStats::id));
     return all;
   }
 
-  private static ConnectorStats stats(BridgeOptions options, BridgeStats stats) {
+  private static ConnectorStats stats(BridgeEntry entry, Bridge bridge) {
+    BridgeOptions options = entry.options();
+    BridgeStats stats = bridge.stats();
     return new ConnectorStats(
         "bridge",
         options.name(),
-        options.remote().toString(),
+        entry.target(),
         options.group(),
         options.out(),
         stats.connected() ? Optional.empty() : Optional.of(stats.failure().orElse(CONNECTING)),
         stats.sent(),
         stats.received(),
         stats.refused(),
-        0,
-        0);
+        bridge.sessionsLost(),
+        bridge.warnings().size());
   }
 
   private static ConnectorStats stats(WebhookEntry entry, WebhookStats stats) {
@@ -111,11 +135,24 @@ final class Connectors implements AutoCloseable, Check {
       WebhookStats stats = webhook.stats();
       stats.failure().map(reason -> finding(entry, stats, reason)).ifPresent(found);
     });
-    bridges.forEach((options, bridge) -> {
-      if (!bridge.stats().connected()) {
-        found.accept(finding(options, bridge.stats()));
+    bridges.forEach((entry, bridge) -> {
+      BridgeStats stats = bridge.stats();
+      if (!stats.connected()) {
+        found.accept(finding(entry, stats));
       }
+      bridge.warnings().forEach((code, text) -> found.accept(warning(entry, code, text)));
     });
+  }
+
+  /** The last sentence of a bridge's warning is the remedy. */
+  private static Finding warning(BridgeEntry entry, String code, String text) {
+    int remedy = text.lastIndexOf(". ") + 1;
+    return new Finding(
+        "bridge-" + code,
+        Severity.WARNING,
+        "The bridge " + entry.options().name() + " has a problem with " + entry.target(),
+        text.substring(0, remedy),
+        text.substring(remedy).strip());
   }
 
   private static Finding finding(WebhookEntry entry, WebhookStats stats, String reason) {
@@ -130,17 +167,14 @@ final class Connectors implements AutoCloseable, Check {
         .about(entry.topic(), entry.group().group().orElse(""));
   }
 
-  private static Finding finding(BridgeOptions options, BridgeStats stats) {
+  private static Finding finding(BridgeEntry entry, BridgeStats stats) {
     return new Finding(
         "bridge-disconnected",
         Severity.WARNING,
-        "The bridge " + options.name() + " has no connection",
+        "The bridge " + entry.options().name() + " has no connection",
         "%s is not there: %s. %d messages were sent and %d received since the start."
             .formatted(
-                options.remote(),
-                stats.failure().orElse(CONNECTING),
-                stats.sent(),
-                stats.received()),
+                entry.target(), stats.failure().orElse(CONNECTING), stats.sent(), stats.received()),
         "Messages wait until it is back. Check the address, the login and the network.");
   }
 

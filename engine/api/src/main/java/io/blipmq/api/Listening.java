@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.LeftUnsettledException;
 import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -367,6 +368,8 @@ public final class Listening implements AutoCloseable {
     try {
       listener.handle(delivery);
       consumer.ack(delivery);
+      return null;
+    } catch (LeftUnsettledException e) {
       return null;
     } catch (Throwable e) {
       if (e instanceof InterruptedException) {

@@ -6,20 +6,28 @@ import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.ConnectionEvent;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TlsOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Printable;
+import io.blipmq.api.internal.Renewing;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
+import io.blipmq.connectors.group.Waits;
+import io.blipmq.connectors.tls.PemTls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /**
  * Moves messages between this program's broker and another one, until it is closed. Any thread.
@@ -30,8 +38,13 @@ import java.util.concurrent.TimeoutException;
  */
 public final class Bridge implements AutoCloseable {
   private static final Logger LOG = Logger.of(Bridge.class);
-  private static final Duration FIRST_WAIT = Duration.ofMillis(250);
-  private static final Duration LONGEST_WAIT = Duration.ofSeconds(30);
+  private static final long FIRST_WAIT_MILLIS = 250;
+  private static final long LONGEST_WAIT_MILLIS = 30_000;
+  private static final Duration SUBSCRIBE_TIMEOUT = Duration.ofSeconds(10);
+  private static final int RETAINED_PAGE = 256;
+
+  /** Stands in place of the last topic whose retained message has crossed; it is no topic. */
+  private static final String ALL_SENT = "#";
 
   /** A connection that lasted so long was a good one. */
   private static final Duration GOOD = Duration.ofSeconds(5);
@@ -47,16 +60,32 @@ public final class Bridge implements AutoCloseable {
   private final Forwarder.Tally sent = new Forwarder.Tally();
   private final Forwarder.Tally received = new Forwarder.Tally();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
-  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+  private final BridgeState state;
+  private final Warnings warnings;
+  private final Optional<MqttSession> session;
+
+  /** Ends the current connection, with a reason. */
+  private volatile CompletableFuture<String> current = new CompletableFuture<>();
+
   private volatile boolean connected;
   private volatile Optional<String> failure = Optional.empty();
 
   /** Why the client of another BlipMQ is reconnecting, which it does without failing. */
   private volatile Optional<String> outage = Optional.empty();
 
-  private Bridge(BlipMQ local, BridgeOptions options) {
+  /** The state of the files for TLS when the connection began; only the bridge's thread uses it. */
+  private List<?> tlsStamps = List.of();
+
+  private Bridge(BlipMQ local, BridgeOptions options, MqttOptions mqtt) {
     this.local = local;
     this.options = options;
+    this.state = new BridgeState(local, options);
+    this.warnings = new Warnings(options.name());
+    this.session =
+        options.remote() instanceof Remote.Mqtt remote
+            ? Optional.of(new MqttSession(remote, mqtt, options, state, warnings))
+            : Optional.empty();
     this.group =
         SubscribeOptions.group(options.group())
             .from(new StartPosition.Latest())
@@ -71,7 +100,12 @@ public final class Bridge implements AutoCloseable {
    * @throws BlipException if the local broker refuses the groups
    */
   public static Bridge start(BlipMQ local, BridgeOptions options) {
-    Bridge bridge = new Bridge(local, options);
+    return start(local, options, MqttOptions.defaults());
+  }
+
+  /** Like {@link #start(BlipMQ, BridgeOptions)}, with options that apply to an MQTT broker. */
+  public static Bridge start(BlipMQ local, BridgeOptions options, MqttOptions mqtt) {
+    Bridge bridge = new Bridge(local, options, mqtt);
     for (String pattern : options.out()) {
       // Whatever comes while the other broker is away waits for this group.
       local.subscribe(pattern, bridge.group.withPrefetch(0)).close();
@@ -91,13 +125,25 @@ public final class Bridge implements AutoCloseable {
         reason);
   }
 
+  /**
+   * Returns the problems that the bridge has even while it is connected: a text for people by a
+   * stable code, such as {@code session-lost} or {@code subscription-refused}.
+   */
+  public Map<String, String> warnings() {
+    return Collections.unmodifiableMap(warnings.current());
+  }
+
+  /** Returns how often an MQTT broker no longer had the bridge's session. */
+  public long sessionsLost() {
+    return session.map(mqtt -> mqtt.lost.get()).orElse(0L);
+  }
+
   private void run() {
-    Duration wait = FIRST_WAIT;
+    long waitMillis = FIRST_WAIT_MILLIS;
     try {
       while (!closed.isDone()) {
         long before = System.nanoTime();
-        String reason = connection();
-        connected = false;
+        String reason = Printable.of(connection());
         if (closed.isDone()) {
           return;
         }
@@ -105,61 +151,111 @@ public final class Bridge implements AutoCloseable {
           logInterrupted(reason);
         }
         failure = Optional.of(reason);
-        boolean good = System.nanoTime() - before > GOOD.toNanos();
-        wait = good ? FIRST_WAIT : wait;
-        rest(wait);
-        wait =
-            wait.multipliedBy(2).compareTo(LONGEST_WAIT) > 0 ? LONGEST_WAIT : wait.multipliedBy(2);
+        connected = false;
+        if (System.nanoTime() - before > GOOD.toNanos()
+            || session.filter(mqtt -> mqtt.reconnectsSoon).isPresent()) {
+          waitMillis = FIRST_WAIT_MILLIS;
+        }
+        Waits.atMost(Duration.ofMillis(waitMillis), closed);
+        waitMillis = Math.min(2 * waitMillis, LONGEST_WAIT_MILLIS);
       }
     } finally {
-      ended.complete(null);
+      connected = false;
+      stopped.complete(null);
     }
   }
 
-  private void rest(Duration time) {
-    try {
-      closed.get(time.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException e) {
-      // Long enough.
-    } catch (InterruptedException | ExecutionException e) {
-      throw new IllegalStateException("nobody interrupts this thread, or ends it so", e);
-    }
-  }
-
-  /** Forwards until something fails, and returns what, or until this is closed. */
+  /** Forwards until something fails, and returns the reason, or until this is closed. */
   private String connection() {
-    CompletableFuture<Throwable> failed = new CompletableFuture<>();
+    CompletableFuture<String> ended = new CompletableFuture<>();
+    current = ended;
+    if (closed.isDone()) {
+      return "";
+    }
+    tlsStamps = tlsStamps();
     List<Consumer> consumers = new ArrayList<>();
-    Forwarder in = new Forwarder(options.name(), new BlipSink(local), received, failed::complete);
     try {
-      switch (options.remote()) {
-        case Remote.Blip(var how) -> {
-          try (BlipMQ remote = BlipMQ.connect(watched(how))) {
-            options.in().forEach(pattern -> consumers.add(consume(remote, pattern, in, failed)));
-            forward(new BlipSink(remote), consumers, failed);
+      if (options.remote() instanceof Remote.Blip(var how)) {
+        try (BlipMQ remote = BlipMQ.connect(watched(how))) {
+          sendRetained(new BlipSink(remote, ended), ended);
+          for (String pattern : options.in()) {
+            consumers.add(consume(remote, pattern, inward(ended), ended));
           }
+          forward(() -> new BlipSink(remote, ended), consumers, ended);
         }
-        case Remote.Mqtt mqtt -> {
-          try (MqttConnection remote =
-              MqttConnection.open(
-                  mqtt,
-                  options.group(),
-                  options.in(),
-                  incoming -> take(incoming, in),
-                  failed::complete)) {
-            forward(remote, consumers, failed);
-          }
+      } else {
+        Forwarder in = inward(ended);
+        try (MqttConnection remote = session.orElseThrow().connect(one -> take(one, in), ended)) {
+          sendRetained(remote.sink(), ended);
+          Waits.atMost(SUBSCRIBE_TIMEOUT, CompletableFuture.anyOf(remote.subscribe(), ended));
+          forward(remote::sink, consumers, ended);
         }
       }
-      return failed.isDone() ? String.valueOf(failed.join().getMessage()) : "";
     } catch (IOException | BlipException e) {
-      return String.valueOf(e.getMessage());
+      ended.complete(String.valueOf(e.getMessage()));
     } catch (RuntimeException e) {
       // Whatever it is, it is seen, and the bridge goes on.
-      return e.toString();
+      ended.complete(e.toString());
     } finally {
       consumers.forEach(Consumer::close);
     }
+    return ended.join();
+  }
+
+  private Forwarder inward(CompletableFuture<String> ended) {
+    return new Forwarder(options.name(), new BlipSink(local, ended), received);
+  }
+
+  /**
+   * Sends the retained messages that are older than the bridge. It does so once, because a second
+   * time could replace newer values there, and before anything comes in, so that both sides end up
+   * with the local value.
+   */
+  private void sendRetained(Sink remote, CompletableFuture<String> ended) {
+    Forwarder out = new Forwarder(options.name(), remote, sent);
+    for (String pattern : options.out()) {
+      String note = "retained " + pattern;
+      for (String after = state.get(note); !after.equals(ALL_SENT); after = state.get(note)) {
+        List<Map.Entry<String, Message>> page = state.retained(pattern, after, RETAINED_PAGE);
+        var answers = page.stream().map(each -> sendRetained(out, each.getKey(), each.getValue()));
+        var all = CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new));
+        CompletableFuture.anyOf(all, ended).join();
+        if (ended.isDone()) {
+          return;
+        }
+        state.put(note, page.size() < RETAINED_PAGE ? ALL_SENT : page.getLast().getKey());
+        if (page.size() == RETAINED_PAGE) {
+          established();
+        }
+      }
+    }
+  }
+
+  private CompletableFuture<Void> sendRetained(Forwarder out, String topic, Message message) {
+    CompletableFuture<Void> answered = new CompletableFuture<>();
+    long ttl = message.ttlMillis();
+    if (ttl > 0 && message.createdMillis() + ttl <= System.currentTimeMillis()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    out.forward(
+        new Incoming(
+            topic,
+            message.toBuilder().qos(QoS.AT_LEAST_ONCE).build(),
+            topic,
+            () -> answered.complete(null),
+            reason -> {
+              dropped(topic, reason);
+              answered.complete(null);
+            }));
+    return answered;
+  }
+
+  /** Reports a refused message that has no group to become a dead letter of. */
+  private void dropped(String topic, String reason) {
+    warnings.raise(
+        "message-dropped",
+        "A message of " + topic + " was dropped: " + reason + ". Correct it at its source.",
+        Duration.ofHours(1));
   }
 
   private ConnectOptions watched(ConnectOptions how) {
@@ -184,20 +280,41 @@ public final class Bridge implements AutoCloseable {
     LOG.info("event=bridge_connected bridge={}", options.name());
   }
 
-  private void forward(Sink remote, List<Consumer> consumers, CompletableFuture<Throwable> failed) {
-    Forwarder out = new Forwarder(options.name(), remote, sent, failed::complete);
-    options.out().forEach(pattern -> consumers.add(consume(local, pattern, out, failed)));
-    connected = true;
+  private void forward(
+      Supplier<Sink> remote, List<Consumer> consumers, CompletableFuture<String> ended) {
+    if (!ended.isDone()) {
+      for (String pattern : options.out()) {
+        Forwarder out = new Forwarder(options.name(), remote.get(), sent);
+        consumers.add(consume(local, pattern, out, ended));
+      }
+      established();
+      // The client of another BlipMQ reconnects by itself, with the files that it read at first.
+      while (!ended.isDone()) {
+        Waits.atMost(Duration.ofSeconds(1), ended);
+        if (outage.isPresent() && !tlsStamps.equals(tlsStamps())) {
+          ended.complete("the files for TLS have changed");
+        }
+      }
+    }
+  }
+
+  private List<?> tlsStamps() {
+    return options.remote() instanceof Remote.Blip(var how)
+        ? Renewing.stamps(PemTls.files(how.tls().orElseGet(TlsOptions::defaults)))
+        : List.of();
+  }
+
+  private void established() {
     if (failure.isPresent()) {
       logConnected();
     }
     failure = Optional.empty();
-    CompletableFuture.anyOf(failed, closed).join();
+    connected = true;
   }
 
   private Consumer consume(
-      BlipMQ from, String pattern, Forwarder forwarder, CompletableFuture<Throwable> failed) {
-    Consumer consumer = ConnectorGroups.join(from, pattern, group);
+      BlipMQ from, String pattern, Forwarder forwarder, CompletableFuture<String> ended) {
+    Consumer consumer = ConnectorGroups.join(from, pattern, group, GroupSettings.unchanged());
     Thread.ofVirtual()
         .name("blipmq-bridge-" + options.name())
         .start(() -> {
@@ -207,12 +324,13 @@ public final class Bridge implements AutoCloseable {
                   new Incoming(
                       delivery.topic(),
                       delivery.message(),
+                      List.of(delivery.topic(), delivery.partition(), delivery.offset()),
                       () -> consumer.ack(delivery),
                       reason -> consumer.reject(delivery, reason)));
             }
-            failed.complete(new BlipException.Closed("the group of " + pattern + " has ended"));
+            ended.complete("the group of " + pattern + " has ended");
           } catch (BlipException e) {
-            failed.complete(e);
+            ended.complete(String.valueOf(e.getMessage()));
           }
         });
     return consumer;
@@ -221,7 +339,16 @@ public final class Bridge implements AutoCloseable {
   /** The session may still have subscriptions of an earlier configuration. */
   private void take(Incoming incoming, Forwarder in) {
     if (options.in().stream().anyMatch(each -> TopicName.matches(each, incoming.topic()))) {
-      in.forward(incoming);
+      in.forward(
+          new Incoming(
+              incoming.topic(),
+              incoming.message(),
+              incoming.id(),
+              incoming.settled(),
+              reason -> {
+                dropped(incoming.topic(), reason);
+                incoming.refused().accept(reason);
+              }));
     } else {
       incoming.settled().run();
     }
@@ -234,8 +361,9 @@ public final class Bridge implements AutoCloseable {
   @Override
   public void close() {
     closed.complete(null);
+    current.complete("");
     if (connected) {
-      ended.join();
+      stopped.join();
     }
   }
 }

@@ -1,12 +1,19 @@
 package io.blipmq.connectors.bridge;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.BrokerTables;
 import java.util.function.Consumer;
 
 /**
  * A message on its way through a bridge.
  *
- * @param settled tells the broker that it comes from that the other one has it
- * @param refused tells it that the other one can't take it, and why
+ * @param id equal for each delivery of the same message to an MQTT broker
+ * @param settled tells the source that the destination has the message
+ * @param refused tells the source that the destination can't take it, and why
  */
-record Incoming(String topic, Message message, Runnable settled, Consumer<String> refused) {}
+record Incoming(
+    String topic, Message message, Object id, Runnable settled, Consumer<String> refused) {
+  boolean isRetained() {
+    return message.headers().getOrNull(BrokerTables.WAS_RETAINED) != null;
+  }
+}

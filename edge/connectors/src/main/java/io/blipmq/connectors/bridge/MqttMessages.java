@@ -5,6 +5,7 @@ import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Requester;
+import io.blipmq.api.internal.BrokerTables;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -15,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 final class MqttMessages {
   private static final String CONTENT_TYPE = "content-type";
   private static final String KEY = "blip-key";
-  private static final String RETAIN = "mqtt-retain";
 
   /** Headers of the broker's own MQTT side, which other brokers don't need. */
   private static final String OWN = "mqtt-";
@@ -27,9 +27,9 @@ final class MqttMessages {
 
   /**
    * Of user properties; the properties with a header of their own need three more, and the bridge
-   * one.
+   * three.
    */
-  private static final int MOST_HEADERS = Headers.MAX_COUNT - 4;
+  private static final int MOST_HEADERS = Headers.MAX_COUNT - 6;
 
   private MqttMessages() {}
 
@@ -37,20 +37,21 @@ final class MqttMessages {
    * The packet of a message.
    *
    * @param packetId for QoS 1; 0 for QoS 0
-   * @param mayRetain whether the broker retains messages; it ends the connection if not
+   * @param v5 false for version 3.1.1, which has no properties
    * @throws BlipException.TooLarge if a header is longer than MQTT allows
    * @throws BlipException.InvalidRequest if a text has characters that MQTT does not allow
    */
-  static byte[] publish(String topic, Message message, int packetId, boolean mayRetain) {
+  static byte[] publish(String topic, Message message, int packetId, boolean retained, boolean v5) {
     ByteArrayOutputStream body = new ByteArrayOutputStream(topic.length() + message.size() + 64);
-    MqttProperties.write(body, checked(topic).getBytes(StandardCharsets.UTF_8));
+    MqttProperties.write(body, checked(topic));
     if (packetId > 0) {
       body.write(packetId >>> 8);
       body.write(packetId);
     }
-    properties(message).writeTo(body);
+    if (v5) {
+      properties(message).writeTo(body);
+    }
     message.readPayload(body::write);
-    boolean retained = mayRetain && message.headers().getOrNull(RETAIN) != null;
     return packet(PUBLISH | (packetId > 0 ? AT_LEAST_ONCE : 0) | (retained ? RETAINED : 0), body);
   }
 
@@ -124,7 +125,7 @@ final class MqttMessages {
    * The message of a packet. Of user properties with the same name the first one counts; those that
    * are too many for a message are left out.
    */
-  static Message message(MqttProperties properties, byte[] payload, int qos) {
+  static Message message(MqttProperties properties, byte[] payload, int qos, boolean retained) {
     Message.Builder message =
         Message.builder(payload).qos(qos == 0 ? QoS.AT_MOST_ONCE : QoS.AT_LEAST_ONCE);
     long seconds = properties.number(MqttProperties.MESSAGE_EXPIRY, 0);
@@ -144,6 +145,7 @@ final class MqttMessages {
     headers = with(headers, CONTENT_TYPE, properties.text(MqttProperties.CONTENT_TYPE));
     headers =
         with(headers, Requester.RESPONSE_TOPIC, properties.text(MqttProperties.RESPONSE_TOPIC));
+    headers = with(headers, BrokerTables.WAS_RETAINED, retained ? "1" : null);
     byte[] correlation = properties.binary(MqttProperties.CORRELATION_DATA);
     if (correlation != null) {
       String text = Base64.getEncoder().encodeToString(correlation);

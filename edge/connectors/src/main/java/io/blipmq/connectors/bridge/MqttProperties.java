@@ -1,5 +1,6 @@
 package io.blipmq.connectors.bridge;
 
+import io.blipmq.api.internal.Printable;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
@@ -85,6 +86,13 @@ final class MqttProperties {
     return values.get(id) instanceof byte[] value ? value : null;
   }
 
+  /** Returns a reason code and the broker's words for it, to be appended to a sentence. */
+  String describe(int reason) {
+    String words = text(REASON);
+    return ", reason 0x%02X%s"
+        .formatted(reason, words == null ? "" : " (" + Printable.of(words) + ")");
+  }
+
   List<String> user() {
     return user;
   }
@@ -153,6 +161,10 @@ final class MqttProperties {
       rest >>>= 7;
     }
     out.write(rest);
+  }
+
+  static void write(ByteArrayOutputStream out, String text) {
+    write(out, text.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Bytes with their length before them. */

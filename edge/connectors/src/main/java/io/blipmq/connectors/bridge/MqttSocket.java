@@ -1,18 +1,23 @@
 package io.blipmq.connectors.bridge;
 
 import io.blipmq.connectors.tls.PemTls;
+import io.blipmq.connectors.tls.Sockets;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.InetSocketAddress;
+import java.net.InetAddress;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Packets to and from an MQTT broker. One thread reads; any thread gives packets to write, without
@@ -23,7 +28,7 @@ final class MqttSocket implements AutoCloseable {
   /** What the broker is told; it hears from this side three times as often. */
   static final int KEEP_ALIVE_SECONDS = 30;
 
-  private static final int CONNECT_MILLIS = 10_000;
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
   /** The longest packet that this side takes, but for its first bytes. */
   static final int MOST_BODY_BYTES = 64 << 20;
@@ -36,7 +41,11 @@ final class MqttSocket implements AutoCloseable {
   /** No packet: the writer has nothing more to do. */
   private static final Outgoing END = new Outgoing(ByteBuffer.allocate(0), () -> {});
 
+  /** The one below TLS, which can be closed while a writer waits. */
   private final Socket socket;
+
+  private final boolean webSocket;
+  private final AtomicBoolean pongWaits = new AtomicBoolean();
   private final DataInputStream in;
   private final BlockingQueue<Outgoing> packets = new LinkedBlockingQueue<>();
   private volatile long keepAliveSeconds = KEEP_ALIVE_SECONDS;
@@ -54,36 +63,50 @@ final class MqttSocket implements AutoCloseable {
     }
   }
 
-  private MqttSocket(Socket socket) throws IOException {
+  private MqttSocket(Socket socket, DataInputStream bytes, boolean webSocket) {
     this.socket = socket;
-    this.in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+    this.webSocket = webSocket;
+    this.in = webSocket ? new DataInputStream(new WebSocketStream(bytes, this::pong)) : bytes;
   }
 
-  static MqttSocket connect(Remote.Mqtt remote) throws IOException {
-    Socket socket = new Socket();
+  /** Reads the files for TLS each time, so that renewed ones apply to the next connection. */
+  static MqttSocket connect(Remote.Mqtt remote, MqttOptions options) throws IOException {
+    Socket plain = Sockets.connect(List.of(addresses(remote)), remote.port(), CONNECT_TIMEOUT);
     try {
-      socket.connect(new InetSocketAddress(remote.host(), remote.port()), CONNECT_MILLIS);
-      socket.setSoTimeout(CONNECT_MILLIS);
-      socket.setTcpNoDelay(true);
+      plain.setSoTimeout((int) CONNECT_TIMEOUT.toMillis());
+      Socket socket = plain;
       if (remote.tls().isPresent()) {
-        socket = PemTls.handshake(PemTls.sockets(remote.tls().get()), socket, remote.host());
+        String[] protocols = options.alpn().stream().toArray(String[]::new);
+        socket =
+            PemTls.handshake(PemTls.sockets(remote.tls().get()), plain, remote.host(), protocols);
       }
-      MqttSocket open = new MqttSocket(socket);
+      var in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
       OutputStream out = new BufferedOutputStream(socket.getOutputStream());
+      if (options.webSocketPath().isPresent()) {
+        WebSocketStream.handshake(in, out, authority(remote), options.webSocketPath().get());
+      }
+      MqttSocket open = new MqttSocket(plain, in, options.webSocketPath().isPresent());
       Thread.ofVirtual().name("blipmq-bridge-writer").start(() -> open.write(out));
       return open;
-    } catch (IOException e) {
-      socket.close();
+    } catch (IOException | RuntimeException e) {
+      plain.close();
       throw e;
     }
   }
 
-  /** Pings more often if the broker asks for it [MQTT-3.2.2-21]; 0 if it does not. */
-  void keepAlive(long seconds) {
-    if (seconds > 0 && seconds < KEEP_ALIVE_SECONDS) {
-      keepAliveSeconds = seconds;
-      send(PING);
+  private static InetAddress[] addresses(Remote.Mqtt remote) throws IOException {
+    try {
+      return InetAddress.getAllByName(remote.host());
+    } catch (UnknownHostException e) {
+      throw new IOException("unknown host " + remote.host(), e);
     }
+  }
+
+  private static String authority(Remote.Mqtt remote) {
+    String host = remote.host().contains(":") ? "[" + remote.host() + "]" : remote.host();
+    return remote.port() == (remote.tls().isPresent() ? 443 : 80)
+        ? host
+        : host + ":" + remote.port();
   }
 
   void send(byte[] packet) {
@@ -92,17 +115,29 @@ final class MqttSocket implements AutoCloseable {
 
   /** Writes a packet, and then runs that, unless the connection ends before. */
   void send(byte[] packet, Runnable written) {
-    packets.add(new Outgoing(ByteBuffer.wrap(packet), written));
+    packets.add(new Outgoing(ByteBuffer.wrap(framed(packet)), written));
+  }
+
+  private byte[] framed(byte[] packet) {
+    return webSocket ? WebSocketStream.frame(WebSocketStream.BINARY, packet) : packet;
+  }
+
+  /** At most one answer waits, however many pings come. */
+  private void pong(byte[] ping) {
+    if (pongWaits.compareAndSet(false, true)) {
+      ByteBuffer frame = ByteBuffer.wrap(WebSocketStream.frame(WebSocketStream.PONG, ping));
+      packets.add(new Outgoing(frame, () -> pongWaits.set(false)));
+    }
   }
 
   private void write(OutputStream out) {
     long pinged = System.nanoTime();
-    try (socket) {
+    try {
       while (true) {
         long pause = TimeUnit.SECONDS.toNanos(keepAliveSeconds) / 3;
         Outgoing next = packets.poll(pause, TimeUnit.NANOSECONDS);
         if (next != null && !next.packet().hasRemaining()) {
-          out.flush();
+          out.close();
           return;
         }
         if (next != null) {
@@ -111,7 +146,7 @@ final class MqttSocket implements AutoCloseable {
         }
         // Also among other packets: those that need no answer get none.
         if (System.nanoTime() - pinged >= pause) {
-          out.write(PING);
+          out.write(framed(PING));
           pinged = System.nanoTime();
         }
         if (packets.isEmpty()) {
@@ -119,7 +154,8 @@ final class MqttSocket implements AutoCloseable {
         }
       }
     } catch (IOException | InterruptedException e) {
-      // The socket is closed now, which the reader finds out.
+      // The reader may still find the broker's reason among what has come.
+      close();
     }
   }
 
@@ -142,9 +178,17 @@ final class MqttSocket implements AutoCloseable {
     return new Packet(first, ByteBuffer.wrap(body));
   }
 
-  /** From now on a broker that is silent for so long is gone. */
-  void established() throws IOException {
+  /**
+   * From now on a broker that is silent for the keep-alive time is gone.
+   *
+   * @param seconds the keep-alive time that the broker asks for [MQTT-3.2.2-21]; 0 if it does not
+   */
+  void established(long seconds) throws IOException {
     socket.setSoTimeout(KEEP_ALIVE_SECONDS * 1_000);
+    if (seconds > 0 && seconds < KEEP_ALIVE_SECONDS) {
+      keepAliveSeconds = seconds;
+      send(PING);
+    }
   }
 
   /** Writes what it has been given, unless that takes long, and closes the connection. */
@@ -157,10 +201,6 @@ final class MqttSocket implements AutoCloseable {
   /** Closes the connection at once. */
   void abort() {
     packets.add(END);
-    try {
-      socket.close();
-    } catch (IOException e) {
-      // It is gone, which is what was wanted.
-    }
+    Sockets.abort(socket);
   }
 }

@@ -16,7 +16,8 @@ public sealed interface Remote {
   }
 
   /**
-   * Any broker that speaks MQTT 5. Its text shows no password.
+   * Any broker that speaks MQTT; see {@link MqttOptions} for versions and WebSocket. Its text shows
+   * no password.
    *
    * @param port usually 1883, with TLS 8883
    * @param tls how the connection is encrypted; empty where it is not

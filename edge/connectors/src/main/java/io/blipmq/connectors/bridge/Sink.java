@@ -1,14 +1,11 @@
 package io.blipmq.connectors.bridge;
 
-import io.blipmq.api.Message;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-
-/** Where messages go. Does not block; any thread. */
+/** The destination of messages. Any thread. */
 interface Sink {
   /**
-   * Publishes messages of one topic and key, in order. The future completes when all of them are
-   * confirmed, or fails with a {@code BlipException}; some may be stored then.
+   * Publishes a message behind the earlier ones of its topic and key, and then settles or refuses
+   * it. If the connection ends first it does neither, and the source delivers the message again.
+   * Does not block.
    */
-  CompletableFuture<?> send(String topic, List<Message> run);
+  void send(Incoming incoming);
 }

@@ -15,33 +15,52 @@ import java.time.Duration;
  * for as long as it holds them, and a cut link or a power failure is not blamed on them. Stateless.
  */
 public final class ConnectorGroups {
+  /** How long a connector may hold a message. */
+  public static final Duration FOREVER = Duration.ofDays(36_500);
+
   private static final Logger LOG = Logger.of(ConnectorGroups.class);
-  private static final Duration FOREVER = Duration.ofDays(36_500);
 
   private ConnectorGroups() {}
 
   /**
    * Returns a consumer of the group that the options name.
    *
+   * @param defaults the settings of a new group, where the options have none; its longest backoff
+   *     also goes to an existing group without one
    * @throws BlipException as {@link BlipMQ#subscribe} does
    */
-  public static Consumer join(BlipMQ broker, String pattern, SubscribeOptions options) {
+  public static Consumer join(
+      BlipMQ broker, String pattern, SubscribeOptions options, GroupSettings defaults) {
+    String group = options.group().orElseThrow();
+    GroupSettings changes = changes(broker, pattern, options, defaults);
     Consumer consumer = broker.subscribe(pattern, options);
     if (consumer instanceof WorkTracker<?> tracker) {
       tracker.extendUpTo(FOREVER);
     }
-    options.group().ifPresent(group -> ignoreLostWorkers(broker, pattern, group));
+    try {
+      if (!changes.equals(GroupSettings.unchanged())) {
+        broker.topics().alterGroup(pattern, group, changes);
+      }
+    } catch (BlipException | UnsupportedOperationException e) {
+      // An older broker has no settings. Any other failure is tried again with the next consumer.
+      LOG.debug("event=group_not_altered group={} reason={}", group, e.getMessage());
+    }
     return consumer;
   }
 
-  private static void ignoreLostWorkers(BlipMQ broker, String pattern, String group) {
+  private static GroupSettings changes(
+      BlipMQ broker, String pattern, SubscribeOptions options, GroupSettings defaults) {
+    GroupSettings changes = GroupSettings.unchanged();
     try {
-      if (broker.topics().groupSettings(pattern, group).maxLostWorkers().orElse(0) != 0) {
-        broker.topics().alterGroup(pattern, group, GroupSettings.unchanged().withMaxLostWorkers(0));
+      GroupSettings now = broker.topics().groupSettings(pattern, options.group().orElseThrow());
+      if (now.retryBackoffMax().isEmpty() && defaults.retryBackoffMax().isPresent()) {
+        changes = changes.withRetryBackoffMax(defaults.retryBackoffMax().get());
       }
+      return now.maxLostWorkers().orElse(0) == 0 ? changes : changes.withMaxLostWorkers(0);
+    } catch (BlipException.SubscriptionNotFound | BlipException.TopicNotFound e) {
+      return defaults.with(GroupSettings.of(options)).withMaxLostWorkers(0);
     } catch (BlipException | UnsupportedOperationException e) {
-      // An older broker counts none. Any other failure is tried again with the next consumer.
-      LOG.debug("event=group_not_altered group={} reason={}", group, e.getMessage());
+      return changes.withMaxLostWorkers(0);
     }
   }
 }

@@ -1,4 +1,4 @@
-/** How bridges and webhooks join their groups. The module does not export it. */
+/** How bridges and webhooks join their groups, and wait. The module does not export it. */
 @NullMarked
 package io.blipmq.connectors.group;
 

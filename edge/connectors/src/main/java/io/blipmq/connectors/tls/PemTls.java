@@ -2,11 +2,18 @@ package io.blipmq.connectors.tls;
 
 import io.blipmq.api.TlsOptions;
 import io.blipmq.api.internal.PemFiles;
+import io.blipmq.api.internal.Renewing;
+import io.blipmq.api.spi.Logger;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -19,19 +26,36 @@ import org.jspecify.annotations.Nullable;
 
 /** TLS with certificates and keys from PEM files. Stateless. */
 public final class PemTls {
+  private static final Logger LOG = Logger.of(PemTls.class);
   private static final char[] NO_PASSWORD = {};
 
   private PemTls() {}
 
   /** Encrypts a connection, and checks that the server's certificate is for that host. */
-  public static Socket handshake(SSLSocketFactory sockets, Socket socket, String host)
-      throws IOException {
+  public static Socket handshake(
+      SSLSocketFactory sockets, Socket socket, String host, String... alpn) throws IOException {
     SSLSocket encrypted = (SSLSocket) sockets.createSocket(socket, host, socket.getPort(), true);
     SSLParameters parameters = encrypted.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    parameters.setApplicationProtocols(alpn);
     encrypted.setSSLParameters(parameters);
     encrypted.startHandshake();
     return encrypted;
+  }
+
+  /** Like {@link #sockets}, but reads the files again whenever they have changed. */
+  public static Supplier<SSLSocketFactory> renewing(TlsOptions options) throws IOException {
+    return Renewing.load(
+        files(options),
+        () -> sockets(options),
+        e -> LOG.warn("event=connector_tls_not_renewed reason={}", e.getMessage()));
+  }
+
+  /** Returns the files that the options name. */
+  public static List<Path> files(TlsOptions options) {
+    return Stream.of(options.trust(), options.certificate(), options.key())
+        .flatMap(Optional::stream)
+        .toList();
   }
 
   /** Reads the files of those options. Without any, Java's own settings apply. */

@@ -1,4 +1,6 @@
-/** The client side of TLS, shared by bridges and webhooks. The module does not export it. */
+/**
+ * The client side of TCP and TLS, shared by bridges and webhooks. The module does not export it.
+ */
 @NullMarked
 package io.blipmq.connectors.tls;
 

@@ -19,10 +19,16 @@ record Answer(int status, Optional<Duration> retryAfter) {
   private static final Duration LONGEST = Duration.ofDays(1);
 
   private static final int TOO_MANY_REQUESTS = 429;
+  private static final int GONE = 410;
+  private static final int BAD_GATEWAY = 502;
   private static final int UNAVAILABLE = 503;
+  private static final int GATEWAY_TIMEOUT = 504;
+
+  /** Pauses double from a second to about a minute. */
+  private static final int MAX_DOUBLINGS = 6;
 
   static Answer of(int status, @Nullable String retryAfter, Instant now) {
-    boolean waits = status == TOO_MANY_REQUESTS || status == UNAVAILABLE;
+    boolean waits = isOverloaded(status) || status == UNAVAILABLE;
     return new Answer(
         status, waits && retryAfter != null ? duration(retryAfter.strip(), now) : Optional.empty());
   }
@@ -45,6 +51,28 @@ record Answer(int status, Optional<Duration> retryAfter) {
       return Optional.empty();
     }
     return Optional.of(wait.compareTo(LONGEST) > 0 ? LONGEST : wait);
+  }
+
+  private static boolean isOverloaded(int status) {
+    return status == TOO_MANY_REQUESTS || status == BAD_GATEWAY || status == GATEWAY_TIMEOUT;
+  }
+
+  /** Returns how long the whole webhook pauses, after so many pauses without a success. */
+  Optional<Duration> pause(int earlier) {
+    return retryAfter.isEmpty() && isOverloaded(status)
+        ? Optional.of(Duration.ofSeconds(1L << Math.min(earlier, MAX_DOUBLINGS)))
+        : retryAfter;
+  }
+
+  /** Returns whether the server wants no more messages at all. */
+  boolean isGone() {
+    return status == GONE;
+  }
+
+  /** Returns whether an answer that is no success counts against its message. */
+  boolean isFailedAttempt() {
+    boolean busy = retryAfter.isPresent() && (status == TOO_MANY_REQUESTS || status == UNAVAILABLE);
+    return !busy && !isGone();
   }
 
   boolean isSuccess() {

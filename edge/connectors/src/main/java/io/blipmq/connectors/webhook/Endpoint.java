@@ -14,7 +14,8 @@ import java.util.Map;
  * @param url {@code https://…} or {@code http://…}
  * @param keys each message has a signature of each: two while the receiver changes from one to the
  *     other; none sends without a signature
- * @param headers sent with each request, for example {@code authorization}
+ * @param headers sent with each request, for example {@code authorization}; they replace the
+ *     webhook's own {@code user-agent} and the message's {@code content-type}
  * @param concurrency the most requests at a time, from 1
  * @param timeout how long a request may take in all
  * @param allowPrivate whether the host may have a private, loopback or link-local address
@@ -31,22 +32,22 @@ public record Endpoint(
 
   /** Those that the webhook sets itself. */
   private static final List<String> OWN =
-      List.of(
-          "host", "content-length", "content-type", "transfer-encoding", "connection", "expect");
+      List.of("host", "content-length", "transfer-encoding", "connection", "expect");
 
   public Endpoint {
     keys = List.copyOf(keys);
     headers = Map.copyOf(headers);
     String scheme = String.valueOf(url.getScheme()).toLowerCase(Locale.ROOT);
-    if (!List.of("https", "http").contains(scheme) || url.getHost() == null) {
+    if (!List.of("https", "http").contains(scheme) || url.getRawAuthority() == null) {
       throw new BlipException.InvalidRequest(
           "a webhook's URL is https://host/path, or http://host/path where nobody listens in");
     }
-    if (url.getRawUserInfo() != null || url.getRawFragment() != null) {
+    if (url.getRawAuthority().contains("@") || url.getRawFragment() != null) {
       throw new BlipException.InvalidRequest(
           "a webhook's URL has no user and no fragment; put credentials into the header"
               + " authorization");
     }
+    var ignored = Authority.of(url);
     if (scheme.equals("http") && !tls.equals(TlsOptions.defaults())) {
       throw new BlipException.InvalidRequest("a webhook with files for TLS needs an https:// URL");
     }
@@ -102,12 +103,12 @@ public record Endpoint(
   }
 
   int port() {
-    return url.getPort() >= 0 ? url.getPort() : isEncrypted() ? 443 : 80;
+    return Authority.of(url).port().orElse(isEncrypted() ? 443 : 80);
   }
 
   /** Without the brackets of an IPv6 address. */
   String host() {
-    String host = url.getHost();
+    String host = Authority.of(url).host();
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
   }
 

@@ -1,11 +1,11 @@
 package io.blipmq.connectors.webhook;
 
 import io.blipmq.connectors.tls.PemTls;
+import io.blipmq.connectors.tls.Sockets;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -32,9 +33,9 @@ final class HttpExchange {
   private static final int BODY_MILLIS = 1_000;
 
   private final Endpoint endpoint;
-  private final SSLSocketFactory tls;
+  private final Supplier<SSLSocketFactory> tls;
 
-  HttpExchange(Endpoint endpoint, SSLSocketFactory tls) {
+  HttpExchange(Endpoint endpoint, Supplier<SSLSocketFactory> tls) {
     this.endpoint = endpoint;
     this.tls = tls;
   }
@@ -46,18 +47,17 @@ final class HttpExchange {
    */
   Answer send(byte[] request) throws IOException {
     Duration timeout = endpoint.timeout();
-    List<InetSocketAddress> addresses = allowed(InetAddress.getAllByName(endpoint.host()));
+    List<InetAddress> addresses = allowed(InetAddress.getAllByName(endpoint.host()));
     long deadlineNanos = System.nanoTime() + TimeUnit.NANOSECONDS.convert(timeout);
     CompletableFuture<Void> timer = new CompletableFuture<>();
-    try (Socket socket = connect(addresses, deadlineNanos)) {
+    try (Socket socket = Sockets.connect(addresses, endpoint.port(), timeout)) {
       // Below TLS: that would wait for a writer that waits for the server.
       var ignored =
           timer
               .completeOnTimeout(null, deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
-              .thenRun(() -> abort(socket));
-      socket.setTcpNoDelay(true);
+              .thenRun(() -> Sockets.abort(socket));
       try (Socket spoken =
-          endpoint.isEncrypted() ? PemTls.handshake(tls, socket, endpoint.host()) : socket) {
+          endpoint.isEncrypted() ? PemTls.handshake(tls.get(), socket, endpoint.host()) : socket) {
         spoken.getOutputStream().write(request);
         spoken.getOutputStream().flush();
         return answer(spoken);
@@ -72,36 +72,10 @@ final class HttpExchange {
     }
   }
 
-  private static void abort(Socket socket) {
-    try {
-      socket.close();
-    } catch (IOException e) {
-      // It is gone, which is what was wanted.
-    }
-  }
-
-  /** Tries the addresses in turn, each for its share of the time that is left. */
-  static Socket connect(List<InetSocketAddress> addresses, long deadlineNanos) throws IOException {
-    for (int i = 0; ; i++) {
-      long millis = (deadlineNanos - System.nanoTime()) / 1_000_000 / (addresses.size() - i);
-      Socket socket = new Socket();
-      try {
-        socket.connect(addresses.get(i), Math.clamp(millis, 1, Integer.MAX_VALUE));
-        return socket;
-      } catch (IOException e) {
-        abort(socket);
-        if (i == addresses.size() - 1) {
-          throw e;
-        }
-      }
-    }
-  }
-
-  private List<InetSocketAddress> allowed(InetAddress[] addresses) throws IOException {
-    List<InetSocketAddress> allowed =
+  private List<InetAddress> allowed(InetAddress[] addresses) throws IOException {
+    List<InetAddress> allowed =
         Arrays.stream(addresses)
             .filter(address -> endpoint.allowPrivate() || PublicAddresses.contains(address))
-            .map(address -> new InetSocketAddress(address, endpoint.port()))
             .toList();
     if (!allowed.isEmpty()) {
       return allowed;

@@ -4,39 +4,44 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.ListenOptions;
+import io.blipmq.api.Listening;
 import io.blipmq.api.QoS;
-import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.LeftUnsettledException;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
+import io.blipmq.connectors.group.Waits;
 import io.blipmq.connectors.tls.PemTls;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
-import javax.net.ssl.SSLSocketFactory;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Sends each message of a group to an HTTP server, until it is closed. Any thread.
  *
- * <p>A message is acknowledged when the server answers with a status from 200 to 299. Whatever else
- * happens is a failed attempt: the group's backoff, retries and dead letters apply, and the
- * messages of one key stay in order. Only if the server answers 429 or 503 with {@code Retry-After}
- * no attempt is counted, and it gets nothing until then. Messages at QoS 0 are sent once. The
- * endpoint's timeout limits a request; the ack deadline is extended while a message is here.
+ * <p>A status from 200 to 299 acknowledges the message. Anything else is a failed attempt: the
+ * group's backoff, retries and dead letters apply, and the messages of one key stay in order. After
+ * 429, 502 or 504 the whole webhook pauses. No attempt is counted for 429 or 503 with {@code
+ * Retry-After}, nor for 410, which stops the webhook. Messages at QoS 0 are sent once.
  */
 public final class Webhook implements AutoCloseable {
   private static final Logger LOG = Logger.of(Webhook.class);
+  private static final Executor THREADS =
+      task -> Thread.ofVirtual().name("blipmq-webhook").start(task);
+
+  /** About three days in all. */
+  private static final int RETRIES = 20;
+
+  private static final Duration FIRST_BACKOFF = Duration.ofSeconds(1);
+  private static final Duration LONGEST_BACKOFF = Duration.ofHours(12);
 
   /** How long it waits before it joins its group again, if it could not, or was thrown out. */
   private static final Duration REJOIN = Duration.ofSeconds(1);
@@ -46,32 +51,47 @@ public final class Webhook implements AutoCloseable {
   private final SubscribeOptions group;
   private final Endpoint endpoint;
   private final HttpExchange server;
-  private final ThreadFactory threads = Thread.ofVirtual().name("blipmq-webhook-", 0).factory();
   private final LongAdder delivered = new LongAdder();
   private final LongAdder failed = new LongAdder();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-  private volatile Optional<String> failure = Optional.empty();
+  /** Pauses since the last success. */
+  private final AtomicInteger pauses = new AtomicInteger();
 
-  /** When the server wants the next request, see {@link Answer}. */
+  private volatile Optional<String> failure = Optional.empty();
   private volatile Optional<Instant> pausedUntil = Optional.empty();
+  private volatile Optional<String> gone = Optional.empty();
+
+  /** A failed attempt; its text becomes the detail of a dead letter. */
+  private static final class FailedAttempt extends IOException {
+    private static final long serialVersionUID = 1;
+
+    FailedAttempt(String reason) {
+      super(reason);
+    }
+
+    @Override
+    @SuppressWarnings("OverrideThrowableToString") // readers of dead letters need no class name
+    public String toString() {
+      return String.valueOf(getMessage());
+    }
+  }
 
   private Webhook(
-      BlipMQ broker,
-      String topic,
-      SubscribeOptions group,
-      Endpoint endpoint,
-      SSLSocketFactory tls) {
+      BlipMQ broker, String topic, SubscribeOptions group, Endpoint endpoint, HttpExchange server) {
     this.broker = broker;
     this.topic = topic;
     this.group = group;
     this.endpoint = endpoint;
-    this.server = new HttpExchange(endpoint, tls);
+    this.server = server;
   }
 
   /**
    * Joins the group and sends what it has.
+   *
+   * <p>A new group retries 20 times and first after a second, unless the options say otherwise. A
+   * group without a {@linkplain GroupSettings#retryBackoffMax longest backoff} gets 12 hours.
    *
    * @param topicOrPattern what to send, see {@link BlipMQ#subscribe}
    * @param group with a name; its filter, retries and backoff are those of the webhook
@@ -84,28 +104,38 @@ public final class Webhook implements AutoCloseable {
       throw new BlipException.InvalidRequest("a webhook needs a group, to go on where it was");
     }
     int requests = endpoint.concurrency();
-    SubscribeOptions options = group.withPrefetch(requests);
+    SubscribeOptions options =
+        group.withPrefetch(requests).withMaxProcessingTime(ConnectorGroups.FOREVER);
     if (group.ackDeadline().isZero()) {
       // For an older broker, which does not extend it: all may have one key, and wait in turn.
       options = options.withAckDeadline(endpoint.timeout().multipliedBy(requests + 1L));
     }
-    Webhook webhook = new Webhook(broker, topicOrPattern, options, endpoint, tls(endpoint));
-    Consumer first = ConnectorGroups.join(broker, topicOrPattern, options);
-    webhook.threads.newThread(() -> webhook.run(first)).start();
-    return webhook;
-  }
-
-  private static SSLSocketFactory tls(Endpoint endpoint) {
+    HttpExchange server;
     try {
-      return PemTls.sockets(endpoint.tls());
+      server = new HttpExchange(endpoint, PemTls.renewing(endpoint.tls()));
     } catch (IOException e) {
       throw new BlipException.InvalidRequest(String.valueOf(e.getMessage()));
     }
+    Webhook webhook = new Webhook(broker, topicOrPattern, options, endpoint, server);
+    Consumer first = webhook.joinGroup();
+    THREADS.execute(() -> webhook.run(first));
+    return webhook;
+  }
+
+  private Consumer joinGroup() {
+    return ConnectorGroups.join(
+        broker,
+        topic,
+        group,
+        GroupSettings.unchanged()
+            .withMaxRetries(RETRIES)
+            .withRetryBackoff(FIRST_BACKOFF)
+            .withRetryBackoffMax(LONGEST_BACKOFF));
   }
 
   /** How it is doing. */
   public WebhookStats stats() {
-    return new WebhookStats(delivered.sum(), failed.sum(), failure, pausedUntil);
+    return new WebhookStats(delivered.sum(), failed.sum(), gone.or(() -> failure), pausedUntil);
   }
 
   private void run(Consumer first) {
@@ -113,18 +143,24 @@ public final class Webhook implements AutoCloseable {
       Optional<Consumer> consumer = Optional.of(first);
       while (!closed.isDone()) {
         consumer.ifPresent(this::send);
-        rest(pausedUntil.map(until -> Duration.between(Instant.now(), until)).orElse(REJOIN));
+        if (gone.isPresent()) {
+          LOG.warn("event=webhook_gone topic={} endpoint={}", topic, endpoint);
+          return;
+        }
+        Waits.atMost(
+            pausedUntil.map(until -> Duration.between(Instant.now(), until)).orElse(REJOIN),
+            closed);
         pausedUntil = Optional.empty();
-        consumer = closed.isDone() ? Optional.empty() : join();
+        consumer = closed.isDone() ? Optional.empty() : rejoin();
       }
     } finally {
       ended.complete(null);
     }
   }
 
-  private Optional<Consumer> join() {
+  private Optional<Consumer> rejoin() {
     try {
-      return Optional.of(ConnectorGroups.join(broker, topic, group));
+      return Optional.of(joinGroup());
     } catch (BlipException.ShuttingDown | BlipException.Closed e) {
       closed.complete(null);
     } catch (RuntimeException e) {
@@ -133,130 +169,99 @@ public final class Webhook implements AutoCloseable {
     return Optional.empty();
   }
 
-  private void rest(Duration time) {
-    try {
-      closed.get(Math.max(0, time.toMillis()), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException e) {
-      // Long enough.
-    } catch (InterruptedException | ExecutionException e) {
-      throw new IllegalStateException("nobody interrupts this thread, or ends it so", e);
-    }
-  }
-
   /** Until the server wants a pause, this is closed, or the subscription has ended. */
   private void send(Consumer consumer) {
     CompletableFuture<Void> pause = new CompletableFuture<>();
-    try (consumer;
-        KeyedTasks tasks = new KeyedTasks(endpoint.concurrency(), threads)) {
-      while (!ends(pause)) {
-        tasks.awaitFree();
-        CompletableFuture<Void> nextFailure = tasks.handleFailures();
-        CompletableFuture<Delivery> next = consumer.receiveAsync();
-        CompletableFuture.anyOf(next, nextFailure, pause, closed)
-            .handle((done, thrown) -> null)
-            .join();
-        // From here on it is done, one way or another, so no later failure can be missed.
-        if (next.cancel(false)) {
-          continue;
-        }
-        if (next.isCompletedExceptionally()) {
-          // The broker may end while this does.
-          if (!closed.isDone()) {
-            LOG.warn(
-                "event=webhook_rejoins topic={} reason={}",
-                topic,
-                next.exceptionNow().getMessage());
-          }
-          return;
-        }
-        start(tasks, consumer, next.join(), pause);
+    ListenOptions options =
+        ListenOptions.concurrent(endpoint.concurrency()).withFailures((delivery, thrown) -> {});
+    try (consumer) {
+      Listening listening = consumer.listen(THREADS, options, one -> deliver(one, pause));
+      CompletableFuture<Void> over = listening.ended();
+      CompletableFuture.anyOf(over, pause, closed).handle((done, thrown) -> null).join();
+      if (over.isCompletedExceptionally()) {
+        LOG.warn(
+            "event=webhook_rejoins topic={} reason={}", topic, over.exceptionNow().getMessage());
       }
+      pause.complete(null);
+      // Requests end by their timeout, but a broker that is away never answers their retries.
+      THREADS.execute(listening::close);
+      Waits.atMost(endpoint.timeout().plus(REJOIN), over);
     } catch (RuntimeException e) {
       // Whatever it is, it is seen, and the webhook joins again.
       failed(e.toString());
     }
   }
 
-  private void start(
-      KeyedTasks tasks, Consumer consumer, Delivery delivery, CompletableFuture<Void> pause) {
-    AtomicReference<String> reason = new AtomicReference<>("");
-    tasks.run(
-        lane(delivery),
-        () -> {
-          if (ends(pause)) {
-            return false;
-          }
-          Optional<String> problem = deliver(consumer, delivery, pause);
-          problem.ifPresent(reason::set);
-          problem.ifPresent(this::failed);
-          // At QoS 0 nothing comes again, so the next message of its key need not wait.
-          return problem.isEmpty() || delivery.message().qos() == QoS.AT_MOST_ONCE;
-        },
-        () -> {
-          // Else it comes again when the consumer has ended, and no attempt is counted.
-          if (!ends(pause)) {
-            // Once this is answered, the broker has taken back what followed it.
-            Settlement retry = Settlement.Retry.withBackoff(List.of(delivery));
-            var retried = consumer.settle(retry, String.valueOf(reason.get()));
-            CompletableFuture.anyOf(retried, closed).handle((done, thrown) -> null).join();
-          }
-        });
-  }
-
-  /** What the broker keeps in order, and takes back together when one of it fails. */
-  private record Lane(String topic, int partition, String key) {}
-
-  private static @Nullable Lane lane(Delivery delivery) {
-    String key = delivery.message().keyOrNull();
-    return key == null ? null : new Lane(delivery.topic(), delivery.partition(), key);
-  }
-
-  private boolean ends(CompletableFuture<Void> pause) {
-    return pause.isDone() || closed.isDone();
-  }
-
   /**
-   * Returns why the attempt failed, or empty. Readers of dead letters see the text, so it has
-   * nothing of the URL's path, the headers or the answer's body.
+   * Readers of dead letters see why an attempt failed, so the text has nothing of the URL's path,
+   * the headers or the answer's body.
    */
-  private Optional<String> deliver(
-      Consumer consumer, Delivery delivery, CompletableFuture<Void> pause) {
+  private void deliver(Delivery delivery, CompletableFuture<Void> pause) throws FailedAttempt {
+    if (pause.isDone() || closed.isDone()) {
+      throw new LeftUnsettledException();
+    }
+    String problem;
+    boolean counts = true;
     try {
-      long now = Instant.now().getEpochSecond();
-      Answer answer = server.send(WebhookRequest.of(endpoint, delivery, now));
+      Answer answer =
+          server.send(WebhookRequest.of(endpoint, delivery, Instant.now().getEpochSecond()));
       if (answer.isSuccess()) {
-        consumer.ack(delivery);
         succeeded();
-        return Optional.empty();
+        return;
       }
-      if (answer.retryAfter().isPresent()) {
-        pausedUntil = answer.retryAfter().map(Instant.now()::plus);
-        pause.complete(null);
-      }
-      return Optional.of("the server answered " + answer.status());
+      problem = "the server answered " + answer.status();
+      counts = answer.isFailedAttempt();
+      obey(answer, pause);
     } catch (UnknownHostException e) {
-      return Optional.of("unknown host " + endpoint.host());
+      problem = "unknown host " + endpoint.host();
     } catch (IOException e) {
-      return Optional.of(e.getMessage() == null ? e.toString() : e.getMessage());
+      problem = e.getMessage() == null ? e.toString() : e.getMessage();
     } catch (RuntimeException e) {
-      return Optional.of(e.toString());
+      problem = e.toString();
+    }
+    failed(problem);
+    if (!counts) {
+      throw new LeftUnsettledException();
+    }
+    // At QoS 0 nothing comes again, so the next message of its key need not wait.
+    if (delivery.message().qos().min(group.qos()) == QoS.AT_LEAST_ONCE) {
+      throw new FailedAttempt(problem);
+    }
+  }
+
+  /** Pauses or stops if the answer asks for it. */
+  private synchronized void obey(Answer answer, CompletableFuture<Void> pause) {
+    if (answer.isGone()) {
+      gone =
+          Optional.of(
+              "the server answered 410 (Gone), so the webhook has stopped until its next start");
+      pause.complete(null);
+      return;
+    }
+    Optional<Instant> until = answer.pause(pauses.get()).map(Instant.now()::plus);
+    if (until.isPresent()) {
+      pausedUntil = pausedUntil.filter(until.get()::isBefore).or(() -> until);
+      if (pause.complete(null)) {
+        pauses.incrementAndGet();
+      }
     }
   }
 
   private void succeeded() {
-    delivered.increment();
+    pauses.set(0);
     if (failure.isPresent()) {
       failure = Optional.empty();
       LOG.info("event=webhook_works topic={} endpoint={}", topic, endpoint);
     }
+    delivered.increment();
   }
 
   private void failed(String problem) {
-    failed.increment();
     if (failure.isEmpty()) {
       LOG.warn("event=webhook_fails topic={} endpoint={} reason={}", topic, endpoint, problem);
     }
     failure = Optional.of(problem);
+    failed.increment();
   }
 
   /** Waits for the requests on their way, and leaves the group. Idempotent. */

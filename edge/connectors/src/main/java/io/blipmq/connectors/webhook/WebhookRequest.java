@@ -4,10 +4,12 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import java.io.ByteArrayOutputStream;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** A message as the bytes of an HTTP request. Stateless. */
@@ -23,18 +25,20 @@ final class WebhookRequest {
     byte[] payload = delivery.payload();
     String id = id(delivery);
     StringBuilder head = new StringBuilder(512);
-    String path = endpoint.url().getRawPath();
-    String query = endpoint.url().getRawQuery();
-    head.append("POST ").append(path.isEmpty() ? "/" : path);
-    head.append(query == null ? "" : "?" + query).append(" HTTP/1.1\r\n");
-    line(head, "Host", endpoint.url().getRawAuthority());
+    URI url = URI.create(endpoint.url().toASCIIString());
+    head.append("POST ").append(url.getRawPath().isEmpty() ? "/" : url.getRawPath());
+    head.append(url.getRawQuery() == null ? "" : "?" + url.getRawQuery()).append(" HTTP/1.1\r\n");
+    line(head, "Host", Authority.of(endpoint.url()).toString());
     line(head, "Connection", "close");
     line(head, "Content-Length", Integer.toString(payload.length));
-    String type = delivery.headers().getOrNull(CONTENT_TYPE);
-    line(
-        head,
-        "Content-Type",
-        type != null && HttpText.isValue(type) ? type : "application/octet-stream");
+    Headers own = delivery.headers();
+    String type =
+        own.get(CONTENT_TYPE).filter(HttpText::isValue).orElseGet(() -> ContentTypes.of(payload));
+    unlessConfigured(head, endpoint, "User-Agent", "BlipMQ");
+    unlessConfigured(head, endpoint, "Content-Type", type);
+    own.get("content-encoding")
+        .filter(HttpText::isValue)
+        .ifPresent(coding -> unlessConfigured(head, endpoint, "Content-Encoding", coding));
     line(head, "webhook-id", id);
     line(head, "webhook-timestamp", Long.toString(seconds));
     if (!endpoint.keys().isEmpty()) {
@@ -70,6 +74,13 @@ final class WebhookRequest {
     }
   }
 
+  private static void unlessConfigured(
+      StringBuilder head, Endpoint endpoint, String name, String value) {
+    if (endpoint.headers().keySet().stream().noneMatch(name::equalsIgnoreCase)) {
+      line(head, name, value);
+    }
+  }
+
   private static void line(StringBuilder head, String name, String value) {
     head.append(name).append(": ").append(value).append("\r\n");
   }
@@ -96,12 +107,13 @@ final class WebhookRequest {
    */
   private static String id(Delivery delivery) {
     String place =
-        "%s\0%d\0%d\0%d"
-            .formatted(
-                delivery.topic(),
-                delivery.partition(),
-                delivery.offset(),
-                delivery.message().createdMillis());
+        String.format(
+            Locale.ROOT,
+            "%s\0%d\0%d\0%d",
+            delivery.topic(),
+            delivery.partition(),
+            delivery.offset(),
+            delivery.message().createdMillis());
     try {
       byte[] digest =
           MessageDigest.getInstance("SHA-256").digest(place.getBytes(StandardCharsets.UTF_8));

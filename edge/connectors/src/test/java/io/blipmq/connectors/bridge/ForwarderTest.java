@@ -6,31 +6,19 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 final class ForwarderTest {
-  private final List<CompletableFuture<Void>> sent = new ArrayList<>();
-  private final List<Message> messages = new ArrayList<>();
+  private final List<Incoming> sent = new ArrayList<>();
   private final Forwarder.Tally tally = new Forwarder.Tally();
   private int settled;
   private int refused;
 
-  private final Forwarder forwarder =
-      new Forwarder(
-          "b",
-          (topic, run) -> {
-            messages.addAll(run);
-            CompletableFuture<Void> confirmed = new CompletableFuture<>();
-            sent.add(confirmed);
-            return confirmed;
-          },
-          tally,
-          failure -> {});
+  private final Forwarder forwarder = new Forwarder("b", sent::add, tally);
 
   private void forward(QoS qos) {
     Message message = Message.builder(new byte[1 << 20]).qos(qos).build();
-    forwarder.forward(new Incoming("t", message, () -> settled++, reason -> refused++));
+    forwarder.forward(new Incoming("t", message, message, () -> settled++, reason -> refused++));
   }
 
   @Test
@@ -40,10 +28,12 @@ final class ForwarderTest {
     }
     assertThat(refused).isEqualTo(5);
     forward(QoS.AT_LEAST_ONCE);
-    for (int i = 0; i < sent.size(); i++) {
-      sent.get(i).complete(null);
-    }
-    assertThat(messages).hasSize(16).last().returns(QoS.AT_LEAST_ONCE, Message::qos);
+    sent.forEach(each -> each.settled().run());
+    assertThat(sent)
+        .extracting(Incoming::message)
+        .hasSize(16)
+        .last()
+        .returns(QoS.AT_LEAST_ONCE, Message::qos);
     assertThat(settled).isEqualTo(16);
 
     forward(QoS.AT_MOST_ONCE);

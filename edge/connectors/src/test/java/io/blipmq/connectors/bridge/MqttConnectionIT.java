@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.GroupSettings;
@@ -102,7 +101,28 @@ final class MqttConnectionIT {
       throws IOException {
     Remote.Mqtt remote =
         new Remote.Mqtt(host, server.getLocalPort(), tls, Optional.empty(), Optional.empty());
-    return MqttConnection.open(remote, "c", List.of(patterns), received::add, failure -> {});
+    BridgeOptions options = new BridgeOptions("c", remote, List.of("t"), List.of(patterns));
+    try (BlipMQ local = BlipMQ.open()) {
+      MqttConnection connection =
+          new MqttSession(
+                  remote,
+                  MqttOptions.defaults(),
+                  options,
+                  new BridgeState(local, options),
+                  new Warnings("c"))
+              .connect(received::add, new CompletableFuture<>());
+      var _ = connection.subscribe();
+      return connection;
+    }
+  }
+
+  /** Completes with the reason of a refusal, or with an empty text. */
+  private static CompletableFuture<String> send(MqttConnection connection, Message message) {
+    CompletableFuture<String> done = new CompletableFuture<>();
+    connection
+        .sink()
+        .send(new Incoming("t", message, done, () -> done.complete(""), done::complete));
+    return done;
   }
 
   @Test
@@ -169,8 +189,8 @@ final class MqttConnectionIT {
   void aMessageThatWouldEndTheConnectionIsRefused() throws Exception {
     broker(Optional.empty(), (client, in) -> in.readAllBytes());
     try (MqttConnection connection = open("127.0.0.1", Optional.empty())) {
-      var sent = connection.send("t", List.of(Message.builder("x").header("a", "b\nc").build()));
-      assertThatThrownBy(sent::join).hasCauseInstanceOf(BlipException.InvalidRequest.class);
+      var sent = send(connection, Message.builder("x").header("a", "b\nc").build());
+      assertThat(sent.join()).contains("control character");
     }
   }
 
@@ -188,7 +208,7 @@ final class MqttConnectionIT {
           }
         });
     try (MqttConnection connection = open("127.0.0.1", Optional.empty(), "#")) {
-      var _ = connection.send("t", List.of(Message.builder("x").build()));
+      var _ = send(connection, Message.of("x"));
       assertThat(List.of(identifiers.take(), identifiers.take())).doesNotHaveDuplicates();
     }
   }
@@ -233,7 +253,7 @@ final class MqttConnectionIT {
     try (MqttConnection connection = open("127.0.0.1", Optional.empty())) {
       List<CompletableFuture<?>> sent = new ArrayList<>();
       for (int i = 0; i < 64; i++) {
-        sent.add(connection.send("t", List.of(large)));
+        sent.add(send(connection, large));
       }
       await().atMost(LONG).until(sent.getFirst()::isDone);
       assertThat(sent.getLast()).isNotDone();

@@ -36,7 +36,7 @@ final class HostileServerIT {
                   SigningKey.of(SigningKey.generate()))
               .withPrivateAddresses()
               .withTimeout(Duration.ofSeconds(1));
-      return new HttpExchange(endpoint, (SSLSocketFactory) SSLSocketFactory.getDefault())
+      return new HttpExchange(endpoint, () -> (SSLSocketFactory) SSLSocketFactory.getDefault())
           .send("POST / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
     }
   }

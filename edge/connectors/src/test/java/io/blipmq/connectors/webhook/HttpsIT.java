@@ -14,7 +14,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.util.Optional;
@@ -70,13 +72,25 @@ final class HttpsIT {
           Webhook webhook = Webhook.start(broker, "t", SubscribeOptions.group("hook"), endpoint)) {
         broker.topic("t").publish("x");
         Awaitility.await().forever().until(() -> webhook.stats().delivered() == 1);
+
+        // A file that is being replaced leaves the last certificates in force.
+        byte[] right = Files.readAllBytes(files.certificate());
+        Files.writeString(files.certificate(), "-----BEGIN CERTIFICATE-----");
+        broker.topic("t").publish("y");
+        Awaitility.await().forever().until(() -> webhook.stats().delivered() == 2);
+        Path other = CertificateFiles.make(folder, "other.example", "EC").certificate();
+        Files.move(other, files.certificate(), StandardCopyOption.REPLACE_EXISTING);
+        broker.topic("t").publish("z");
+        Awaitility.await().forever().until(() -> webhook.stats().failed() > 0);
+        Files.write(files.certificate(), right);
+        Awaitility.await().forever().until(() -> webhook.stats().delivered() == 3);
       }
       server.stop(0);
     }
   }
 
   private static Answer send(String host, int port, SSLSocketFactory tls) throws IOException {
-    return new HttpExchange(endpoint(host, port), tls).send(REQUEST);
+    return new HttpExchange(endpoint(host, port), () -> tls).send(REQUEST);
   }
 
   private static Endpoint endpoint(String host, int port) {

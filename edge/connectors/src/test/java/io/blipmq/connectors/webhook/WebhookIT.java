@@ -10,8 +10,11 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.EmbeddedOptions;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.connectors.tls.Sockets;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -21,7 +24,9 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -36,9 +41,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Against a real server that accepts, fails, hangs, redirects and asks for patience. */
+@Tag("slow")
 final class WebhookIT {
   /** That of the specification's example. */
   private static final SigningKey KEY = SigningKey.of("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw");
@@ -194,6 +202,85 @@ final class WebhookIT {
   }
 
   @Test
+  void withoutOptionsItRetriesForDaysAndARestartKeepsTheWait(@TempDir Path folder)
+      throws Exception {
+    Endpoint endpoint = endpoint((exchange, body, attempt) -> body.equals("bad") ? 500 : 200);
+    GroupSettings settings;
+    try (BlipMQ journaled = BlipMQ.open(EmbeddedOptions.journaled(folder));
+        Webhook webhook = Webhook.start(journaled, "t", SubscribeOptions.group("hook"), endpoint)) {
+      settings = journaled.topics().groupSettings("t", "hook");
+      journaled
+          .topics()
+          .alterGroup("t", "hook", GroupSettings.unchanged().withRetryBackoff(Duration.ofHours(1)));
+      journaled.topic("t").publish("bad");
+      await().atMost(LONG).until(() -> webhook.stats().failed() == 1);
+    }
+    assertThat(settings.maxRetries()).contains(20);
+    assertThat(settings.retryBackoff()).contains(Duration.ofSeconds(1));
+    assertThat(settings.retryBackoffMax()).contains(Duration.ofHours(12));
+    try (BlipMQ journaled = BlipMQ.open(EmbeddedOptions.journaled(folder));
+        Webhook webhook =
+            Webhook.start(
+                journaled, "t", SubscribeOptions.group("hook"), endpoint.withConcurrency(1))) {
+      journaled.topic("t").publish("good");
+      await().atMost(LONG).until(() -> webhook.stats().delivered() == 1);
+      assertThat(attempts.get("bad")).hasValue(1);
+      assertThat(journaled.topics().groupSettings("t", "hook").retryBackoff())
+          .contains(Duration.ofHours(1));
+    }
+  }
+
+  @Test
+  void theLongestBackoffOfTheGroupApplies() throws Exception {
+    Endpoint endpoint = endpoint((exchange, body, attempt) -> attempt <= 18 ? 500 : 200);
+    try (Webhook webhook = Webhook.start(broker, "t", GROUP.withMaxRetries(20), endpoint)) {
+      broker
+          .topics()
+          .alterGroup(
+              "t", "hook", GroupSettings.unchanged().withRetryBackoffMax(Duration.ofMillis(5)));
+      publish("a");
+      // Doubling up to the broker's 30 seconds would take minutes.
+      await().atMost(LONG).until(() -> webhook.stats().delivered() == 1);
+    }
+  }
+
+  @Test
+  void aServerThatIsGoneGetsNothingMoreAndTheMessagesWait() throws Exception {
+    Endpoint endpoint = endpoint((exchange, body, attempt) -> 410).withConcurrency(1);
+    publish("a", "b");
+    try (Webhook webhook = Webhook.start(broker, "t", GROUP.withMaxRetries(0), endpoint)) {
+      await()
+          .atMost(LONG)
+          .until(() -> broker.topics().describe("t").subscriptions().getFirst().consumers() == 0);
+      assertThat(webhook.stats().failure().orElseThrow()).contains("410", "stopped");
+      assertThat(attempts).containsOnlyKeys("a");
+      assertThat(broker.topics().describe("t").subscriptions().getFirst().lag()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void anOverloadedServerPausesTheWholeWebhook() throws Exception {
+    List<Long> arrivals = new CopyOnWriteArrayList<>();
+    Endpoint endpoint =
+        endpoint((exchange, body, attempt) -> {
+          arrivals.add(System.nanoTime());
+          return arrivals.size() == 1 ? 429 : 200;
+        });
+    publish("a", "b");
+    try (Webhook webhook = Webhook.start(broker, "t", GROUP, endpoint.withConcurrency(1))) {
+      await().atMost(LONG).until(() -> webhook.stats().delivered() == 2);
+      assertThat(Duration.ofNanos(arrivals.get(1) - arrivals.get(0)))
+          .isGreaterThan(Duration.ofMillis(900));
+    }
+    for (int status : new int[] {429, 502, 504}) {
+      Answer answer = Answer.of(status, null, Instant.EPOCH);
+      assertThat(answer.pause(2)).contains(Duration.ofSeconds(4));
+      assertThat(answer.pause(99)).contains(Duration.ofSeconds(64));
+      assertThat(answer.isFailedAttempt()).isTrue();
+    }
+  }
+
+  @Test
   void aServerThatHangsHoldsUpNothingElse() throws Exception {
     CountDownLatch end = new CountDownLatch(1);
     Endpoint endpoint =
@@ -245,16 +332,9 @@ final class WebhookIT {
   }
 
   @Test
-  void joinsAgainIfItsConsumerFailsJustWhenAWaitIsGivenUp() throws Exception {
-    CompletableFuture<Delivery> failsLate =
-        new CompletableFuture<>() {
-          @Override
-          public boolean cancel(boolean interrupt) {
-            completeExceptionally(new BlipException.TopicNotFound("deleted"));
-            return false;
-          }
-        };
-    // The first consumer gives one message; its failure ends the wait for the second.
+  void joinsAgainIfItsConsumerFailsDuringARequest() throws Exception {
+    CompletableFuture<Delivery> failsLate = new CompletableFuture<>();
+    // The first consumer gives one message, and fails while it waits for the second.
     AtomicInteger receives = new AtomicInteger();
     BlipMQ racing =
         intercepted(
@@ -270,6 +350,7 @@ final class WebhookIT {
     Endpoint endpoint =
         endpoint((exchange, body, attempt) -> {
           await().atMost(LONG).until(() -> receives.get() >= 2);
+          failsLate.completeExceptionally(new BlipException.TopicNotFound("deleted"));
           return attempt == 1 ? 500 : 200;
         });
     publish("a");
@@ -284,6 +365,9 @@ final class WebhookIT {
       Class<T> type, T real, String name, UnaryOperator<Object> replace) {
     InvocationHandler handler =
         (proxy, method, arguments) -> {
+          if (method.getName().equals("listen")) {
+            return InvocationHandler.invokeDefault(proxy, method, arguments);
+          }
           Object result = method.invoke(real, arguments);
           return method.getName().equals(name) ? replace.apply(result) : result;
         };
@@ -296,9 +380,7 @@ final class WebhookIT {
       notListening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       List<InetSocketAddress> addresses =
           List.of((InetSocketAddress) notListening.getLocalSocketAddress(), server.getAddress());
-      try (Socket socket =
-          io.blipmq.connectors.webhook.HttpExchange.connect(
-              addresses, System.nanoTime() + LONG.toNanos())) {
+      try (Socket socket = Sockets.connect(addresses, LONG)) {
         assertThat(socket.getRemoteSocketAddress()).isEqualTo(server.getAddress());
       }
     }
@@ -386,7 +468,14 @@ final class WebhookIT {
 
   @Test
   void wrongEndpointsAreRefused() {
-    for (String url : List.of("ftp://a/b", "https:///b", "https://me:secret@a/b", "/b")) {
+    for (String url :
+        List.of(
+            "ftp://a/b",
+            "https:///b",
+            "https://me:secret@a/b",
+            "/b",
+            "http://a_b:99999/",
+            "http://me@a_b/")) {
       assertThatThrownBy(() -> Endpoint.of(URI.create(url), KEY))
           .isInstanceOf(BlipException.InvalidRequest.class);
     }

@@ -14,13 +14,20 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A webhook of the configuration.
  *
  * @param topic or a pattern
+ * @param longestBackoff empty to leave the group's
  */
-public record WebhookEntry(String name, String topic, SubscribeOptions group, Endpoint endpoint) {
+public record WebhookEntry(
+    String name,
+    String topic,
+    SubscribeOptions group,
+    Endpoint endpoint,
+    Optional<Duration> longestBackoff) {
   static final String EXPECTED =
       "[[connectors.webhook]] tables with name, topic, url, secret and more, or a list of texts as"
           + " \"name=crm;topic=orders/#;url=https://crm.example/hook;secret=whsec_…\"";
@@ -58,7 +65,9 @@ public record WebhookEntry(String name, String topic, SubscribeOptions group, En
             .withFilter(fields.text("filter").orElse(""))
             .withMaxRetries(fields.integer("max_retries", 0, MOST_RETRIES, MAX_RETRIES))
             .withRetryBackoff(fields.millis("retry_backoff_ms", RETRY_BACKOFF_MS));
-    return new WebhookEntry(name, topic, group, endpoint);
+    String longest = "retry_backoff_max_ms";
+    return new WebhookEntry(
+        name, topic, group, endpoint, fields.get(longest).map(given -> fields.millis(longest, 1)));
   }
 
   private static URI url(String text) {

@@ -1,0 +1,279 @@
+package io.blipmq.connectors.bridge;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.api.internal.BrokerTables;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * The messages that go out on one MQTT connection. Each is settled by its own PUBACK. Any thread;
+ * {@link #run} sends.
+ *
+ * <p>A message that the broker refuses for now goes again, before all others, when everything in
+ * flight has been answered and the {@link Throttle} allows it.
+ *
+ * <p>Some brokers refuse a message by ending the connection. The next connection starts with one
+ * message at a time, and sends the suspect alone. A message collects blame only while it is alone,
+ * and is given up at {@value #GUILTY} points: quickly if the broker names a reason that concerns a
+ * message, slowly if it might as well be the broker that has a problem.
+ */
+final class MqttPublisher implements Sink {
+  /** In place of a reason code: the broker closed the connection without a word. */
+  static final int CLOSED = -1;
+
+  /** In place of a reason code: the connection ended for a reason that is no message's fault. */
+  static final int BLAMELESS = 0;
+
+  private static final int MAX_UNCONFIRMED = 1_000;
+  private static final int GUILTY = 10;
+  private static final int NAMED_REASON_BLAME = 5;
+  private static final int CLOSED_BLAME = 2;
+  private static final int VAGUE_REFUSAL_BLAME = 1;
+
+  private final MqttSession session;
+  private final MqttSocket socket;
+  private final boolean v5;
+  private final int maxUnconfirmed;
+  private final long maxPacketBytes;
+  private final boolean mayRetain;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition changed = lock.newCondition();
+  private final ArrayDeque<Incoming> waiting = new ArrayDeque<>();
+  private final List<Incoming> refused = new ArrayList<>();
+
+  /** By packet identifier, the oldest first. */
+  private final SequencedMap<Integer, Incoming> unconfirmed = new LinkedHashMap<>();
+
+  private int lastId;
+  private boolean anyConfirmed;
+
+  /** Whether a message at QoS 0, which could be the one to blame, followed the last PUBACK. */
+  private boolean unanswered;
+
+  private boolean over;
+
+  MqttPublisher(MqttSession session, MqttSocket socket, boolean v5, MqttProperties granted) {
+    this.session = session;
+    this.socket = socket;
+    this.v5 = v5;
+    this.maxUnconfirmed =
+        Math.clamp(granted.number(MqttProperties.RECEIVE_MAXIMUM, 0xFFFF), 1, MAX_UNCONFIRMED);
+    this.maxPacketBytes = granted.number(MqttProperties.MAXIMUM_PACKET_SIZE, Long.MAX_VALUE);
+    this.mayRetain = granted.number(MqttProperties.RETAIN_AVAILABLE, 1) == 1;
+  }
+
+  @Override
+  public void send(Incoming incoming) {
+    lock.lock();
+    try {
+      if (!over) {
+        waiting.add(incoming);
+        changed.signal();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Sends until the connection has ended. */
+  void run() throws InterruptedException {
+    while (true) {
+      Runnable then;
+      lock.lock();
+      try {
+        for (long nanos = delayNanos(); !over && nanos > 0; nanos = delayNanos()) {
+          var ignored = changed.awaitNanos(nanos);
+        }
+        if (over) {
+          return;
+        }
+        then = publish(waiting.remove());
+      } finally {
+        lock.unlock();
+      }
+      then.run();
+    }
+  }
+
+  private long delayNanos() {
+    if (waiting.isEmpty() || !refused.isEmpty()) {
+      return Long.MAX_VALUE;
+    }
+    boolean full =
+        !unconfirmed.isEmpty()
+            && (unconfirmed.size() >= Math.min(maxUnconfirmed, session.throttle.window())
+                || isSuspect(waiting.element())
+                || isSuspect(unconfirmed.firstEntry().getValue()));
+    return full ? Long.MAX_VALUE : session.throttle.delayNanos(System.nanoTime());
+  }
+
+  private boolean isSuspect(Incoming incoming) {
+    return !session.suspects.isEmpty() && session.suspects.containsKey(incoming.id());
+  }
+
+  /** Returns what is to be done without the lock. */
+  private Runnable publish(Incoming next) {
+    boolean once = next.message().qos() == QoS.AT_MOST_ONCE;
+    int id = once ? 0 : freeId();
+    byte[] packet;
+    try {
+      packet =
+          MqttMessages.publish(
+              next.topic(), next.message(), id, mayRetain && next.isRetained(), v5);
+    } catch (BlipException e) {
+      return () -> next.refused().accept(String.valueOf(e.getMessage()));
+    }
+    if (packet.length > maxPacketBytes) {
+      return () ->
+          next.refused()
+              .accept(packet.length + " bytes, and the MQTT broker takes " + maxPacketBytes);
+    }
+    session.throttle.sent(System.nanoTime());
+    if (once) {
+      unanswered = true;
+      // Not before it is written, or any number could wait for a slow network.
+      socket.send(packet, next.settled());
+    } else {
+      unconfirmed.put(id, next);
+      socket.send(packet);
+    }
+    return () -> {};
+  }
+
+  /** The lowest identifiers belong to the subscriptions [MQTT-2.2.1-3]. */
+  private int freeId() {
+    do {
+      lastId = Math.max(lastId % 0xFFFF, session.bridge.in().size()) + 1;
+    } while (unconfirmed.containsKey(lastId));
+    return lastId;
+  }
+
+  /** Takes a PUBACK; the text describes its reason. */
+  void answered(int id, int reason, String text) {
+    Runnable then = () -> {};
+    lock.lock();
+    try {
+      Incoming one = unconfirmed.remove(id);
+      if (one != null) {
+        unanswered = false;
+        then = reason < MqttConnection.REFUSED ? confirmed(one) : refused(one, reason, text);
+      }
+      if (unconfirmed.isEmpty() && !refused.isEmpty()) {
+        session.throttle.slowDown(System.nanoTime());
+        refused.reversed().forEach(waiting::addFirst);
+        refused.clear();
+      }
+      changed.signal();
+    } finally {
+      lock.unlock();
+    }
+    then.run();
+  }
+
+  private Runnable confirmed(Incoming one) {
+    anyConfirmed = true;
+    session.suspects.remove(one.id());
+    session.throttle.confirmed(System.nanoTime(), unconfirmed.size() + 1);
+    if (one.isRetained()) {
+      refused.replaceAll(older -> older.topic().equals(one.topic()) ? superseded(older) : older);
+    }
+    return one.settled();
+  }
+
+  /** A message that a newer retained one has overtaken must not replace it. */
+  private static Incoming superseded(Incoming older) {
+    Message message = older.message();
+    return new Incoming(
+        older.topic(),
+        message.toBuilder().headers(message.headers().without(BrokerTables.WAS_RETAINED)).build(),
+        older.id(),
+        older.settled(),
+        older.refused());
+  }
+
+  private Runnable refused(Incoming one, int reason, String text) {
+    if (concernsMessage(reason) || (!asksToSlowDown(reason) && blame(one, VAGUE_REFUSAL_BLAME))) {
+      session.suspects.remove(one.id());
+      return () -> one.refused().accept("the MQTT broker refuses the message" + text);
+    }
+    if (refused.isEmpty()) {
+      session.warnings.raise(
+          "throttled",
+          "The broker refused a message of "
+              + one.topic()
+              + text
+              + ". The bridge has slowed down and sends it again. If the backlog keeps growing,"
+              + " raise the broker's limit.",
+          Duration.ofMinutes(1));
+    }
+    refused.add(one);
+    return () -> {};
+  }
+
+  /** Returns whether the message is to be given up now. */
+  private boolean blame(Incoming one, int points) {
+    if (session.suspects.size() > 2 * MAX_UNCONFIRMED) {
+      // They have expired, or were purged.
+      session.suspects.clear();
+    }
+    return session.suspects.merge(one.id(), points, Integer::sum) >= GUILTY;
+  }
+
+  /** Malformed, protocol error, not authorized, topic, size, payload format, retain, QoS. */
+  private static boolean concernsMessage(int reason) {
+    return switch (reason) {
+      case 0x81, 0x82, 0x87, 0x90, 0x95, 0x99, 0x9A, 0x9B -> true;
+      default -> false;
+    };
+  }
+
+  /** Server busy, message rate too high, quota exceeded. */
+  private static boolean asksToSlowDown(int reason) {
+    return reason == 0x89 || reason == 0x96 || reason == 0x97;
+  }
+
+  /**
+   * Ends the sending; what is unconfirmed stays with its source.
+   *
+   * @param reason of the broker's DISCONNECT, {@link #CLOSED} or {@link #BLAMELESS}
+   * @return {@code why}, with the topic of the message in doubt if there is one
+   */
+  String end(int reason, String why) {
+    Incoming oldest;
+    boolean alone;
+    lock.lock();
+    try {
+      oldest = unconfirmed.isEmpty() ? null : unconfirmed.firstEntry().getValue();
+      alone = unconfirmed.size() == 1 && !unanswered;
+      session.reconnectsSoon |= oldest != null && (anyConfirmed || concernsMessage(reason));
+      over = true;
+      unconfirmed.clear();
+      refused.clear();
+      waiting.clear();
+      changed.signal();
+    } finally {
+      lock.unlock();
+    }
+    if (asksToSlowDown(reason)) {
+      session.throttle.slowDown(System.nanoTime());
+    }
+    boolean vague = reason == CLOSED || reason == 0x80 || reason == 0x83;
+    if (oldest == null || !(vague || concernsMessage(reason))) {
+      return why;
+    }
+    session.throttle.closeWindow();
+    if (blame(oldest, !alone ? 0 : vague ? CLOSED_BLAME : NAMED_REASON_BLAME)) {
+      session.suspects.remove(oldest.id());
+      oldest.refused().accept("each time this message was sent, " + why);
+    }
+    return why + ", while a message of " + oldest.topic() + " was unconfirmed";
+  }
+}

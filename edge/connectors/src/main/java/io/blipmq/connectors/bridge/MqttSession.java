@@ -1,0 +1,157 @@
+package io.blipmq.connectors.bridge;
+
+import io.blipmq.api.TopicName;
+import io.blipmq.api.Units;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/** A bridge's relation with an MQTT broker, over all its connections. Any thread. */
+final class MqttSession {
+  static final int V5 = 5;
+  private static final int V3 = 4;
+
+  /**
+   * Version 3.1.1 as mosquitto's bridges announce it. A broker that knows this level sends nothing
+   * back to its publisher, and passes the retain flag on.
+   */
+  private static final int V3_BRIDGE = 0x84;
+
+  private static final String NOTE = "session";
+
+  final Remote.Mqtt remote;
+  final MqttOptions mqtt;
+  final BridgeOptions bridge;
+  final Warnings warnings;
+  final Throttle throttle;
+  final AtomicLong lost = new AtomicLong();
+
+  /** How much each message in doubt has been blamed, by {@link Incoming#id}. */
+  final Map<Object, Integer> suspects = new ConcurrentHashMap<>();
+
+  /** Whether the last connection ended over a message, so that waiting would gain nothing. */
+  volatile boolean reconnectsSoon;
+
+  /** Whether the broker's session has all of the bridge's subscriptions. */
+  volatile boolean subscribed;
+
+  private final BridgeState state;
+
+  MqttSession(
+      Remote.Mqtt remote,
+      MqttOptions mqtt,
+      BridgeOptions bridge,
+      BridgeState state,
+      Warnings warnings) {
+    this.remote = remote;
+    this.mqtt = mqtt;
+    this.bridge = bridge;
+    this.state = state;
+    this.warnings = warnings;
+    double rate = mqtt.maxRate().isPresent() ? mqtt.maxRate().getAsInt() : Double.POSITIVE_INFINITY;
+    this.throttle = new Throttle(rate, System.nanoTime());
+  }
+
+  String clientId() {
+    return mqtt.clientId().orElse(bridge.group());
+  }
+
+  /**
+   * Connects with the best version that the broker accepts.
+   *
+   * @param ended is completed with the reason when the connection ends
+   * @throws IOException if the broker is not there, or refuses
+   */
+  MqttConnection connect(Consumer<Incoming> received, CompletableFuture<String> ended)
+      throws IOException {
+    reconnectsSoon = false;
+    if (!mqtt.version().equals(Optional.of(MqttOptions.Version.V3_1_1))) {
+      try {
+        return MqttConnection.open(this, MqttSocket.connect(remote, mqtt), V5, received, ended);
+      } catch (MqttConnection.UnsupportedVersionException e) {
+        if (mqtt.version().isPresent()) {
+          throw e;
+        }
+      }
+    }
+    MqttSocket socket = MqttSocket.connect(remote, mqtt);
+    try {
+      return MqttConnection.open(this, socket, V3_BRIDGE, received, ended);
+    } catch (IOException e) {
+      // Brokers that do not know the level refuse it in many ways.
+      return MqttConnection.open(this, MqttSocket.connect(remote, mqtt), V3, received, ended);
+    }
+  }
+
+  /** Reports what the broker's CONNACK means for the bridge's promises. */
+  void accepted(int level, boolean present, MqttProperties granted) {
+    warnings.set(
+        "downgraded",
+        level == V5 || mqtt.version().isPresent()
+            ? ""
+            : "The broker has no MQTT 5, so messages cross without keys, headers and time to live."
+                + " Set the MQTT version to 3.1.1 to accept that.");
+    if (bridge.in().isEmpty()) {
+      return;
+    }
+    warnings.set(
+        "echo",
+        level == V3 && mayEcho()
+            ? "Plain MQTT 3.1.1 sends a client's own messages back, so each message of a topic"
+                + " that goes both out and in comes back once. Use different topics, or MQTT 5."
+            : "");
+    long asked = mqtt.sessionExpiry().toSeconds();
+    long seconds = granted.number(MqttProperties.SESSION_EXPIRY, asked);
+    warnings.set(
+        "session-shortened",
+        seconds >= asked
+            ? ""
+            : ("The broker keeps messages for an absent bridge for only %s instead of %s. Raise"
+                    + " its limit, or lower the bridge's session expiry to accept that.")
+                .formatted(
+                    Units.text(Duration.ofSeconds(seconds)), Units.text(mqtt.sessionExpiry())));
+    subscribed &= present;
+    if (!state.get(NOTE).equals(clientId())) {
+      state.put(NOTE, clientId());
+    } else if (!present) {
+      lost.incrementAndGet();
+      warnings.set("session-lost", "");
+      warnings.raise(
+          "session-lost",
+          "At "
+              + Instant.now().truncatedTo(ChronoUnit.SECONDS)
+              + " the broker no longer had the bridge's session. Messages that were published"
+              + " there while the bridge was away are lost. Check the broker's persistence and its"
+              + " limits for sessions.",
+          Duration.ofDays(1));
+    }
+  }
+
+  /** Returns whether a topic can match a pattern of each direction. */
+  private boolean mayEcho() {
+    return bridge.out().stream()
+        .anyMatch(out -> bridge.in().stream().anyMatch(in -> overlap(out, in)));
+  }
+
+  private static boolean overlap(String one, String other) {
+    String[] a = one.split("/", -1);
+    String[] b = other.split("/", -1);
+    for (int i = 0; i < Math.min(a.length, b.length); i++) {
+      if (a[i].equals("#") || b[i].equals("#")) {
+        return true;
+      }
+      if (!a[i].equals(b[i]) && !TopicName.isPattern(a[i]) && !TopicName.isPattern(b[i])) {
+        return false;
+      }
+    }
+    String[] longer = a.length > b.length ? a : b;
+    return a.length == b.length || longer[Math.min(a.length, b.length)].equals("#");
+  }
+}

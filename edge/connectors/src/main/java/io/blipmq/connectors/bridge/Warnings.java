@@ -1,0 +1,54 @@
+package io.blipmq.connectors.bridge;
+
+import io.blipmq.api.internal.Printable;
+import io.blipmq.api.spi.Logger;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The problems of a bridge that do not end its connection. Logs each new one. Any thread. */
+final class Warnings {
+  private static final Logger LOG = Logger.of(Bridge.class);
+
+  private final String bridge;
+  private final Map<String, Warning> byCode = new TreeMap<>();
+
+  private record Warning(String text, Instant until) {}
+
+  Warnings(String bridge) {
+    this.bridge = bridge;
+  }
+
+  /** Raises a warning that stays until it is set to an empty text. */
+  synchronized void set(String code, String text) {
+    if (text.isEmpty()) {
+      byCode.remove(code);
+    } else if (!text.equals(current().get(code))) {
+      log(code, text);
+      byCode.put(code, new Warning(text, Instant.MAX));
+    }
+  }
+
+  /** Raises a warning that goes by itself. */
+  synchronized void raise(String code, String text, Duration time) {
+    if (!current().containsKey(code)) {
+      log(code, text);
+    }
+    byCode.put(code, new Warning(Printable.of(text), Instant.now().plus(time)));
+  }
+
+  private void log(String code, String text) {
+    LOG.warn("event=bridge_{} bridge={} reason={}", code.replace('-', '_'), bridge, text);
+  }
+
+  /** Returns the texts by code. */
+  synchronized SortedMap<String, String> current() {
+    Instant now = Instant.now();
+    byCode.values().removeIf(warning -> warning.until().isBefore(now));
+    SortedMap<String, String> texts = new TreeMap<>();
+    byCode.forEach((code, warning) -> texts.put(code, warning.text()));
+    return texts;
+  }
+}

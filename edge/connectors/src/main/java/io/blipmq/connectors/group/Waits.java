@@ -1,0 +1,23 @@
+package io.blipmq.connectors.group;
+
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Waiting on a connector's own threads, which nobody interrupts. Stateless. */
+public final class Waits {
+  private Waits() {}
+
+  /** Waits until the future is done in any way, or the time has passed. */
+  public static void atMost(Duration time, Future<?> future) {
+    try {
+      future.get(TimeUnit.NANOSECONDS.convert(time), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException | ExecutionException e) {
+      // Either ends the wait.
+    } catch (InterruptedException e) {
+      throw new IllegalStateException("a connector's thread was interrupted", e);
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package io.blipmq.connectors.bridge;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Message;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.SubscribeOptions;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+final class BlipSinkTest {
+  @Test
+  void keepsTheOrderThroughAFullTopicAndRefusesOnlyWhatCannotGo() throws Exception {
+    CompletableFuture<String> ended = new CompletableFuture<>();
+    CompletableFuture<String> refused = new CompletableFuture<>();
+    SubscribeOptions narrow =
+        SubscribeOptions.group("g").withCapacity(10).withOverflow(OverflowPolicy.FAIL);
+    try (BlipMQ broker = BlipMQ.open();
+        Consumer reader = broker.subscribe("t", narrow)) {
+      BlipSink sink = new BlipSink(broker, ended);
+      for (int i = 0; i < 100; i++) {
+        sink.send(new Incoming("t", Message.of("" + i), i, () -> {}, refused::complete));
+        if (i == 50) {
+          Message bad = Message.builder("x").header(Message.DELIVER_AT, "never").build();
+          sink.send(new Incoming("t", bad, bad, () -> {}, refused::complete));
+        }
+      }
+      for (int i = 0; i < 100; i++) {
+        Delivery next = reader.receive(Duration.ofSeconds(50)).orElseThrow();
+        assertThat(next.text()).isEqualTo("" + i);
+        reader.ack(next);
+      }
+      assertThat(refused.join()).contains("'never' is no time");
+      assertThat(ended).isNotDone();
+    }
+  }
+}
