@@ -38,8 +38,8 @@ final class StatsCache {
     this.nanos = nanos;
   }
 
-  /** Everything at one time; a topic that is not there has none. */
-  record Answer(BrokerStats broker, Map<String, TopicStats> topics) {
+  /** Everything at one time; null for what is not there, or the key may not see. */
+  record Answer(@Nullable BrokerStats broker, Map<String, TopicStats> topics) {
     @Nullable TopicStats topic(String name) {
       return topics.get(name);
     }
@@ -96,10 +96,14 @@ final class StatsCache {
     for (String topic : topics) {
       try {
         answers.put(topic, broker.topics().describe(topic));
-      } catch (BlipException.TopicNotFound e) {
-        // Perhaps it comes.
+      } catch (BlipException.TopicNotFound | BlipException.NotPermitted e) {
+        // The broker has answered all the same.
       }
     }
-    return new Answer(broker.stats(), answers);
+    try {
+      return new Answer(broker.stats(), answers);
+    } catch (BlipException.NotPermitted e) {
+      return new Answer(null, answers);
+    }
   }
 }

@@ -13,11 +13,13 @@ import io.blipmq.api.Rates;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.Topics;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** What is asked and when, where the broker is slow or gone: one that does as it is told. */
@@ -53,6 +55,18 @@ final class StatsCacheTest {
     stats = () -> SOME;
     nanos.addAndGet(StatsCache.FRESH_NANOS);
     assertThat(statsCache.now()).isNotNull();
+  }
+
+  @Test
+  void aBrokerThatRefusesTheKeyItsFiguresIsUp() {
+    stats =
+        () -> {
+          throw new BlipException.NotPermitted("the key may not manage");
+        };
+    var registry = new SimpleMeterRegistry();
+    BlipMetrics.of(new Asked()).bindTo(registry);
+    Awaitility.await().forever().until(() -> registry.get("blipmq.up").gauge().value() == 1);
+    assertThat(registry.get("blipmq.topics").gauge().value()).isNaN();
   }
 
   @Test
