@@ -1,8 +1,8 @@
 package io.blipmq.gateway;
 
-import io.blipmq.gateway.connection.Connections;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.HandshakeTimeout;
+import io.blipmq.gateway.connection.Origin;
 import io.blipmq.gateway.connection.PendingInput;
 import io.blipmq.gateway.connection.Protocol;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -11,8 +11,9 @@ import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
-import java.time.Duration;
+import io.netty.channel.WriteBufferWaterMark;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Lets connections of one listener in, up to the gateway's limit. Called by all event loops. */
@@ -28,36 +29,58 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
    */
   private static final int MOST_READS = 4;
 
-  private final Connections connections;
-  private final Duration helloDeadline;
+  private static final WriteBufferWaterMark WATER_MARK =
+      new WriteBufferWaterMark(128 * 1024, 256 * 1024);
+
+  private final GatewayConfig config;
   private final GatewayServices services;
-  private final List<Protocol> protocols;
+  private final Consumer<ChannelPipeline> handlers;
 
-  private final Listener.Encryption encryption;
-  private final @Nullable Tls tls;
-
-  /** Where one protocol is spoken, it is whatever the first bytes are. */
+  /** Adds those handlers behind the ones that every connection has. */
   ConnectionInitializer(
-      Connections connections,
-      Duration helloDeadline,
-      GatewayServices services,
-      List<Protocol> protocols,
-      Listener.Encryption encryption,
-      @Nullable Tls tls) {
-    this.connections = connections;
-    this.helloDeadline = helloDeadline;
+      GatewayConfig config, GatewayServices services, Consumer<ChannelPipeline> handlers) {
+    this.config = config;
     this.services = services;
-    this.protocols = protocols;
-    this.encryption = encryption;
-    this.tls = tls;
+    this.handlers = handlers;
+  }
+
+  /** For a listener. Where one protocol is spoken, it is whatever the first bytes are. */
+  static ConnectionInitializer of(
+      GatewayConfig config,
+      GatewayServices all,
+      Listener listener,
+      List<Protocol> protocols,
+      @Nullable Tls tls) {
+    GatewayServices services = all.on(listener.anonymous(), listener.ignoresUnknownLogins());
+    return new ConnectionInitializer(
+        config,
+        services,
+        pipeline -> {
+          if (listener.proxyProtocol()) {
+            pipeline.addLast(new ProxyHeaderDecoder(services.stats()));
+          }
+          if (tls != null && listener.encryption() == Listener.Encryption.TLS) {
+            pipeline.addLast(
+                tls.handler(pipeline.channel().alloc()), new TlsFailures(services.stats()));
+          }
+          boolean told = listener.encryption() == Listener.Encryption.TOLD;
+          pipeline.addLast(
+              protocols.size() == 1 && services.admits(protocols.getFirst())
+                  ? protocols.getFirst().handler(services)
+                  : new ProtocolSelector(services, protocols, told ? tls : null));
+        });
   }
 
   @Override
   protected void initChannel(Channel channel) {
-    if (!connections.admit(channel)) {
+    Origin.of(channel).trust(config.trustedProxies());
+    if (!services.connections().admit(channel)) {
       var ignored = channel.close();
       return;
     }
+    channel.config().setOption(ChannelOption.TCP_NODELAY, true);
+    channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
+    channel.config().setWriteBufferWaterMark(WATER_MARK);
     channel
         .config()
         .setOption(
@@ -65,15 +88,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             new AdaptiveRecvByteBufAllocator(SMALLEST_READ, FIRST_READ, LARGEST_READ)
                 .maxMessagesPerRead(MOST_READS));
     PendingInput.install(channel);
-    ChannelPipeline pipeline = channel.pipeline();
-    pipeline.addLast(new HandshakeTimeout(helloDeadline, services.stats()));
-    if (tls != null && encryption == Listener.Encryption.TLS) {
-      pipeline.addLast(tls.handler(channel.alloc()), new TlsFailures(services.stats()));
-    }
-    boolean told = encryption == Listener.Encryption.TOLD;
-    pipeline.addLast(
-        protocols.size() == 1 && services.admits(protocols.getFirst())
-            ? protocols.getFirst().handler(services)
-            : new ProtocolSelector(services, protocols, told ? tls : null));
+    handlers.accept(
+        channel.pipeline().addLast(new HandshakeTimeout(config.helloDeadline(), services.stats())));
   }
 }

@@ -17,12 +17,17 @@ import io.blipmq.gateway.connection.Principal;
 import io.blipmq.gateway.connection.Protocol;
 import io.blipmq.gateway.http.Routes;
 import io.blipmq.gateway.http.Routes.Route;
+import io.blipmq.gateway.relay.RelayEntrance;
+import io.blipmq.gateway.relay.RelayTls;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
@@ -33,34 +38,48 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The listeners and their connections. Any thread. */
 public final class Gateway implements AutoCloseable {
-  private static final int LOW_WATER_BYTES = 128 * 1024;
-  private static final int HIGH_WATER_BYTES = 256 * 1024;
   private static final int BACKLOG = 1_024;
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final Duration LAST_WRITES = Duration.ofSeconds(2);
   private static final Duration READING_PATIENCE = Duration.ofSeconds(10);
-  private static final long RELEASE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  private final GatewayConfig config;
+  private final Protocols protocols;
+  private final Transport transport;
   private final GatewayServices services;
   private final EventLoopGroup loops;
   private final Connections connections;
   private final List<Channel> listeners = new ArrayList<>();
+  private final List<InetSocketAddress> addresses = new ArrayList<>();
+  private final List<ConnectionInitializer> entrances = new ArrayList<>();
   private volatile @Nullable Tls tls;
-  private Runnable atEnd = () -> {};
 
-  private Gateway(GatewayServices services, EventLoopGroup loops, Connections connections) {
+  /** For sockets of the JDK, which the other event loops may be unable to serve. */
+  private @Nullable EventLoopGroup relayLoops;
+
+  private Runnable atEnd = () -> {};
+  private volatile Runnable whenStopped = () -> {};
+
+  private Gateway(
+      GatewayConfig config, Protocols protocols, Transport transport, GatewayServices services) {
+    this.config = config;
+    this.protocols = protocols;
+    this.transport = transport;
     this.services = services;
-    this.loops = loops;
-    this.connections = connections;
+    this.loops = transport.loops(config.eventLoops());
+    this.connections = services.connections();
   }
 
   /**
@@ -125,22 +144,26 @@ public final class Gateway implements AutoCloseable {
         .explaining(broker.explainer());
   }
 
-  /**
-   * The same in the place of another gateway, which is {@linkplain #abort aborted}: between the two
-   * nobody listens for a moment only.
-   *
-   * @throws IOException as start does; the other one may listen no more then
-   */
-  public Gateway replace(
-      GatewayConfig config, Broker broker, Authenticator authenticator, List<Route> more)
+  /** The same without sockets of its own: it serves what {@link NodeGateway} hands to it. */
+  static Gateway behind(
+      Gateway front,
+      GatewayConfig config,
+      Broker broker,
+      Authenticator authenticator,
+      List<Route> more)
       throws IOException {
     Protocols protocols = Protocols.all(config.http(), config.mqtt(), more);
-    Transport transport = Transport.best();
-    Gateway next = prepare(config, protocols, () -> broker, authenticator, false, transport);
-    stopListening();
-    next.listen(config, protocols, transport, System.nanoTime() + RELEASE_NANOS);
-    abort();
-    return next.explaining(broker.explainer());
+    Gateway gateway =
+        prepare(config, protocols, () -> broker, authenticator, false, front.transport);
+    try {
+      gateway.openEntrances(protocols::of);
+      gateway.relayLoops = Transport.jdk().loops(config.eventLoops());
+    } catch (IOException | RuntimeException e) {
+      gateway.close();
+      throw e;
+    }
+    gateway.addresses.addAll(front.addresses());
+    return gateway.explaining(broker.explainer());
   }
 
   static Gateway start(
@@ -178,32 +201,6 @@ public final class Gateway implements AutoCloseable {
     return start(config, protocols, broker, authenticator, true, Transport.best());
   }
 
-  /**
-   * Listens where a broker would, for a node of a cluster that does not lead: tells clients, in
-   * their protocol, where the leader is. Waits for the addresses if a gateway before it has just
-   * let go of them.
-   *
-   * @param own routes that it answers itself over HTTP
-   * @param leader where clients reach the leader, as host:port; empty if nobody leads
-   * @throws IOException as start does
-   */
-  public static Gateway elsewhere(
-      GatewayConfig config,
-      Authenticator authenticator,
-      List<Route> own,
-      Supplier<Optional<String>> leader)
-      throws IOException {
-    Supplier<Broker> none =
-        () -> {
-          throw new IllegalStateException("a node that does not lead has no broker");
-        };
-    Protocols protocols = Protocols.elsewhere(config.http(), own, leader);
-    Transport transport = Transport.best();
-    Gateway gateway = prepare(config, protocols, none, authenticator, false, transport);
-    gateway.listen(config, protocols, transport, System.nanoTime() + RELEASE_NANOS);
-    return gateway;
-  }
-
   private static Gateway start(
       GatewayConfig config,
       Protocols protocols,
@@ -213,12 +210,12 @@ public final class Gateway implements AutoCloseable {
       Transport transport)
       throws IOException {
     Gateway gateway = prepare(config, protocols, broker, authenticator, oldestGoes, transport);
-    gateway.listen(config, protocols, transport, System.nanoTime());
+    gateway.listen(protocols::of, (listener, client) -> false);
     return gateway;
   }
 
   /** All but the listeners. */
-  private static Gateway prepare(
+  static Gateway prepare(
       GatewayConfig config,
       Protocols protocols,
       Supplier<Broker> broker,
@@ -238,24 +235,32 @@ public final class Gateway implements AutoCloseable {
             config.serverName(),
             new AtomicBoolean());
     protocols.open(services);
-    return new Gateway(services, transport.loops(config.eventLoops()), connections);
+    return new Gateway(config, protocols, transport, services);
   }
 
-  /** Closes itself if it can't listen on all addresses until then. */
-  private void listen(
-      GatewayConfig config, Protocols protocols, Transport transport, long deadlineNanos)
+  /**
+   * Closes itself if it can't listen on all addresses.
+   *
+   * @param diverted may take a new connection away; it gets the number of its listener
+   */
+  void listen(Function<Listener, List<Protocol>> spoken, BiPredicate<Integer, Channel> diverted)
       throws IOException {
     try {
-      tls = tls(config, protocols);
-      for (Listener listener : config.listeners()) {
-        ConnectionInitializer entrance = entrance(config, listener, protocols, tls);
-        while (!listen(transport, listener, entrance, deadlineNanos)) {
-          LockSupport.parkNanos(LOOK_NANOS);
-        }
+      openEntrances(spoken);
+      for (int i = 0; i < entrances.size(); i++) {
+        bind(i, diverted);
       }
     } catch (IOException | RuntimeException e) {
       close();
       throw e;
+    }
+  }
+
+  private void openEntrances(Function<Listener, List<Protocol>> spoken) throws IOException {
+    tls = tls(config, protocols);
+    for (Listener listener : config.listeners()) {
+      entrances.add(
+          ConnectionInitializer.of(config, services, listener, spoken.apply(listener), tls));
     }
   }
 
@@ -277,46 +282,56 @@ public final class Gateway implements AutoCloseable {
     return null;
   }
 
-  private ConnectionInitializer entrance(
-      GatewayConfig config, Listener listener, Protocols protocols, @Nullable Tls tls) {
-    return new ConnectionInitializer(
-        connections,
-        config.helloDeadline(),
-        services.on(listener.anonymous(), listener.ignoresUnknownLogins()),
-        protocols.of(listener),
-        listener.encryption(),
-        tls);
-  }
-
-  /** Returns false if it is worth another try. */
-  private boolean listen(
-      Transport transport,
-      Listener listener,
-      ConnectionInitializer connectionInitializer,
-      long deadlineNanos)
-      throws IOException {
+  private void bind(int listener, BiPredicate<Integer, Channel> diverted) throws IOException {
+    InetSocketAddress address = config.listeners().get(listener).bind();
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops)
             .channel(transport.listener())
             .option(ChannelOption.SO_BACKLOG, BACKLOG)
             .option(ChannelOption.SO_REUSEADDR, true)
-            .childOption(ChannelOption.TCP_NODELAY, true)
-            .childOption(ChannelOption.SO_KEEPALIVE, true)
-            .childOption(
-                ChannelOption.WRITE_BUFFER_WATER_MARK,
-                new WriteBufferWaterMark(LOW_WATER_BYTES, HIGH_WATER_BYTES))
-            .childHandler(connectionInitializer)
-            .bind(listener.bind())
+            .handler(
+                new ChannelInboundHandlerAdapter() {
+                  @Override
+                  public void channelRead(ChannelHandlerContext ctx, Object accepted) {
+                    if (!diverted.test(listener, (Channel) accepted)) {
+                      ctx.fireChannelRead(accepted);
+                    }
+                  }
+                })
+            .childHandler(entrances.get(listener))
+            .bind(address)
             .awaitUninterruptibly();
-    if (bound.isSuccess()) {
-      listeners.add(bound.channel());
-      return true;
+    if (!bound.isSuccess()) {
+      throw new CannotListenException(address, bound.cause());
     }
-    if (System.nanoTime() - deadlineNanos >= 0) {
-      throw new CannotListenException(listener.bind(), bound.cause());
-    }
-    return false;
+    listeners.add(bound.channel());
+    addresses.add((InetSocketAddress) bound.channel().localAddress());
+  }
+
+  /** Serves a connection that the listener of that number has accepted in another gateway. */
+  void adopt(int listener, Channel client) {
+    client.pipeline().addLast(entrances.get(listener));
+    var ignored = loops.register(client);
+  }
+
+  /** Serves a connection over which another node relays a client. */
+  void adoptRelayed(SocketChannel socket, RelayTls relayTls) {
+    Channel channel = new NioSocketChannel(socket);
+    channel
+        .pipeline()
+        .addLast(
+            new ConnectionInitializer(
+                config,
+                services,
+                pipeline ->
+                    pipeline.addLast(new RelayEntrance(services, protocols.all(), relayTls))));
+    var ignored = Objects.requireNonNull(relayLoops).register(channel);
+  }
+
+  /** Sets what runs when it stops taking connections. */
+  void whenStopped(Runnable action) {
+    whenStopped = action;
   }
 
   /** Where the first listener listens. */
@@ -326,7 +341,7 @@ public final class Gateway implements AutoCloseable {
 
   /** Where it listens, in the order of the listeners. */
   public List<InetSocketAddress> addresses() {
-    return listeners.stream().map(each -> (InetSocketAddress) each.localAddress()).toList();
+    return List.copyOf(addresses);
   }
 
   /** The port that the first listener listens on. */
@@ -364,6 +379,7 @@ public final class Gateway implements AutoCloseable {
   private boolean stopListening() {
     boolean first = services.goingDown().compareAndSet(false, true);
     if (first) {
+      whenStopped.run();
       listeners.forEach(each -> each.close().awaitUninterruptibly());
     }
     return first;
@@ -390,7 +406,7 @@ public final class Gateway implements AutoCloseable {
     stopListening();
     atEnd.run();
     connections.abort(LAST_WRITES);
-    var ignored = loops.shutdownGracefully(0, LAST_WRITES.toMillis(), TimeUnit.MILLISECONDS);
+    var ignored = endLoops();
   }
 
   /** Closes all connections, after what is gathered for them has been written. Idempotent. */
@@ -399,8 +415,13 @@ public final class Gateway implements AutoCloseable {
     beginShutdown();
     atEnd.run();
     connections.close(LAST_WRITES);
-    loops
-        .shutdownGracefully(0, LAST_WRITES.toMillis(), TimeUnit.MILLISECONDS)
-        .awaitUninterruptibly();
+    endLoops().forEach(Future::awaitUninterruptibly);
+  }
+
+  private List<Future<?>> endLoops() {
+    return Stream.concat(Stream.of(loops), Stream.ofNullable(relayLoops))
+        .<Future<?>>map(
+            each -> each.shutdownGracefully(0, LAST_WRITES.toMillis(), TimeUnit.MILLISECONDS))
+        .toList();
   }
 }

@@ -53,6 +53,12 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
           .fireChannelRead(bytes);
       return;
     }
+    if (ProxyHeaderDecoder.begins(bytes)) {
+      bytes.release();
+      close(
+          ctx, Cause.PROTOCOL_ERROR, "a PROXY header needs a listener with proxy_protocol = true");
+      return;
+    }
     for (Protocol protocol : protocols) {
       switch (protocol.match(bytes)) {
         case YES -> {

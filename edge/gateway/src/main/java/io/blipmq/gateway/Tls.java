@@ -9,7 +9,9 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -19,11 +21,13 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * TLS by the JDK, with certificates from files. Any thread.
@@ -38,13 +42,16 @@ final class Tls {
   private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final String[] VERSIONS = {"TLSv1.3", "TLSv1.2"};
 
+  private static final List<String> BETWEEN_NODES = List.of("blipmq-relay");
+
   private final TlsConfig config;
   private final List<String> protocols;
   private final Duration handshakeLimit;
   private final AtomicLong lastLook = new AtomicLong(System.nanoTime());
   private volatile Loaded loaded;
 
-  private record Loaded(SslContext context, List<FileTime> times) {}
+  /** The client's side is there only between nodes. */
+  private record Loaded(SslContext context, @Nullable SslContext client, List<FileTime> times) {}
 
   private Tls(TlsConfig config, List<String> protocols, Duration handshakeLimit, Loaded loaded) {
     this.config = config;
@@ -65,6 +72,18 @@ final class Tls {
     // before the first handshake of a server.
     System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
     return new Tls(config, protocols, handshakeLimit, load(config, protocols));
+  }
+
+  /** The same for relayed connections, of which a node may be either side; see {@link NodeTls}. */
+  static Tls openBetweenNodes(TlsConfig config, Duration handshakeLimit) throws IOException {
+    return open(config, BETWEEN_NODES, handshakeLimit);
+  }
+
+  /** A handler for one connection to another node. */
+  SslHandler clientHandler(ByteBufAllocator allocator, InetSocketAddress node) {
+    lookForChanges();
+    return Objects.requireNonNull(loaded.client())
+        .newHandler(allocator, node.getHostString(), node.getPort());
   }
 
   /** What new connections get. */
@@ -128,10 +147,29 @@ final class Tls {
             .clientAuth(ClientAuth.REQUIRE)
             .trustManager(PemFiles.certificates(config.clientCa().get()));
       }
-      return new Loaded(builder.build(), times);
+      return new Loaded(
+          builder.build(), protocols.equals(BETWEEN_NODES) ? client(config) : null, times);
     } catch (GeneralSecurityException e) {
       throw new IOException("TLS can't be set up: " + e.getMessage(), e);
     }
+  }
+
+  private static SslContext client(TlsConfig config) throws IOException, GeneralSecurityException {
+    SslContextBuilder builder =
+        SslContextBuilder.forClient().sslProvider(SslProvider.JDK).protocols("TLSv1.3");
+    if (config.clientCa().isEmpty()) {
+      return builder
+          .trustManager(InsecureTrustManagerFactory.INSTANCE)
+          .endpointIdentificationAlgorithm(null)
+          .build();
+    }
+    PemFiles.Identity own =
+        PemFiles.identity(config.certificates().getFirst(), config.keys().getFirst());
+    return builder
+        .keyManager(own.key(), own.chain())
+        .trustManager(PemFiles.certificates(config.clientCa().get()))
+        .endpointIdentificationAlgorithm("HTTPS")
+        .build();
   }
 
   /** Netty's choice, but for two that version 1.2 could fall back to. */

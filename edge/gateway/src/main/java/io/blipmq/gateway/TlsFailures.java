@@ -3,16 +3,20 @@ package io.blipmq.gateway;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayStats;
+import io.blipmq.gateway.connection.Origin;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
 /**
  * Behind the TLS handler: what goes wrong there is the peer's doing, and closes its connection
- * without a stack trace in the log. On the connection's event loop.
+ * without a stack trace in the log. Records the certificate of a client that has shown one. On the
+ * connection's event loop.
  */
 final class TlsFailures extends ChannelInboundHandlerAdapter {
   private final GatewayStats stats;
@@ -38,8 +42,24 @@ final class TlsFailures extends ChannelInboundHandlerAdapter {
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
     if (event instanceof SslHandshakeCompletionEvent done && done.cause() instanceof SSLException) {
       failed(ctx, done.cause());
+    } else if (event instanceof SslHandshakeCompletionEvent done && done.isSuccess()) {
+      recordCertificate(ctx);
     }
     ctx.fireUserEventTriggered(event);
+  }
+
+  /** Not again for a relayed client: its follower has said what it showed. */
+  private static void recordCertificate(ChannelHandlerContext ctx) {
+    SSLEngine engine = ctx.pipeline().get(SslHandler.class).engine();
+    Origin origin = Origin.of(ctx.channel());
+    try {
+      if (engine.getNeedClientAuth() && origin.node().isEmpty()) {
+        origin.certified(engine.getSession().getPeerPrincipal().getName());
+      }
+    } catch (SSLException e) {
+      failed(ctx, e);
+      var ignored = ctx.close();
+    }
   }
 
   private static void failed(ChannelHandlerContext ctx, Throwable reason) {

@@ -9,8 +9,11 @@ import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.function.IntFunction;
 
 /**
@@ -29,7 +32,19 @@ record Transport(
     return Epoll.isAvailable()
         ? new Transport(
             EpollIoHandler.newFactory(), EpollServerSocketChannel.class, FewestLoops::new)
-        : new Transport(NioIoHandler.newFactory(), NioServerSocketChannel.class, FewestLoops::new);
+        : jdk();
+  }
+
+  /** That of the JDK. */
+  static Transport jdk() {
+    return new Transport(NioIoHandler.newFactory(), NioServerSocketChannel.class, FewestLoops::new);
+  }
+
+  /** A socket to connect with, which its event loops can serve. */
+  SocketChannel socket() {
+    return listener == NioServerSocketChannel.class
+        ? new NioSocketChannel()
+        : new EpollSocketChannel();
   }
 
   /** That many event loops at the most; 0 for one per core. */

@@ -23,22 +23,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What clients are told by a node of a cluster that does not lead. */
+/** What clients are told by a node of a cluster that does not lead, and does not relay. */
 final class ElsewhereIT {
   private static final String LEADER = "10.0.0.2:7878";
 
   private final AtomicReference<Optional<String>> leader =
       new AtomicReference<>(Optional.of(LEADER));
-  private Gateway gateway;
+  private NodeGateway gateway;
 
   @BeforeEach
   void open() throws Exception {
     gateway =
-        Gateway.elsewhere(
-            GatewayConfig.on(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
+        NodeGateway.open(
+            GatewayConfig.on(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                .withRelay(false),
             Authenticator.OPEN,
             List.of(Route.get("/own", e -> e.answer(Response.text(200, "text/plain", "here")))),
-            leader::get);
+            new NodeGateway.Cluster(
+                "n1", leader::get, Optional::empty, NodeGateway.HOLD, Optional.empty()));
+  }
+
+  private int port() {
+    return gateway.addresses().getFirst().getPort();
   }
 
   @AfterEach
@@ -48,8 +54,8 @@ final class ElsewhereIT {
 
   @Test
   void nativeClientsGetTheAddress() {
-    try (Peer peer = Peer.connect(gateway.port());
-        Peer late = Peer.connect(gateway.port())) {
+    try (Peer peer = Peer.connect(port());
+        Peer late = Peer.connect(port())) {
       peer.send(7, new ClientFrame.Hello(2));
       peer.expectNack(7, 421, LEADER).expectClosed();
       leader.set(Optional.empty());
@@ -60,8 +66,8 @@ final class ElsewhereIT {
 
   @Test
   void bytesMayComeOneByOne() {
-    try (Peer peer = Peer.connect(gateway.port());
-        MqttPeer mqtt = MqttPeer.silent(gateway.port())) {
+    try (Peer peer = Peer.connect(port());
+        MqttPeer mqtt = MqttPeer.silent(port())) {
       for (String each : "00 00 00 0B 01 00 00 00 00 00 00 00 05".split(" ", -1)) {
         peer.sendHex(each);
       }
@@ -76,8 +82,8 @@ final class ElsewhereIT {
   @Test
   void mqttClientsOfVersion5GetAServerReference() {
     String reference = "1c" + MqttPeer.text(LEADER);
-    try (MqttPeer five = MqttPeer.silent(gateway.port());
-        MqttPeer late = MqttPeer.silent(gateway.port())) {
+    try (MqttPeer five = MqttPeer.silent(port());
+        MqttPeer late = MqttPeer.silent(port())) {
       five.send("10", MqttPeer.connect("a", 2, ""));
       five.expect(0x20, "009c%02x%s".formatted(reference.length() / 2, reference)).closed();
       leader.set(Optional.empty());
@@ -88,7 +94,7 @@ final class ElsewhereIT {
   @ParameterizedTest
   @ValueSource(strings = {"00044d51545404", "00064d514973647003"})
   void olderMqttClientsLearnThatItIsNotAvailable(String nameAndVersion) {
-    try (MqttPeer peer = MqttPeer.silent(gateway.port())) {
+    try (MqttPeer peer = MqttPeer.silent(port())) {
       peer.send("10", nameAndVersion + "020000" + MqttPeer.text("a"));
       peer.expect(0x20, "0003").closed();
     }
@@ -96,12 +102,12 @@ final class ElsewhereIT {
 
   @Test
   void httpRequestsAreSentOn() {
-    try (HttpPeer http = new HttpPeer(gateway.port())) {
+    try (HttpPeer http = new HttpPeer(port())) {
       assertThat(http.get("/own").expect(200).body()).isEqualTo("here");
       HttpPeer.Answer moved = http.post("/api/v1/topics/a%2Fb/messages?x=1", "message");
       assertThat(moved.expect(307).headers().firstValue("location"))
           .hasValue("//" + LEADER + "/api/v1/topics/a%2Fb/messages?x=1");
-      http.get("/api/v1/topics", "Origin", "http://127.0.0.1:" + gateway.port()).expect(421);
+      http.get("/api/v1/topics", "Origin", "http://127.0.0.1:" + port()).expect(421);
       leader.set(Optional.empty());
       assertThat(http.get("/api/v1/topics").expect(503).headers().firstValue("retry-after"))
           .hasValue("1");
@@ -110,17 +116,15 @@ final class ElsewhereIT {
 
   @Test
   void aBrokerTakesItsPlaceAndGivesItBack() throws Exception {
-    int port = gateway.port();
-    GatewayConfig same = GatewayConfig.on(gateway.address());
+    int port = port();
     try (Broker broker =
         Broker.open(BrokerConfig.defaults(64 << 20), Optional.empty(), Environment.system())) {
       for (int lead = 0; lead < 3; lead++) {
-        gateway = gateway.replace(same, broker, Authenticator.OPEN, List.of());
+        Gateway leading = gateway.lead(broker, Authenticator.OPEN, List.of());
         try (Peer peer = Peer.pushed(port)) {
-          gateway.abort();
+          leading.abort();
           peer.expectClosed();
         }
-        gateway = Gateway.elsewhere(same, Authenticator.OPEN, List.of(), leader::get);
         try (Peer peer = Peer.connect(port)) {
           peer.send(7, new ClientFrame.Hello(2));
           peer.expectNack(7, 421, LEADER).expectClosed();
@@ -137,7 +141,7 @@ final class ElsewhereIT {
         "10 05 ff ff 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00",
       })
   void othersAreClosed(String bytes) {
-    try (MqttPeer peer = MqttPeer.silent(gateway.port())) {
+    try (MqttPeer peer = MqttPeer.silent(port())) {
       peer.raw(bytes).closed();
     }
   }

@@ -4,7 +4,10 @@ import io.blipmq.api.BlipException;
 import io.blipmq.cluster.Change;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.ClusterNode;
+import io.blipmq.cluster.Member;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.gateway.NodeGateway;
+import io.blipmq.gateway.TlsConfig;
 import io.blipmq.journal.Journal;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.metrics.ClusterView;
@@ -13,6 +16,8 @@ import io.blipmq.server.operations.Cluster;
 import io.blipmq.server.operations.ClusterRequests;
 import io.blipmq.server.operations.Keys;
 import io.blipmq.server.operations.PasswordUsers;
+import java.io.IOException;
+import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -27,8 +32,8 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   ClusterNode ── begin ──▶ Life: opens its broker, which follows until this node leads,
- *        │                         then takes the ClientPorts
- *        └─ abandon, close ─▶ ends it, and clients are sent to who leads
+ *        │                         then serves the NodeGateway's clients
+ *        └─ abandon, close ─▶ ends it, and clients are relayed to the leader
  * </pre>
  */
 final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Cluster {
@@ -37,7 +42,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
 
   private final ClusterConfig config;
   private final StatusPages pages;
-  private final ClientPorts ports;
+  private final NodeGateway ports;
   private final Life.Surroundings process;
   private volatile @Nullable ClusterNode node;
 
@@ -50,14 +55,29 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
       throws StartFailedException {
     this.config = cluster;
     this.pages = pages;
-    this.ports =
-        new ClientPorts(
-            config.gateway(),
-            new Keys(config.keys(), users),
-            List.of(new ClusterRequests(Optional.of(this)).show()),
-            this::leaderAddress);
+    this.ports = listen(config, users);
+    Life.Entrance entrance = (same, broker, keys, more) -> ports.lead(broker, keys, more);
     this.process =
-        new Life.Surroundings(config, pages, statusPort, ports::lead, users, Optional.of(this));
+        new Life.Surroundings(config, pages, statusPort, entrance, users, Optional.of(this));
+  }
+
+  private NodeGateway listen(ServerConfig server, PasswordUsers users) throws StartFailedException {
+    Optional<TlsConfig> tls =
+        config
+            .tls()
+            .map(own ->
+                new TlsConfig(
+                    List.of(own.certificate()), List.of(own.key()), Optional.of(own.authority())));
+    try {
+      return NodeGateway.open(
+          server.gateway(),
+          new Keys(server.keys(), users),
+          List.of(new ClusterRequests(Optional.of(this)).show()),
+          new NodeGateway.Cluster(
+              config.node(), this::leaderAddress, this::leaderNode, NodeGateway.HOLD, tls));
+    } catch (IOException | IllegalArgumentException e) {
+      throw StartFailedException.cannotOpen(server.gateway(), e);
+    }
   }
 
   /**
@@ -94,7 +114,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
 
   @Override
   public int port() {
-    return ports.port();
+    return ports.addresses().getFirst().getPort();
   }
 
   @Override
@@ -117,7 +137,6 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   @Override
   public ClusterNode.Life begin(MessageLog log, Journal local) {
     pages.following(Optional.of(local));
-    boolean leads = false;
     try {
       Life life =
           Life.begin(process, new Life.Storage(Optional.of(log), Optional.of(local)), () -> {});
@@ -126,20 +145,20 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
           config.node(),
           life.recovered().records(),
           life.recovered().messages());
-      leads = true;
       return new Lead(life);
     } catch (StartFailedException e) {
       throw e.getCause() instanceof BlipException reason
           ? reason
           : new BlipException.Closed(String.valueOf(e.getMessage()));
-    } finally {
-      if (!leads) {
-        ports.follow();
-      }
     }
   }
 
-  /** A broker that serves, and what becomes of the ports when it ends. */
+  @Override
+  public boolean relayed(SocketChannel socket) {
+    return ports.relayed(socket);
+  }
+
+  /** A broker that serves. */
   private final class Lead implements ClusterNode.Life {
     private final Life life;
 
@@ -152,14 +171,12 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
       LOG.warn("event=lead_lost node={} all connections are closed", config.node());
       pages.following(Optional.empty());
       life.abandon();
-      ports.follow();
     }
 
     @Override
     public void close() {
       life.close();
       pages.following(Optional.empty());
-      ports.follow();
     }
   }
 
@@ -168,6 +185,17 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   private Optional<String> leaderAddress() {
     ClusterNode current = node;
     return current == null ? Optional.empty() : current.leaderAddress();
+  }
+
+  /** The leader's port between nodes. */
+  private Optional<String> leaderNode() {
+    return Optional.ofNullable(node)
+        .map(ClusterNode::standing)
+        .flatMap(now ->
+            now.members().stream()
+                .filter(member -> now.leader().equals(Optional.of(member.node())))
+                .map(Member::address)
+                .findFirst());
   }
 
   @Override

@@ -15,6 +15,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Browsers say by {@code Sec-Fetch-Site} whether a page is of another site, but only to servers
  * on their own machine or with TLS, and not with a WebSocket; then {@code Origin} tells. Programs
  * that are no browsers send neither, or like Paho their own idea of it.
+ *
+ * <p>A proxy may replace {@code Host}, so that the server's own pages look foreign. They are known
+ * by a header that a browser lets a foreign page send only after a preflight, which is refused:
+ * {@code X-Forwarded-Host}, or the console's token. A WebSocket can carry neither. Where it needs a
+ * key, which no browser adds by itself, its origin matters only if origins are configured.
  */
 final class Cors {
   private static final String ANY = "*";
@@ -27,8 +32,12 @@ final class Cors {
     this.origins = origins;
   }
 
-  /** Whether a request may be done. */
-  boolean permits(HttpRequest request) {
+  /**
+   * Whether a request may be done.
+   *
+   * @param keyedWebSocket whether it opens a WebSocket on which nothing is possible without a key
+   */
+  boolean permits(HttpRequest request, boolean keyedWebSocket) {
     HttpHeaders headers = request.headers();
     String origin = headers.get(HttpHeaderNames.ORIGIN);
     if (allows(origin)) {
@@ -36,7 +45,11 @@ final class Cors {
     }
     String site = headers.get("sec-fetch-site");
     if (site == null) {
-      return origin == null || isOwn(origin, headers.get(HttpHeaderNames.HOST));
+      return origin == null
+          || isOwn(origin, headers.get(HttpHeaderNames.HOST))
+          || isOwn(origin, headers.get("x-forwarded-host"))
+          || headers.contains(LoginCookie.TOKEN)
+          || (keyedWebSocket && origins.isEmpty());
     }
     return site.equals("same-origin") || site.equals("none") || isNavigation(request);
   }
@@ -47,7 +60,9 @@ final class Cors {
 
   /** Whether a page comes from where the request went to. Paho says https where it is http. */
   private static boolean isOwn(String origin, @Nullable String host) {
-    return origin.equalsIgnoreCase("http://" + host) || origin.equalsIgnoreCase("https://" + host);
+    return host != null
+        && (origin.equalsIgnoreCase("http://" + host)
+            || origin.equalsIgnoreCase("https://" + host));
   }
 
   /** Whether somebody follows a link: the page that has it does not see the answer. */

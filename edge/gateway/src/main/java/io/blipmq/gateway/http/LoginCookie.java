@@ -23,7 +23,7 @@ import java.util.Optional;
  */
 public final class LoginCookie {
   private static final String NAME = "blipmq";
-  private static final String TOKEN = "X-CSRF-Token";
+  static final String TOKEN = "X-CSRF-Token";
 
   private LoginCookie() {}
 

@@ -46,7 +46,10 @@ sealed interface RequestAdmission {
 
   private static RequestAdmission admit(HttpRequest head, HttpContext httpContext) {
     checkHost(head, httpContext);
-    if (!httpContext.cors().permits(head)) {
+    boolean upgrade = httpContext.upgrade().isWanted(head);
+    if (!httpContext
+        .cors()
+        .permits(head, upgrade && httpContext.services().authenticator().required())) {
       throw new BlipException.NotPermitted(
           "web pages of "
               + head.headers().get(HttpHeaderNames.ORIGIN, "other sites")
@@ -57,18 +60,18 @@ sealed interface RequestAdmission {
       return new Answered(Response.empty(HttpResponseStatus.NO_CONTENT));
     }
     RequestTarget requestTarget = RequestTarget.parse(head.uri());
-    if (httpContext.upgrade().isWanted(head)) {
+    if (upgrade) {
       return new Upgraded(requestTarget);
     }
-    String allowed = httpContext.routes().allowed(requestTarget.segments());
+    List<String> path = httpContext.routes().joinTopic(head.method(), requestTarget.segments());
+    String allowed = httpContext.routes().allowed(path);
     if (allowed.isEmpty()) {
       return new Answered(httpContext.routes().other(head));
     }
     if (asks) {
       return new Answered(options(head, httpContext, allowed));
     }
-    Optional<Routes.Match> match =
-        httpContext.routes().find(head.method(), requestTarget.segments());
+    Optional<Routes.Match> match = httpContext.routes().find(head.method(), path);
     if (match.isEmpty()) {
       return new Answered(
           Problem.of(HttpResponseStatus.METHOD_NOT_ALLOWED, "this path knows " + allowed)

@@ -51,10 +51,17 @@ public record RequestTarget(List<String> segments, Query query) {
                 + MOST_SEGMENTS
                 + " parts in the path; write a topic's own / as %2F: a%2Fb");
       }
-      segments.add(
-          raw.equals("+.") || raw.equals("+..") ? raw.substring(1) : Percent.decode(raw, false));
+      segments.add(decode(raw));
     }
     return new RequestTarget(
         segments, Query.parse(question < 0 ? "" : origin.substring(question + 1)));
+  }
+
+  /** Behind {@code +~}, a tilde stands for the percent sign, so that no proxy decodes the name. */
+  private static String decode(String raw) {
+    if (raw.equals("+.") || raw.equals("+..")) {
+      return raw.substring(1);
+    }
+    return Percent.decode(raw.startsWith("+~") ? raw.substring(2).replace('~', '%') : raw, false);
   }
 }

@@ -95,6 +95,30 @@ public final class Routes {
                 .response());
   }
 
+  /**
+   * Joins the levels of a topic whose {@code %2F} a proxy has decoded. A path that is known as it
+   * is stays so; otherwise the longest template that fits decides where the topic ends.
+   */
+  List<String> joinTopic(HttpMethod method, List<String> path) {
+    if (entries.stream().anyMatch(entry -> match(entry.segments(), path) != null)) {
+      return path;
+    }
+    List<String> best = List.of();
+    for (Entry entry : entries) {
+      List<String> template = entry.segments();
+      int topic = template.indexOf("{topic}");
+      int end = topic + 1 + path.size() - template.size();
+      if (topic >= 0 && end > topic + 1 && template.size() > best.size()) {
+        List<String> joined = new ArrayList<>(path.subList(0, topic));
+        joined.add(String.join("/", path.subList(topic, end)));
+        joined.addAll(path.subList(end, path.size()));
+        best = match(template, joined) == null ? best : joined;
+      }
+    }
+    // Otherwise every misspelt operation would be a topic that lacks the method.
+    return method.equals(HttpMethod.OPTIONS) || find(method, best).isPresent() ? best : path;
+  }
+
   /** The operation; HEAD is GET. */
   Optional<Match> find(HttpMethod method, List<String> path) {
     HttpMethod wanted = method.equals(HttpMethod.HEAD) ? HttpMethod.GET : method;

@@ -1,0 +1,150 @@
+package io.blipmq.gateway;
+
+import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.Protocol;
+import io.blipmq.gateway.frame.FrameProtocol;
+import io.blipmq.gateway.http.HttpProtocol;
+import io.blipmq.gateway.relay.Claim;
+import io.blipmq.gateway.relay.LocalAnswers;
+import io.blipmq.gateway.relay.RelayedConnection;
+import io.blipmq.gateway.relay.Relays;
+import io.blipmq.wire.FrameDescriptor;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * A protocol on one listener of a node that follows: its connections are relayed to the leader,
+ * except for the few that the follower answers itself. Any thread.
+ *
+ * @param redirecting the protocol as it is spoken without a broker; see {@link Elsewhere}
+ * @param ownPaths the HTTP paths that describe this node
+ */
+record FollowerProtocol(
+    Protocol redirecting, Listener listener, Relays relays, List<String> ownPaths)
+    implements Protocol {
+  @Override
+  public String name() {
+    return redirecting.name();
+  }
+
+  @Override
+  public String alpn() {
+    return redirecting.alpn();
+  }
+
+  @Override
+  public Match match(ByteBuf first) {
+    return redirecting.match(first);
+  }
+
+  @Override
+  public boolean showsKeys() {
+    return redirecting.showsKeys();
+  }
+
+  @Override
+  public ChannelHandler handler(GatewayServices services) {
+    boolean keyRequired = services.authenticator().required();
+    return new RelayedConnection(
+        relays,
+        services.buffers(),
+        name(),
+        new Claim.Admission(listener.anonymous(), listener.ignoresUnknownLogins(), keyRequired),
+        redirecting instanceof HttpProtocol
+            ? new HttpAnswers(redirecting, services, ownPaths)
+            : new Redirects(redirecting, services));
+  }
+
+  /** Clients of version 2 of the native protocol go to the leader by themselves. */
+  private record Redirects(Protocol protocol, GatewayServices services) implements LocalAnswers {
+    @Override
+    public Match wanted(ByteBuf first) {
+      if (!(protocol instanceof Elsewhere other && other.protocol() instanceof FrameProtocol)) {
+        return Match.NO;
+      }
+      int start = first.readerIndex();
+      if (first.readableBytes() <= FrameDescriptor.TYPE_OFFSET) {
+        return Match.MORE;
+      }
+      if (first.getByte(start + FrameDescriptor.TYPE_OFFSET) != FrameDescriptor.HELLO
+          || first.getInt(start) != FrameDescriptor.MIN_LENGTH + Short.BYTES) {
+        return Match.NO;
+      }
+      if (first.readableBytes() < FrameDescriptor.PAYLOAD_OFFSET + Short.BYTES) {
+        return Match.MORE;
+      }
+      return Match.of(
+          first.getShort(start + FrameDescriptor.PAYLOAD_OFFSET) == FrameDescriptor.VERSION_PUSH);
+    }
+
+    @Override
+    public boolean reportsNoLeader(ByteBuf first) {
+      return false;
+    }
+
+    @Override
+    public ChannelHandler handler() {
+      return protocol.handler(services);
+    }
+
+    @Override
+    public ByteBuf adapt(ByteBuf first) {
+      return first;
+    }
+  }
+
+  /** The first request of a connection decides. An answer of the follower ends the connection. */
+  private record HttpAnswers(Protocol protocol, GatewayServices services, List<String> ownPaths)
+      implements LocalAnswers {
+    private static final byte[] CLOSE = "Connection: close\r\n".getBytes(StandardCharsets.US_ASCII);
+
+    /** The request line and the headers in lower case; empty until they are complete. */
+    private static String head(ByteBuf first) {
+      String text = first.toString(StandardCharsets.ISO_8859_1).replace("\r", "");
+      return text.substring(0, text.indexOf("\n\n") + 1).toLowerCase(Locale.ROOT);
+    }
+
+    @Override
+    public Match wanted(ByteBuf first) {
+      String head = head(first);
+      if (head.isEmpty()) {
+        return Match.MORE;
+      }
+      String[] line = head.split("[ ?]", 3);
+      if (line.length < 3 || !line[0].equals("get") || head.contains("\nupgrade:")) {
+        return Match.NO;
+      }
+      // Only the leader knows the console's cookies. Without keys, the console is for local
+      // browsers, which a relayed one never is: the browser is sent to the leader.
+      boolean console = line[1].equals("/") || line[1].startsWith("/console");
+      return Match.of(
+          (ownPaths.contains(line[1]) && !head.contains("\ncookie:"))
+              || (console && !services.authenticator().required()));
+    }
+
+    /** A browser gives up an event stream for good if it gets a status such as 503. */
+    @Override
+    public boolean reportsNoLeader(ByteBuf first) {
+      return !head(first).contains("text/event-stream");
+    }
+
+    @Override
+    public ChannelHandler handler() {
+      return protocol.handler(services);
+    }
+
+    /** Adds a header that makes this request the last one: the next may be for the leader. */
+    @Override
+    public ByteBuf adapt(ByteBuf first) {
+      int line = first.bytesBefore((byte) '\n') + 1;
+      return line == 0
+          ? first
+          : Unpooled.wrappedBuffer(
+              first.readRetainedSlice(line), Unpooled.wrappedBuffer(CLOSE), first);
+    }
+  }
+}

@@ -1,0 +1,169 @@
+package io.blipmq.gateway;
+
+import io.blipmq.core.Broker;
+import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.Protocol;
+import io.blipmq.gateway.http.Routes.Route;
+import io.blipmq.gateway.relay.Relays;
+import io.netty.channel.Channel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client ports of a node of a cluster. They stay open whoever leads, so no client is refused
+ * during an election. While this node leads, new connections go to the gateway of its broker.
+ * Otherwise they are relayed to the leader, or told where it is. Any thread.
+ */
+public final class NodeGateway implements AutoCloseable {
+  /** How long connections wait while nobody leads. */
+  public static final Duration HOLD = Duration.ofSeconds(5);
+
+  /** A follower may know that this node leads before its broker serves. */
+  private static final Duration OPENING = Duration.ofSeconds(1);
+
+  private static final Duration OPENING_INTERVAL = Duration.ofMillis(10);
+
+  private final GatewayConfig config;
+  private final NodeTls tls;
+  private final Relays relays;
+  private final Gateway following;
+  private volatile @Nullable Gateway leading;
+
+  /**
+   * What the ports need to know of the cluster.
+   *
+   * @param node this node's name
+   * @param leader where clients reach the leader, as host:port; empty if nobody leads
+   * @param leaderNode the leader's port between nodes, likewise
+   * @param hold how long connections wait while nobody leads
+   * @param tls this node's certificate, and the authority for nodes; empty if there is none
+   */
+  public record Cluster(
+      String node,
+      Supplier<Optional<String>> leader,
+      Supplier<Optional<String>> leaderNode,
+      Duration hold,
+      Optional<TlsConfig> tls) {}
+
+  private NodeGateway(GatewayConfig config, NodeTls tls, Relays relays, Gateway following) {
+    this.config = config;
+    this.tls = tls;
+    this.relays = relays;
+    this.following = following;
+  }
+
+  /**
+   * Listens, as a node that follows.
+   *
+   * @param own HTTP routes that describe this node, which it answers itself
+   * @throws IOException as {@link Gateway#start} does
+   */
+  public static NodeGateway open(
+      GatewayConfig config, Authenticator authenticator, List<Route> own, Cluster cluster)
+      throws IOException {
+    Transport transport = Transport.best();
+    NodeTls tls = NodeTls.open(config, cluster.tls());
+    Protocols protocols = Protocols.elsewhere(config.http(), own, cluster.leader());
+    Supplier<Broker> none =
+        () -> {
+          throw new IllegalStateException("a node that does not lead has no broker");
+        };
+    Gateway following = Gateway.prepare(config, protocols, none, authenticator, false, transport);
+    Relays relays =
+        Relays.open(
+            new Relays.Config(cluster.node(), cluster.leaderNode(), cluster.hold()),
+            tls,
+            transport::socket);
+    List<String> paths = own.stream().map(Route::template).toList();
+    Function<Listener, List<Protocol>> spoken =
+        listener ->
+            protocols.of(listener).stream()
+                .map(each ->
+                    config.relay() ? new FollowerProtocol(each, listener, relays, paths) : each)
+                .toList();
+    NodeGateway node = new NodeGateway(config, tls, relays, following);
+    try {
+      following.listen(spoken, node::divert);
+    } catch (IOException | RuntimeException e) {
+      relays.close();
+      throw e;
+    }
+    return node;
+  }
+
+  /**
+   * Serves new connections by that broker, until the returned gateway is aborted or begins to shut
+   * down. Connections that are held at this moment are relayed to it like those of other nodes.
+   *
+   * @throws IOException if a file of TLS is not right
+   */
+  public Gateway lead(Broker broker, Authenticator authenticator, List<Route> more)
+      throws IOException {
+    Gateway gateway = Gateway.behind(following, config, broker, authenticator, more);
+    leading = gateway;
+    gateway.whenStopped(() -> leading = gateway.equals(leading) ? null : leading);
+    return gateway;
+  }
+
+  private boolean divert(int listener, Channel client) {
+    Gateway gateway = leading;
+    if (gateway != null) {
+      gateway.adopt(listener, client);
+    }
+    return gateway != null;
+  }
+
+  /**
+   * Takes a connection over which another node relays a client. It must come from the port between
+   * nodes, with its first byte read. Blocks for up to a second.
+   *
+   * @return false if this node does not lead; the caller closes the socket then
+   */
+  public boolean relayed(SocketChannel socket) {
+    long deadline = System.nanoTime() + OPENING.toNanos();
+    Gateway gateway = leading;
+    while (gateway == null && System.nanoTime() - deadline < 0) {
+      LockSupport.parkNanos(OPENING_INTERVAL.toNanos());
+      gateway = leading;
+    }
+    if (gateway != null) {
+      gateway.adoptRelayed(socket, tls.countingIn(gateway.stats()));
+    }
+    return gateway != null;
+  }
+
+  /** Where it listens, in the order of the listeners. */
+  public List<InetSocketAddress> addresses() {
+    return following.addresses();
+  }
+
+  /** How many connections this node relays or holds. */
+  public int relayedConnections() {
+    return relays.count();
+  }
+
+  /** Reads the files of TLS again if they have changed. */
+  public void reloadCertificates() {
+    following.reloadCertificates();
+    tls.reloadIfChanged();
+    Gateway gateway = leading;
+    if (gateway != null) {
+      gateway.reloadCertificates();
+    }
+  }
+
+  /** Stops listening, and closes relayed connections. A broker's gateway ends with its broker. */
+  @Override
+  public void close() {
+    relays.close();
+    following.close();
+  }
+}

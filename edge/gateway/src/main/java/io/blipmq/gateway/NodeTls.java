@@ -1,0 +1,64 @@
+package io.blipmq.gateway;
+
+import io.blipmq.gateway.connection.GatewayStats;
+import io.blipmq.gateway.relay.RelayTls;
+import io.netty.channel.Channel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * TLS for relayed connections. With an authority for nodes, both sides verify each other. Without
+ * one, only clients that came by TLS are relayed by TLS, with the certificate that the leader shows
+ * to clients. That keeps their bytes from being read on the way, and proves nothing: such nodes
+ * trust whoever is on their network. Any thread.
+ */
+record NodeTls(@Nullable Tls tls, boolean isRequired, GatewayStats stats) implements RelayTls {
+  /**
+   * Reads the files.
+   *
+   * @param nodes this node's certificate, and the authority for nodes; empty if there is none
+   */
+  static NodeTls open(GatewayConfig config, Optional<TlsConfig> nodes) throws IOException {
+    Optional<TlsConfig> files =
+        nodes.or(() ->
+            config
+                .tls()
+                .map(own -> new TlsConfig(own.certificates(), own.keys(), Optional.empty())));
+    Tls tls = files.isEmpty() ? null : Tls.openBetweenNodes(files.get(), config.helloDeadline());
+    return new NodeTls(tls, nodes.isPresent(), new GatewayStats());
+  }
+
+  /** The same certificates; failed handshakes are counted there. */
+  NodeTls countingIn(GatewayStats other) {
+    return new NodeTls(tls, isRequired, other);
+  }
+
+  private Tls present() {
+    if (tls == null) {
+      throw new IllegalArgumentException(
+          "a client of TLS is relayed here, and this node has no tls.certificates");
+    }
+    return tls;
+  }
+
+  @Override
+  public void connect(Channel channel, InetSocketAddress leader) {
+    channel.pipeline().addLast(present().clientHandler(channel.alloc(), leader));
+  }
+
+  @Override
+  public void accept(Channel channel, String handler) {
+    channel
+        .pipeline()
+        .addBefore(handler, null, present().handler(channel.alloc()))
+        .addBefore(handler, null, new TlsFailures(stats));
+  }
+
+  void reloadIfChanged() {
+    if (tls != null) {
+      tls.reloadIfChanged();
+    }
+  }
+}

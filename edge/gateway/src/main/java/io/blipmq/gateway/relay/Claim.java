@@ -1,0 +1,94 @@
+package io.blipmq.gateway.relay;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * What a follower says of the client that it relays. It carries the settings of the listener, not
+ * its number, because nodes need not have the same listeners.
+ *
+ * <p>On the wire: a u16 length, then the components in their order. Texts and IP addresses have a
+ * u16 length in front, a port is a u16, and a flag is a byte. Further bytes are ignored.
+ *
+ * @param node the follower's name
+ * @param listener the address that the client has connected to
+ * @param certificate the subject of the client's certificate; empty if it has shown none
+ */
+public record Claim(
+    String node,
+    InetSocketAddress client,
+    InetSocketAddress listener,
+    String certificate,
+    String protocol,
+    Admission admission) {
+  private static final int MAX_TEXT_CHARS = 4_096;
+
+  /**
+   * Who may come in on the follower's listener.
+   *
+   * @param keyRequired whether the follower's own configuration demands a login there
+   */
+  public record Admission(boolean anonymous, boolean ignoresUnknownLogins, boolean keyRequired) {}
+
+  void encode(ByteBuf out) {
+    int start = out.writerIndex();
+    out.writeShort(0);
+    write(out, node);
+    write(out, client);
+    write(out, listener);
+    write(out, certificate);
+    write(out, protocol);
+    out.writeBoolean(admission.anonymous())
+        .writeBoolean(admission.ignoresUnknownLogins())
+        .writeBoolean(admission.keyRequired());
+    out.setShort(start, out.writerIndex() - start - Short.BYTES);
+  }
+
+  private static void write(ByteBuf out, String text) {
+    String shown = text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS));
+    out.writeShort(ByteBufUtil.utf8Bytes(shown)).writeCharSequence(shown, StandardCharsets.UTF_8);
+  }
+
+  private static void write(ByteBuf out, InetSocketAddress address) {
+    byte[] host = address.getAddress().getAddress();
+    out.writeShort(host.length).writeBytes(host).writeShort(address.getPort());
+  }
+
+  static boolean isComplete(ByteBuf in) {
+    return in.readableBytes() >= Short.BYTES
+        && in.readableBytes() >= Short.BYTES + in.getUnsignedShort(in.readerIndex());
+  }
+
+  /**
+   * Reads a claim that {@linkplain #isComplete is complete}.
+   *
+   * @throws IllegalArgumentException if the bytes are no claim
+   */
+  static Claim decode(ByteBuf source) {
+    ByteBuf in = source.readSlice(source.readUnsignedShort());
+    try {
+      return new Claim(
+          text(in),
+          address(in),
+          address(in),
+          text(in),
+          text(in),
+          new Admission(in.readBoolean(), in.readBoolean(), in.readBoolean()));
+    } catch (IndexOutOfBoundsException | UnknownHostException e) {
+      throw new IllegalArgumentException("the claim of the relay cannot be read", e);
+    }
+  }
+
+  private static String text(ByteBuf in) {
+    return in.readSlice(in.readUnsignedShort()).toString(StandardCharsets.UTF_8);
+  }
+
+  private static InetSocketAddress address(ByteBuf in) throws UnknownHostException {
+    byte[] host = ByteBufUtil.getBytes(in.readSlice(in.readUnsignedShort()));
+    return new InetSocketAddress(InetAddress.getByAddress(host), in.readUnsignedShort());
+  }
+}

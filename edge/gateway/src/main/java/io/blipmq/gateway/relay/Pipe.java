@@ -1,0 +1,60 @@
+package io.blipmq.gateway.relay;
+
+import io.blipmq.gateway.connection.BufferMemory;
+import io.blipmq.gateway.connection.ClientConnection;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.util.ReferenceCountUtil;
+
+/**
+ * One direction of a relay: writes what its channel reads to another channel, and reads only while
+ * that one takes more. So a relay holds one write buffer for each direction, which is counted. On
+ * the event loop of both channels.
+ */
+final class Pipe extends ChannelInboundHandlerAdapter {
+  private final Channel to;
+  private final BufferMemory.Buffer unread;
+
+  Pipe(Channel to, BufferMemory memory) {
+    this.to = to;
+    this.unread = memory.written(to);
+  }
+
+  /** Once nothing can be written, the source is still read, so that it gets to its end. */
+  private boolean isOpen() {
+    return to.unsafe().outboundBuffer() != null;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object bytes) {
+    if (!isOpen()) {
+      ReferenceCountUtil.release(bytes);
+      return;
+    }
+    var ignored = to.write(bytes, to.voidPromise());
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    to.flush();
+    unread.changed();
+    if (isOpen() && !to.isWritable()) {
+      ctx.channel().config().setAutoRead(false);
+    }
+  }
+
+  /** This channel has written some of what the opposite pipe gave it. */
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+    if (ctx.channel().isWritable()) {
+      to.config().setAutoRead(true);
+    }
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+    ClientConnection.of(ctx.channel()).failing(cause);
+    var ignored = ctx.close();
+  }
+}

@@ -1,0 +1,100 @@
+package io.blipmq.gateway.relay;
+
+import io.blipmq.gateway.connection.Cause;
+import io.blipmq.gateway.connection.ClientConnection;
+import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.Origin;
+import io.blipmq.gateway.connection.Protocol;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/**
+ * The leader's end of a relayed connection: reads the greeting and the claim, and then makes way
+ * for the client's protocol. Only the port between nodes leads here, and it has read the first byte
+ * already. On the connection's event loop.
+ */
+public final class RelayEntrance extends ByteToMessageDecoder {
+  private static final String REST_OF_MAGIC = RelayDescriptor.MAGIC.substring(1);
+
+  private final GatewayServices services;
+  private final List<Protocol> protocols;
+  private final RelayTls tls;
+  private boolean greeted;
+
+  /** An entrance for one connection. */
+  public RelayEntrance(GatewayServices services, List<Protocol> protocols, RelayTls tls) {
+    this.services = services;
+    this.protocols = protocols;
+    this.tls = tls;
+  }
+
+  @Override
+  protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+    try {
+      if (!greeted && in.readableBytes() > REST_OF_MAGIC.length()) {
+        greet(ctx, in);
+      } else if (greeted && Claim.isComplete(in)) {
+        admit(ctx, Claim.decode(in));
+      }
+    } catch (IllegalArgumentException e) {
+      in.skipBytes(in.readableBytes());
+      services.stats().countProtocolError();
+      ClientConnection.of(ctx.channel())
+          .close(Cause.PROTOCOL_ERROR, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void greet(ChannelHandlerContext ctx, ByteBuf in) {
+    String magic = in.readSlice(REST_OF_MAGIC.length()).toString(StandardCharsets.US_ASCII);
+    byte mode = in.readByte();
+    // Bytes that are here already would pass by TLS.
+    if (!magic.equals(REST_OF_MAGIC)
+        || (mode != RelayDescriptor.CLEAR && mode != RelayDescriptor.TLS)
+        || in.isReadable()) {
+      throw new IllegalArgumentException("the first bytes are not those of a node that relays");
+    }
+    if (mode == RelayDescriptor.CLEAR && tls.isRequired()) {
+      throw new IllegalArgumentException("a node must relay over TLS, since cluster.tls_ca is set");
+    }
+    ChannelHandlerContext socket = ctx.pipeline().firstContext();
+    if (mode == RelayDescriptor.TLS) {
+      tls.accept(ctx.channel(), ctx.name());
+    }
+    greeted = true;
+    var ignored = socket.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {RelayDescriptor.READY}));
+  }
+
+  private void admit(ChannelHandlerContext ctx, Claim claim) {
+    Origin origin = Origin.of(ctx.channel());
+    origin.relayed(claim.node(), claim.client(), claim.listener());
+    origin.certified(claim.certificate());
+    Protocol protocol =
+        protocols.stream()
+            .filter(each -> each.name().equals(claim.protocol()))
+            .findFirst()
+            .orElseThrow(() ->
+                new IllegalArgumentException("the leader does not speak " + claim.protocol()));
+    Claim.Admission admission = claim.admission();
+    GatewayServices own = services.on(admission.anonymous(), admission.ignoresUnknownLogins());
+    if (admission.keyRequired() && !own.authenticator().required()) {
+      throw new IllegalArgumentException(
+          "the node that relays demands an API key and the leader does not; give all nodes the same"
+              + " [auth]");
+    }
+    if (!own.admits(protocol)) {
+      throw new IllegalArgumentException(
+          protocol.name() + " has no way to show an API key, which is demanded here");
+    }
+    ctx.pipeline().addAfter(ctx.name(), null, protocol.handler(own)).remove(this);
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+    ClientConnection.of(ctx.channel()).failing(cause);
+    var ignored = ctx.close();
+  }
+}

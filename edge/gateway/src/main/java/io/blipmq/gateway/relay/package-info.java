@@ -1,0 +1,24 @@
+/**
+ * Relays the clients of a node that follows to the node that leads, as bytes.
+ *
+ * <pre>
+ *   client ──▶ RelayedConnection ──▶ Pipe ══ port between nodes ══▶ RelayEntrance ──▶ protocol
+ *              on the follower                                      on the leader
+ *
+ *   follower                                 leader
+ *      ── RelayDescriptor's greeting ──▶
+ *      ◀── READY ──                          once its broker serves
+ *      ◀── TLS handshake ──▶                 if the greeting asks for it
+ *      ── Claim ──▶                          who the client is, and where it came in
+ *      ◀── the client's bytes ──▶
+ * </pre>
+ *
+ * <p>The follower ends the client's TLS, finds out its protocol, and opens one connection to the
+ * leader for it. No byte of the client is sent before READY, so the follower can try one leader
+ * after another without a request being handled twice. Both channels of a client share one event
+ * loop. {@link io.blipmq.gateway.relay.Relays} watches who leads, on a thread of its own.
+ */
+@NullMarked
+package io.blipmq.gateway.relay;
+
+import org.jspecify.annotations.NullMarked;
