@@ -5,7 +5,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  # Where clients connect: whichever node they meet says who leads.
+  # Where clients connect: any node serves them, or sends the Java client to the leader.
   name: blipmq
   labels: &labels
     app.kubernetes.io/name: blipmq
@@ -116,7 +116,7 @@ spec:
               value: "blipmq-0=blipmq-0.blipmq-nodes:7900,\
                 blipmq-1=blipmq-1.blipmq-nodes:7900,\
                 blipmq-2=blipmq-2.blipmq-nodes:7900"
-            # Where clients go, also those in other namespaces.
+            # Where the Java client goes, also from other namespaces.
             - name: BLIPMQ_CLUSTER_ADVERTISE
               value: $(BLIPMQ_CLUSTER_NODE).blipmq-nodes.$(NAMESPACE).svc:7878
           ports:

@@ -98,7 +98,9 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     ClusterConfig cluster = config.cluster().orElseThrow();
     ClusterMember member = new ClusterMember(config, cluster, pages, statusPort, users);
     try {
-      member.node = ClusterNode.start(cluster, config.journal().orElseThrow(), member);
+      ClusterNode node = ClusterNode.start(cluster, config.journal().orElseThrow(), member);
+      node.compareKeys(config.keys().fingerprint());
+      member.node = node;
     } catch (BlipException e) {
       member.ports.close();
       throw new StartFailedException(String.valueOf(e.getMessage()), e);

@@ -166,33 +166,21 @@ class ClusterSystemTest {
   // ---- what a node says that does not lead
 
   @Test
-  void aNodeThatFollowsSaysWhoLeads() throws Exception {
+  void aNodeThatFollowsRelaysOrSaysWhoLeads() throws Exception {
     String leader = cluster.leader();
     String follower = cluster.follower();
     String address = "127.0.0.1:" + cluster.node(leader).port();
     await().atMost(LONG).until(() -> leaderAddress(follower).contains(address));
 
-    HttpResponse<String> moved = cluster.send(follower, "POST", "/api/v1/topics/t/messages", "x");
-    assertThat(moved.statusCode()).isEqualTo(307);
-    assertThat(moved.headers().firstValue("location"))
-        .hasValue("//" + address + "/api/v1/topics/t/messages");
+    assertThat(cluster.send(follower, "POST", "/api/v1/topics/t/messages", "x").statusCode())
+        .isEqualTo(200);
     // HELLO of the native protocol is answered with NACK 421 and the address.
     assertThat(says(follower, "0000000B 01 0000000000000001 0002"))
         .startsWith(HexFormat.of().parseHex("000000"))
         .containsSequence(address.getBytes(StandardCharsets.US_ASCII));
-    // MQTT 5 gets a Server Reference, 3.1.1 that the server is not available.
-    assertThat(says(follower, "100e 0004 4d515454 05 02 0000 00 0001 61"))
-        .startsWith(0x20)
-        .contains(0x9C)
-        .containsSequence(address.getBytes(StandardCharsets.US_ASCII));
-    assertThat(says(follower, "100d 0004 4d515454 04 02 0000 0001 61"))
-        .containsExactly(0x20, 2, 0, 3);
-    // JSON lines have no words for it.
-    assertThat(
-            says(
-                follower,
-                HexFormat.of().formatHex("{\"a\":1}\n".getBytes(StandardCharsets.US_ASCII))))
-        .isEmpty();
+    // MQTT is accepted: CONNECT, then DISCONNECT. ElsewhereIT has the answers without relaying.
+    assertThat(says(follower, "100d 0004 4d515454 04 02 0000 0001 61 e000"))
+        .containsExactly(0x20, 2, 0, 0);
   }
 
   private static String leaderAddress(String node) throws Exception {
