@@ -208,7 +208,18 @@ final class ProxyIT {
   private static int upgrade(int port) {
     try (RawHttp http = RawHttp.connect(port)) {
       return http.send(
-              String.join("\r\n", "GET /mqtt HTTP/1.1", "Host: 127.0.0.1", "Origin: http://mq.example", "Upgrade: websocket", "Connection: upgrade", "Sec-WebSocket-Version: 13", "Sec-WebSocket-Protocol: mqtt", "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==", "\r\n")).status();
+              String.join(
+                  "\r\n",
+                  "GET /mqtt HTTP/1.1",
+                  "Host: 127.0.0.1",
+                  "Origin: http://mq.example",
+                  "Upgrade: websocket",
+                  "Connection: upgrade",
+                  "Sec-WebSocket-Version: 13",
+                  "Sec-WebSocket-Protocol: mqtt",
+                  "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==",
+                  "\r\n"))
+          .status();
     }
   }
 }

@@ -12,7 +12,6 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import java.net.Socket;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;

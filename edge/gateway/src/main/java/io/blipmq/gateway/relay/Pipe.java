@@ -5,6 +5,7 @@ import io.blipmq.gateway.connection.ClientConnection;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.util.ReferenceCountUtil;
 
 /**
@@ -19,6 +20,13 @@ final class Pipe extends ChannelInboundHandlerAdapter {
   Pipe(Channel to, BufferMemory memory) {
     this.to = to;
     this.unread = memory.written(to);
+  }
+
+  /** Starts or stops reading, unless the input has ended: Netty's epoll fails on that. */
+  static void setReading(Channel channel, boolean reading) {
+    if (!((DuplexChannel) channel).isInputShutdown()) {
+      channel.config().setAutoRead(reading);
+    }
   }
 
   /** Once nothing can be written, the source is still read, so that it gets to its end. */
@@ -40,7 +48,7 @@ final class Pipe extends ChannelInboundHandlerAdapter {
     to.flush();
     unread.changed();
     if (isOpen() && !to.isWritable()) {
-      ctx.channel().config().setAutoRead(false);
+      setReading(ctx.channel(), false);
     }
   }
 
@@ -48,7 +56,7 @@ final class Pipe extends ChannelInboundHandlerAdapter {
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
     if (ctx.channel().isWritable()) {
-      to.config().setAutoRead(true);
+      setReading(to, true);
     }
   }
 

@@ -141,7 +141,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
     dropLink();
     context().pipeline().remove(SocketEnds.class);
     context().pipeline().replace(this, null, local.handler());
-    client().config().setAutoRead(true);
+    Pipe.setReading(client(), true);
     context().fireChannelRead(local.adapt(takeFirst())).fireChannelReadComplete();
     if (inputEnded) {
       client().pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
@@ -158,7 +158,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
 
   private void hold() {
     state = State.HELD;
-    client().config().setAutoRead(false);
+    Pipe.setReading(client(), false);
     relays.add(this);
     timer = after(relays.config().hold(), this::giveUp);
     dial();
@@ -219,7 +219,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
             admission)
         .encode(claim);
     context().pipeline().replace(this, null, new Pipe(ready.channel(), memory));
-    client().config().setAutoRead(true);
+    Pipe.setReading(client(), true);
     context().fireChannelRead(claim).fireChannelRead(takeFirst()).fireChannelReadComplete();
     if (inputEnded) {
       ready.endOutput();
@@ -239,7 +239,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
 
   private void clientOutputEnded() {
     if (state == State.RELAYING && link != null) {
-      link.channel().config().setAutoRead(true);
+      Pipe.setReading(link.channel(), true);
       abortLater();
     }
   }
@@ -247,7 +247,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
   private void clientClosed() {
     takeFirst().release();
     if (state == State.RELAYING && link != null) {
-      link.channel().config().setAutoRead(true);
+      Pipe.setReading(link.channel(), true);
       link.endOutput();
     } else {
       finish();
@@ -261,7 +261,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
       finish();
       return;
     }
-    client().config().setAutoRead(true);
+    Pipe.setReading(client(), true);
     abortLater();
     client()
         .writeAndFlush(Unpooled.EMPTY_BUFFER)
@@ -388,7 +388,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void outputEnded() {
-      client().config().setAutoRead(true);
+      Pipe.setReading(client(), true);
     }
 
     /** At once, without TLS's farewell: the leader may be gone. */
