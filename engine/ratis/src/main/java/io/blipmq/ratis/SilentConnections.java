@@ -81,7 +81,8 @@ final class SilentConnections {
   void check(Division group) {
     DivisionInfo info = group.getInfo();
     leaderlessChecks = info.getLeaderId() == null ? leaderlessChecks + 1 : 0;
-    boolean leaderless = leaderlessChecks > 0 && leaderlessChecks % patience == 0;
+    // Rarely: on a busy machine, new TLS handshakes would prolong the election.
+    boolean leaderless = leaderlessChecks > 0 && leaderlessChecks % (4 * patience) == 0;
     boolean leads = info.isLeader();
     for (RaftPeer peer : group.getGroup().getPeers()) {
       // A node that was away may have come back on another machine.
