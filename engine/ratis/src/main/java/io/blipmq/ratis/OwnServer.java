@@ -34,6 +34,7 @@ final class OwnServer implements AutoCloseable {
   private final Applier applier;
   private final LogPosition stored;
   private final RaftServer server;
+  private final ClosingGate gate = new ClosingGate();
   private volatile boolean joins;
   private volatile @Nullable Division division;
 
@@ -57,7 +58,7 @@ final class OwnServer implements AutoCloseable {
             port.share(grpc)
                 // Ends dead connections, and keeps firewalls from dropping idle ones.
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-                .intercept(notices)
+                .intercept(gate).intercept(notices)
                 .intercept(new SyncedReplies(this::syncedIndex))
                 .intercept(new HeartbeatReplies()));
     server =
@@ -208,6 +209,7 @@ final class OwnServer implements AutoCloseable {
 
   @Override
   public void close() {
+    gate.close();
     try {
       server.close();
     } catch (IOException e) {
