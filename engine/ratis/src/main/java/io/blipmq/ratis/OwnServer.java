@@ -58,7 +58,8 @@ final class OwnServer implements AutoCloseable {
             port.share(grpc)
                 // Ends dead connections, and keeps firewalls from dropping idle ones.
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-                .intercept(gate).intercept(notices)
+                .intercept(gate)
+                .intercept(notices)
                 .intercept(new SyncedReplies(this::syncedIndex))
                 .intercept(new HeartbeatReplies()));
     server =

@@ -60,8 +60,11 @@ function query(parameters) {
 /** A browser would remove the names . and .. from a path; the API takes them with a plus in front. @param {string} path */
 const protectDots = path => path.replace(/\/(\.\.?)(?=\/|$)/g, '/+$1');
 
+/** A proxy may decode %2F; behind "+~" the API takes ~ for %. @param {string} path */
+const protectSlashes = path => path.replace(/[^/]*%2F[^/]*/g, name => '+~' + name.replaceAll('~', '%7E').replaceAll('%', '~'));
+
 /** The address of something, for links and streams. @param {string} path @param {Record<string, any>} [parameters] */
-export const url = (path, parameters = {}) => API + protectDots(path) + query(parameters);
+export const url = (path, parameters = {}) => API + protectDots(protectSlashes(path)) + query(parameters);
 
 /** @param {string} path @param {Record<string, any>} [parameters] @param {AbortSignal} [signal] */
 export const get = (path, parameters = {}, signal = undefined) => send(url(path, parameters), { signal });
