@@ -13,6 +13,42 @@ module io.blipmq.core {
       io.blipmq.junit,
       io.blipmq.ratis,
       io.blipmq.server;
+  exports io.blipmq.core.admin to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.core.embedded to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.core.recovery to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.core.registry to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
   exports io.blipmq.core.explain to
       io.blipmq.cli,
       io.blipmq.cluster,
@@ -80,5 +116,5 @@ module io.blipmq.core {
   uses io.blipmq.core.port.MessageLogProvider;
 
   provides io.blipmq.api.spi.BrokerProvider with
-      io.blipmq.core.EmbeddedProvider;
+      io.blipmq.core.embedded.EmbeddedProvider;
 }

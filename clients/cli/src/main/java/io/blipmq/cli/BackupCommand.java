@@ -2,14 +2,11 @@ package io.blipmq.cli;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
-import io.blipmq.api.internal.IncomingJournal;
+import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -47,7 +44,7 @@ final class BackupCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     BackupDownload download;
     try (ProgressLine progress = new ProgressLine(blipmq, "backing up to " + folder)) {
-      download = new BackupDownload(progress);
+      download = new BackupDownload(now -> progress.at(now.done(), now.total()));
       load(download);
     }
     report(download);
@@ -67,37 +64,14 @@ final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  /** Only an earlier backup that is as it was may be replaced. */
-  private void refuseOthers(IncomingJournal target) throws IOException {
-    List<String> names = target.names();
-    if (names.isEmpty()) {
-      return;
-    }
-    Optional<Map<String, String>> sums = IncomingJournal.sums(folder);
-    String newest = names.stream().filter(name -> name.endsWith(".wal")).reduce("", (_, b) -> b);
-    boolean unchanged =
-        sums.isPresent()
-            && IncomingJournal.sha256(target.current(newest)).equals(sums.get().get(newest));
-    if (!unchanged) {
-      throw new CommandException(
-          ExitCode.FAILED,
-          folder
-              + (sums.isEmpty()
-                  ? " holds a journal that is no backup"
-                  : " was a backup, but a broker has written to it since")
-              + "; name another folder");
-    }
-  }
-
   /** False if it broke off, but has come further than before. */
   private boolean isDone(BackupDownload download) throws IOException {
     long before = download.loaded();
     // Says what is wrong with the address or the key, and waits for a broker that is starting.
-    try (BlipMQ _ = blipmq.connect(Blipmq.SHORT);
-        RemoteBackup backup = RemoteBackup.begin(blipmq.api(), blipmq.shell().interruption());
-        IncomingJournal target = WalFolder.opened(() -> IncomingJournal.open(folder))) {
-      refuseOthers(target);
-      download.run(backup, target);
+    try (BlipMQ _ = blipmq.connect(Blipmq.SHORT)) {
+      download.run(
+          new RemoteBackup(blipmq.api(), blipmq.shell().interruption()),
+          () -> WalFolder.opened(() -> BackupDownload.open(folder)));
       return true;
     } catch (BlipException.Disconnected | BlipException.Closed | BlipException.ShuttingDown e) {
       if (download.loaded() == before || blipmq.shell().interruption().requested()) {

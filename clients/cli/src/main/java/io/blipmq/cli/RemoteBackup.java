@@ -1,54 +1,50 @@
 package io.blipmq.cli;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.BackupSource;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.HttpURLConnection;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
-import java.util.List;
+import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.function.LongConsumer;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A backup that a broker has begun, read over HTTP. One thread. Methods fail with {@link
+ * A broker's backups, read over HTTP. One thread. Methods fail with {@link
  * BlipException.Disconnected} when the connection is lost, and with {@link BlipException.Closed}
  * when the broker has ended the backup.
  */
-final class RemoteBackup implements AutoCloseable {
+final class RemoteBackup implements BackupSource {
   private static final int BLOCK_BYTES = 256 << 10;
 
+  private final byte[] block = new byte[BLOCK_BYTES];
   private final HttpApi api;
   private final Interruption interruption;
-  private final String id;
-  private final List<RemoteFile> files = new ArrayList<>();
 
-  /** One of its files. */
-  record RemoteFile(String name, long bytes) {}
+  /** The response that is being read, and the file and position of its next byte. */
+  private InputStream stream = InputStream.nullInputStream();
+
+  private String next = "";
 
   private interface Call<T> {
     T send() throws IOException;
   }
 
-  private RemoteBackup(HttpApi api, Interruption interruption, JsonNode begun) {
+  RemoteBackup(HttpApi api, Interruption interruption) {
     this.api = api;
     this.interruption = interruption;
-    id = begun.path("backup").asString();
-    for (JsonNode file : begun.path("files")) {
-      files.add(new RemoteFile(file.path("file").asString(), file.path("bytes").asLong()));
-    }
   }
 
-  /** Begins a backup. */
-  static RemoteBackup begin(HttpApi api, Interruption interruption) {
+  @Override
+  public Snapshot begin() {
     JsonNode begun = remote(() -> api.send("POST", HttpApi.path("backups")));
-    return new RemoteBackup(api, interruption, begun);
+    Map<String, Long> files = new LinkedHashMap<>();
+    for (JsonNode file : begun.path("files")) {
+      files.put(file.path("file").asString(), file.path("bytes").asLong());
+    }
+    return new Snapshot(begun.path("backup").asString(), files);
   }
 
   /** Tells a failure of the connection from those of files here. */
@@ -60,62 +56,43 @@ final class RemoteBackup implements AutoCloseable {
     }
   }
 
-  List<RemoteFile> files() {
-    return files;
-  }
-
-  /** The SHA-256 of a file, as the broker has it. */
-  String sha256(RemoteFile file) {
-    return digest(remote(() -> api.http("HEAD", path(file), Map.of())));
-  }
-
-  /**
-   * Adds to a file what is still missing, and says what its SHA-256 should be then.
-   *
-   * @param loaded told how many bytes have come, each time that some have
-   */
-  String load(RemoteFile file, Path target, LongConsumer loaded) throws IOException {
-    try (OutputStream out =
-        Files.newOutputStream(target, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
-      long size = Files.size(target);
-      if (size == file.bytes()) {
-        return sha256(file);
-      }
-      Map<String, String> rest = Map.of("Range", "bytes=" + size + "-");
-      HttpURLConnection answer = remote(() -> api.http("GET", path(file), rest));
-      byte[] block = new byte[BLOCK_BYTES];
-      try (InputStream in = remote(answer::getInputStream)) {
-        while (size < file.bytes()) {
-          int read = remote(() -> in.read(block));
-          if (read < 0 || interruption.requested()) {
-            throw new BlipException.Disconnected("the broker has broken off the backup");
-          }
-          out.write(block, 0, read);
-          size += read;
-          loaded.accept(read);
-        }
-      }
-      return digest(answer);
-    }
-  }
-
-  private String path(RemoteFile file) {
-    return HttpApi.path("backups", id, "files", file.name());
-  }
-
-  private static String digest(HttpURLConnection answer) {
-    String digest = String.valueOf(answer.getHeaderField("Repr-Digest"));
+  @Override
+  public String sha256(String backup, String file) {
+    String path = HttpApi.path("backups", backup, "files", file);
+    String digest =
+        String.valueOf(
+            remote(() -> api.http("HEAD", path, Map.of())).getHeaderField("Repr-Digest"));
     return HexFormat.of()
         .formatHex(Base64.getDecoder().decode(digest.replaceFirst("^sha-256=:(.*):$", "$1")));
   }
 
-  /** Tells the broker that it need not keep anything for it any more. */
   @Override
-  public void close() {
-    try {
-      remote(() -> api.send("DELETE", HttpApi.path("backups", id)));
-    } catch (BlipException e) {
-      // It ends by itself.
+  public byte[] read(String backup, String file, long position) {
+    if (!next.equals(file + ":" + position)) {
+      closeStream();
+      String path = HttpApi.path("backups", backup, "files", file);
+      Map<String, String> rest = Map.of("Range", "bytes=" + position + "-");
+      stream = remote(() -> api.http("GET", path, rest).getInputStream());
     }
+    int read = remote(() -> stream.read(block));
+    if (read < 0 || interruption.requested()) {
+      throw new BlipException.Disconnected("the broker has broken off the backup");
+    }
+    next = file + ":" + (position + read);
+    return Arrays.copyOf(block, read);
+  }
+
+  private void closeStream() {
+    try {
+      stream.close();
+    } catch (IOException e) {
+      // Nothing more is read from it.
+    }
+  }
+
+  @Override
+  public void end(String backup) {
+    closeStream();
+    remote(() -> api.send("DELETE", HttpApi.path("backups", backup)));
   }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
@@ -37,14 +38,14 @@ final class RemoteBroker implements BlipMQ {
   private final EventLoop loop;
   private final ClientSession clientSession;
   private final ClientConfig config;
-  private final Topics topics;
+  private final Admin admin;
   private volatile @Nullable Thread thread;
 
   private RemoteBroker(ConnectOptions options, ClientConfig config, Optional<ClientTls> tls) {
     this.config = config;
     loop = new SingleThreadIoEventLoop(null, this::thread, NioIoHandler.newFactory());
     clientSession = new ClientSession(loop, options, config, tls, new SecureRandom());
-    topics = new RemoteTopics(clientSession);
+    admin = new RemoteAdmin(clientSession);
   }
 
   /** Connects, and waits until the broker has welcomed this client. */
@@ -92,12 +93,17 @@ final class RemoteBroker implements BlipMQ {
 
   @Override
   public Topics topics() {
-    return topics;
+    return admin;
+  }
+
+  @Override
+  public Admin admin() {
+    return admin;
   }
 
   @Override
   public Schedules schedules() {
-    return new RemoteSchedules(clientSession);
+    return admin.schedules();
   }
 
   @Override

@@ -8,7 +8,7 @@
  *        │                                (any thread)              (event loop)    │
  *        ├───────── RemoteConsumer ─▶ Inbox, UnackedDeliveries ◀─▶ Attachment ─────┤
  *        │                                (any thread)              (event loop)    ▼
- *        ├───────── RemoteTopics ───────▶ Requests ──────────────────────────▶ Connection ─▶ socket
+ *        ├───────── RemoteAdmin  ───────▶ Requests ──────────────────────────▶ Connection ─▶ socket
  *        │                                                                          ▲
  *        └───── ClientSession: Dialer, ClientHandshake, Backoff, Heartbeat ─────────┘
  * </pre>

@@ -5,10 +5,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +32,7 @@ public final class Tags {
   public static final String REQUIRED = "!";
 
   private static final int MAX_COUNT = 4_096;
+  private static final int MAX_NUMBERS = 100_000;
 
   private final Map<String, ByteBuffer> values;
 
@@ -51,6 +55,21 @@ public final class Tags {
   /** Returns a copy with these bytes, which the caller must not change afterwards. */
   public Tags with(String name, byte[] bytes) {
     return with(name, ByteBuffer.wrap(bytes));
+  }
+
+  /** Returns a copy with this number, as decimal text. */
+  Tags with(String name, long number) {
+    return with(name, Long.toString(number));
+  }
+
+  /** Returns a copy with these numbers, separated by commas. */
+  Tags with(String name, Collection<Long> numbers) {
+    return with(name, numbers.stream().map(String::valueOf).collect(Collectors.joining(",")));
+  }
+
+  /** Returns a copy with this text, if there is one. */
+  Tags with(String name, Optional<String> text) {
+    return text.map(value -> with(name, value)).orElse(this);
   }
 
   private Tags with(String name, ByteBuffer value) {
@@ -86,6 +105,31 @@ public final class Tags {
   public String require(String name) {
     return text(name)
         .orElseThrow(() -> new BlipException.InvalidRequest("the tag " + name + " is missing"));
+  }
+
+  Optional<Long> number(String name) {
+    return text(name).map(text -> decimal(name, text));
+  }
+
+  long requireNumber(String name) {
+    return decimal(name, require(name));
+  }
+
+  /** Returns numbers that commas separate; none if the tag is missing or empty. */
+  List<Long> numbers(String name) {
+    String text = text(name).orElse("");
+    // Anything beyond the limit is in the last part, which is then no number.
+    return text.isEmpty()
+        ? List.of()
+        : Stream.of(text.split(",", MAX_NUMBERS)).map(one -> decimal(name, one)).toList();
+  }
+
+  static long decimal(String name, String text) {
+    try {
+      return Long.parseLong(text);
+    } catch (NumberFormatException e) {
+      throw new BlipException.InvalidRequest("the tag " + name + " is not a decimal number");
+    }
   }
 
   /** Returns all values as text, in the order in which they were added. */

@@ -1,12 +1,14 @@
 package io.blipmq.core;
 
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.recovery.Checkpoint;
+import io.blipmq.core.recovery.EngineNeeds;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.registry.TopicRounds;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryPressure;
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -20,7 +22,10 @@ final class Maintenance extends Timeout {
   private static final long PERIOD_NANOS = 1_000_000_000;
   private static final long RECLAIM_PERIOD_NANOS = 10_000_000;
 
-  private final Broker broker;
+  private final Registry registry;
+  private final Checkpoint checkpoint;
+  private final EngineNeeds needs;
+  private final Runnable noteActivity;
   private final long historyAgeMillis;
   private final AtomicBoolean started = new AtomicBoolean();
   private final ReentrantLock reclaiming = new ReentrantLock();
@@ -33,9 +38,12 @@ final class Maintenance extends Timeout {
   private long failures;
   private long lastFailureLogNanos;
 
-  Maintenance(Broker broker, Duration historyAge) {
-    this.broker = broker;
-    this.historyAgeMillis = historyAge.toMillis();
+  Maintenance(Registry registry, Checkpoint checkpoint, EngineNeeds needs, Runnable noteActivity) {
+    this.registry = registry;
+    this.checkpoint = checkpoint;
+    this.needs = needs;
+    this.noteActivity = noteActivity;
+    this.historyAgeMillis = registry.config().historyAge().toMillis();
   }
 
   /** Begins, once there is something to look after. */
@@ -46,19 +54,19 @@ final class Maintenance extends Timeout {
   }
 
   private void schedule() {
-    broker.services().timers().schedule(this, broker.services().nanos() + PERIOD_NANOS);
+    registry.services().timers().schedule(this, registry.services().nanos() + PERIOD_NANOS);
   }
 
   @Override
   protected void fire() {
     try {
-      attempt(broker.dedup()::expire);
-      MemoryPressure pressure = broker.services().budget().pressure();
-      rounds.next(broker.topics(), topic -> attempt(() -> tend(topic, pressure)));
-      attempt(broker.expiry()::round);
-      attempt(this::noteActivity);
-      attempt(() -> broker.services().log().ifPresent(log -> log.reclaim(broker.needs())));
-      attempt(() -> broker.checkpoint().begin(broker.locked(broker.expiry()::isCheckpointDue)));
+      attempt(registry.dedup()::expire);
+      MemoryPressure pressure = registry.services().budget().pressure();
+      rounds.next(registry.topics(), topic -> attempt(() -> tend(topic, pressure)));
+      attempt(registry.expiry()::round);
+      attempt(noteActivity);
+      attempt(() -> registry.services().log().ifPresent(log -> log.reclaim(needs)));
+      attempt(() -> checkpoint.begin(registry.locked(registry.expiry()::isCheckpointDue)));
     } finally {
       schedule();
     }
@@ -70,20 +78,12 @@ final class Maintenance extends Timeout {
     topic.note();
   }
 
-  private void noteActivity() {
-    EngineServices services = broker.services();
-    services.tally().note(broker.topics()::published, services.nanos());
-    if (broker.history().isDue(services.millis())) {
-      broker.history().note(services.millis(), broker.stats(), broker.lag());
-    }
-  }
-
   /** Runs one step. A step that fails, even every time, does not keep the others from running. */
   private void attempt(Runnable step) {
     try {
       step.run();
     } catch (RuntimeException e) {
-      long now = broker.services().nanos();
+      long now = registry.services().nanos();
       if (failures++ == 0 || now - lastFailureLogNanos >= FAILURE_LOG_PERIOD_NANOS) {
         lastFailureLogNanos = now;
         LOG.error("event=maintenance_failed failures={} the next round tries again", failures, e);
@@ -97,17 +97,17 @@ final class Maintenance extends Timeout {
    * what has been taken since.
    */
   void reclaim() {
-    MemoryBudget budget = broker.services().budget();
+    MemoryBudget budget = registry.services().budget();
     reclaiming.lock();
     try {
-      long now = broker.services().nanos();
+      long now = registry.services().nanos();
       boolean grown = budget.usedBytes() - lastUsedBytes >= budget.limitBytes() / 16;
       if (grown || now - lastReclaimNanos >= RECLAIM_PERIOD_NANOS) {
-        for (BrokerTopic topic : broker.topics().all()) {
+        for (BrokerTopic topic : registry.topics().all()) {
           topic.tend(MemoryPressure.OUT);
         }
         lastUsedBytes = budget.usedBytes();
-        lastReclaimNanos = broker.services().nanos();
+        lastReclaimNanos = registry.services().nanos();
       }
     } finally {
       reclaiming.unlock();

@@ -1,21 +1,20 @@
 /**
- * The engine put together: a broker in this process, and the embedded {@link io.blipmq.api.BlipMQ}.
+ * The engine put together: {@link io.blipmq.core.Broker} is what the protocols and the embedded API
+ * call.
  *
  * <pre>
- *   EmbeddedBroker, gateway ──▶ Broker ──▶ TopicRegistry        name ▶ topic.BrokerTopic
- *                                 │   └──▶ SubscriptionRegistry name ▶ subscription.Subscription
- *                                 ├──▶ TopicExpiry: implicit topics go by themselves
- *                                 ├──▶ schedule.Scheduler: recurring jobs
- *                                 ├──▶ Recovery   ◀── port.MessageLog (replay)
- *                                 ├──▶ Checkpoint ──▶ RetryingLog ──▶ port.MessageLog
- *                                 ├──▶ Maintenance: retention, memory, EngineNeeds ─▶ the log's space
- *                                 └──▶ explain.Explainer: why something does not work
+ *   Broker ──▶ registry.Registry: topics and subscriptions by name
+ *     ├──────▶ admin.Administration: operations on them
+ *     ├──────▶ recovery.Recovery, recovery.Checkpoint: their state in the log
+ *     ├──────▶ Maintenance: retention, memory, the log's space
+ *     ├──────▶ schedule.Scheduler: recurring jobs
+ *     └──────▶ explain.Explainer: why something does not work
  *
- *   imports run: core ──▶ explain ──▶ subscription ──▶ topic ──▶ timer, port
+ *   imports run: embedded ──▶ core ──▶ admin, recovery ──▶ registry, explain
+ *                         ──▶ subscription ──▶ topic ──▶ timer, port
  * </pre>
  *
- * <p>This package assembles; its sub-packages do not know it. The registries' locks are taken
- * before a subscription's or a partition's, never while one of these is held.
+ * <p>This package assembles; only the package embedded knows it.
  */
 @NullMarked
 package io.blipmq.core;

@@ -2,8 +2,9 @@ package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Durability;
+import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
@@ -13,8 +14,7 @@ import io.blipmq.core.Engine.Got;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.topic.DelayedMessages;
+import io.blipmq.core.recovery.EngineNeeds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,15 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checkpoints, and starts from them. */
 @Timeout(20)
 class CheckpointTest extends BacklogFixture {
-  private static final MessageLog.AppendListener NOBODY =
-      new MessageLog.AppendListener() {
-        @Override
-        public void appended(Durability durability) {}
-
-        @Override
-        public void failed(BlipException reason) {}
-      };
-
   private void checkpoint() {
     log().checkpointDue(true);
     engine.advance(Duration.ofSeconds(2));
@@ -167,8 +158,8 @@ class CheckpointTest extends BacklogFixture {
     log().checkpointDue(false);
     engine.advance(Duration.ofMillis(100));
     log().automatic(false);
-    DelayedMessages delayed = engine.broker.operations().delayed();
-    delayed.release(delayed.list("t", null, -1, -1, 1).getFirst().id(), NOBODY);
+    Admin admin = engine.broker.admin();
+    admin.deliverDelayed(admin.delayed(DelayedQuery.all()).getFirst().id());
     engine.advance(Duration.ofMillis(100));
     assertThat(log().unanswered()).isEqualTo(1);
     log().failWith(refused ? new BlipException.StorageFull("no space") : null);

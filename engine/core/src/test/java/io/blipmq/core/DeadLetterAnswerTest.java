@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.subscription.ConsumerState;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -44,7 +46,7 @@ class DeadLetterAnswerTest {
 
     Engine next = Engine.on(log.crash(0));
     assertThat(next.reader("t", GROUP).texts()).isEmpty();
-    assertThat(next.broker.operations().deadLetters("t", "g").count(DeadLetterQueue.Selection.ALL))
+    assertThat(next.broker.admin().countDeadLetters("t", "g", DeadLetterSelection.all()))
         .isEqualTo(2);
   }
 

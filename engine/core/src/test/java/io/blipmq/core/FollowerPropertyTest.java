@@ -3,6 +3,7 @@ package io.blipmq.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
@@ -238,8 +239,14 @@ class FollowerPropertyTest {
       String group = "g" + random.nextInt(2);
       switch (dice) {
         case 90 -> broker.admin().delete(topic);
-        case 91 -> broker.operations().purge(topic, List.of());
-        case 92 -> broker.operations().pause(topic, group, random.nextBoolean());
+        case 91 -> broker.admin().purge(topic, List.of());
+        case 92 -> {
+          if (random.nextBoolean()) {
+            broker.admin().pause(topic, group);
+          } else {
+            broker.admin().resume(topic, group);
+          }
+        }
         case 93 -> {
           boolean ignored = broker.deleteGroup(topic, group);
         }
@@ -276,9 +283,9 @@ class FollowerPropertyTest {
         topic.partitions().forEach(one -> all.add(one.index() + " ends at " + one.visible()));
       }
       broker
-          .delayed()
-          .list("", null, 0, 0, 1_000)
-          .forEach(one -> all.add("%d %s %d".formatted(one.id(), one.topic(), one.dueMillis())));
+          .admin()
+          .delayed(DelayedQuery.all().withMax(1_000))
+          .forEach(one -> all.add("%d %s %s".formatted(one.id(), one.topic(), one.due())));
       for (int i = 0; i < 2; i++) {
         for (var entry : broker.table("table" + i).entries().entrySet()) {
           all.add(i + entry.getKey() + entry.getValue().text());
@@ -291,7 +298,7 @@ class FollowerPropertyTest {
         group.partitions().forEach(one -> all.add(one.topic().name() + one.index()));
       }
       for (Subscription group : groups.values()) {
-        broker.operations().pause(group.pattern(), group.name(), false);
+        broker.admin().resume(group.pattern(), group.name());
         all.addAll(drain(engine, group.pattern(), group.name(), got -> true));
       }
       for (BrokerTopic topic : sorted(broker)) {

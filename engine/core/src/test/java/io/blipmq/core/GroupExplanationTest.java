@@ -99,13 +99,13 @@ final class GroupExplanationTest {
   void aPausedGroupWaitsForSomebodyToResumeIt() {
     engine.reader("orders", SubscribeOptions.group("billing"));
     engine.publish("orders", "a");
-    engine.broker.operations().pause("orders", "billing", true);
+    engine.broker.admin().pause("orders", "billing");
     engine.advance(Duration.ofMinutes(10));
     assertThat(engine.broker.explainer().broker().findings())
         .extracting(Finding::code)
         .containsExactly("group-paused");
     assertThat(group().getFirst().why()).startsWith("1 message waits");
-    engine.broker.operations().pause("orders", "billing", false);
+    engine.broker.admin().resume("orders", "billing");
     assertThat(group().getFirst().code()).isEqualTo("group-moving");
   }
 

@@ -2,25 +2,27 @@ package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Durability;
+import io.blipmq.api.BrowseOptions;
+import io.blipmq.api.DeadLetterSelection;
+import io.blipmq.api.DelayedMessage;
+import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Message;
+import io.blipmq.api.MessagePage;
 import io.blipmq.api.Retention;
+import io.blipmq.api.SeekPlan;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicOptions;
-import io.blipmq.core.DeadLetterQueue.Selection;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.Engine.Reader;
-import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.topic.DelayedMessages.Waiting;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -43,18 +45,14 @@ class OperationsTest extends BacklogFixture {
     }
   }
 
-  private MessageLog.AppendListener telling() {
-    return new MessageLog.AppendListener() {
-      @Override
-      public void appended(Durability durability) {
-        told.add("done");
-      }
-
-      @Override
-      public void failed(BlipException reason) {
-        told.add("failed");
-      }
-    };
+  /** Notes how the log answers each change. */
+  private Admin telling() {
+    return engine
+        .broker
+        .admin()
+        .deferring(change ->
+            change.whenAnswered(
+                () -> told.add(catchThrowable(change::finish) == null ? "done" : "failed")));
   }
 
   /** Waits in another thread, while this one answers for the log. */
@@ -73,8 +71,8 @@ class OperationsTest extends BacklogFixture {
     engine.publish(topic, Message.builder(text(number)).delayMillis(seconds * 1_000L).build());
   }
 
-  private List<Waiting> delayed() {
-    return engine.broker.operations().delayed().list("", null, -1, -1, 100);
+  private List<DelayedMessage> delayed() {
+    return admin().delayed(DelayedQuery.all());
   }
 
   @Test
@@ -83,14 +81,13 @@ class OperationsTest extends BacklogFixture {
     later("u", 2, 10);
     later("t", 3, 20);
     later("t", 4, 20);
-    var delayed = engine.broker.operations().delayed();
-    List<Waiting> first = delayed.list("", null, -1, -1, 2);
-    assertThat(first).extracting(Waiting::topic).containsExactly("u", "t");
-    Waiting last = first.getLast();
-    assertThat(delayed.list("", null, last.dueMillis(), last.id(), 9))
-        .extracting(Waiting::dueMillis)
-        .containsExactly(last.dueMillis(), last.dueMillis() + 10_000);
-    assertThat(delayed.list("u", null, -1, -1, 9)).hasSize(1);
+    List<DelayedMessage> first = admin().delayed(DelayedQuery.all().withMax(2));
+    assertThat(first).extracting(DelayedMessage::topic).containsExactly("u", "t");
+    DelayedMessage last = first.getLast();
+    assertThat(admin().delayed(DelayedQuery.all().after(last.due(), last.id())))
+        .extracting(DelayedMessage::due)
+        .containsExactly(last.due(), last.due().plusSeconds(10));
+    assertThat(admin().delayed(DelayedQuery.all().withTopic("u"))).hasSize(1);
   }
 
   @Test
@@ -99,14 +96,13 @@ class OperationsTest extends BacklogFixture {
     later("t", 1, 3_600);
     later("t", 2, 3_600);
     later("t", 3, 3_600);
-    var delayed = engine.broker.operations().delayed();
-    assertThat(delayed.release(delayed().get(0).id(), telling())).isTrue();
-    assertThat(delayed.cancel(delayed().getLast().id(), telling())).isTrue();
+    assertThat(telling().deliverDelayed(delayed().get(0).id())).isTrue();
+    assertThat(telling().cancelDelayed(delayed().getLast().id())).isTrue();
     assertThat(told).isEmpty();
     engine.settle();
     assertThat(told).containsExactly("done", "done");
     assertThat(drain(reader)).containsExactly(1);
-    assertThat(delayed.cancel(77, telling())).isFalse();
+    assertThat(telling().cancelDelayed(77)).isFalse();
 
     engine = Engine.on(small(), log().crash(0));
     assertThat(delayed()).hasSize(1);
@@ -119,7 +115,7 @@ class OperationsTest extends BacklogFixture {
   void whatTheLogRefusesToCancelStays() {
     later("t", 1, 60);
     log().failWith(new BlipException.StorageFull("no space"));
-    engine.broker.operations().delayed().cancel(delayed().getFirst().id(), telling());
+    telling().cancelDelayed(delayed().getFirst().id());
     engine.settle();
     assertThat(told).containsExactly("failed");
     log().failWith(null);
@@ -140,12 +136,12 @@ class OperationsTest extends BacklogFixture {
     return reader;
   }
 
-  private DeadLetterQueue letters() {
-    return engine.broker.operations().deadLetters("t", "g");
+  private Admin admin() {
+    return engine.broker.admin();
   }
 
-  private static Selection offsets(Long... offsets) {
-    return new Selection(Set.of(offsets), "");
+  private static DeadLetterSelection offsets(Long... offsets) {
+    return DeadLetterSelection.of(List.of(offsets));
   }
 
   @ParameterizedTest
@@ -153,20 +149,21 @@ class OperationsTest extends BacklogFixture {
   void singleLettersAreResentAndDiscardedOnce(boolean journaled) {
     engine = journaled ? engine : Engine.inMemory(small());
     Reader reader = die(0, 6);
-    assertThat(letters().count(offsets(2L, 4L, 99L))).isEqualTo(2);
-    assertThat(waiting(() -> letters().resend("t", "g", offsets(2L, 4L)))).isEqualTo(2);
+    assertThat(admin().countDeadLetters("t", "g", offsets(2L, 4L, 99L))).isEqualTo(2);
+    assertThat(waiting(() -> admin().resendDeadLetters("t", "g", offsets(2L, 4L)))).isEqualTo(2);
     assertThat(drain(reader)).containsExactly(2, 4);
-    assertThat(waiting(() -> letters().resend("t", "g", offsets(2L, 4L)))).isZero();
-    assertThat(waiting(() -> letters().discard(offsets(0L, 1L)))).isEqualTo(2);
-    assertThat(letters().count(Selection.ALL)).isEqualTo(2);
+    assertThat(waiting(() -> admin().resendDeadLetters("t", "g", offsets(2L, 4L)))).isZero();
+    assertThat(waiting(() -> admin().discardDeadLetters("t", "g", offsets(0L, 1L)))).isEqualTo(2);
+    assertThat(admin().countDeadLetters("t", "g", DeadLetterSelection.all())).isEqualTo(2);
     if (journaled) {
       engine = Engine.on(small(), log().crash(0));
       reader = engine.reader("t", GROUP);
-      assertThat(letters().count(Selection.ALL)).isEqualTo(2);
+      assertThat(admin().countDeadLetters("t", "g", DeadLetterSelection.all())).isEqualTo(2);
     }
-    assertThat(waiting(() -> letters().resend("t", "g", Selection.ALL))).isEqualTo(2);
+    assertThat(waiting(() -> admin().resendDeadLetters("t", "g", DeadLetterSelection.all())))
+        .isEqualTo(2);
     assertThat(drain(reader)).containsExactly(3, 5);
-    assertThat(letters().count(Selection.ALL)).isZero();
+    assertThat(admin().countDeadLetters("t", "g", DeadLetterSelection.all())).isZero();
   }
 
   @Test
@@ -181,32 +178,28 @@ class OperationsTest extends BacklogFixture {
       }
       engine.settle();
     }
-    assertThat(waiting(() -> letters().discard(new Selection(Set.of(), "key == 'a'"))))
+    assertThat(
+            waiting(() ->
+                admin()
+                    .discardDeadLetters(
+                        "t", "g", DeadLetterSelection.all().withFilter("key == 'a'"))))
         .isEqualTo(2);
-    assertThat(engine.broker.operations().deadLetters("", 9))
+    assertThat(admin().deadLetters("", 9))
         .singleElement()
         .satisfies(one -> {
           assertThat(one.topic() + " " + one.group() + " " + one.count()).isEqualTo("t g 1");
           assertThat(one.reasons()).containsExactly(java.util.Map.entry("rejected", 1));
-          assertThat(Instant.parse(one.oldest())).isNotNull();
+          assertThat(one.oldest()).isPresent();
         });
-    assertThat(waiting(() -> letters().discard(Selection.ALL))).isEqualTo(1);
-    assertThat(engine.broker.operations().deadLetters("", 9)).isEmpty();
+    assertThat(waiting(() -> admin().discardDeadLetters("t", "g", DeadLetterSelection.all())))
+        .isEqualTo(1);
+    assertThat(admin().deadLetters("", 9)).isEmpty();
   }
 
   // ---- positions
 
-  private static final ConsumerState.RecordedListener NOBODY =
-      new ConsumerState.RecordedListener() {
-        @Override
-        public void recorded() {}
-
-        @Override
-        public void failed(BlipException reason) {}
-      };
-
-  private Operations.Seek preview(StartPosition to) {
-    return engine.broker.operations().previewSeek("t", "g", to);
+  private SeekPlan preview(StartPosition to) {
+    return admin().previewSeek("t", "g", to);
   }
 
   @ParameterizedTest
@@ -219,14 +212,17 @@ class OperationsTest extends BacklogFixture {
     Instant third = Instant.ofEpochMilli(START + 3_000);
 
     assertThat(preview(new StartPosition.Latest()))
-        .isEqualTo(new Operations.Seek(0, 5, List.of(Optional.empty()), List.of(10L)));
+        .usingRecursiveComparison()
+        .isEqualTo(SeekPlan.of(0, 5, List.of(Optional.empty()), List.of(10L)));
     assertThat(preview(new StartPosition.LastCommitted()).positions()).containsExactly(5L);
-    Operations.Seek back = preview(new StartPosition.Time(third));
-    assertThat(back).isEqualTo(new Operations.Seek(2, 0, List.of(Optional.of(third)), List.of(3L)));
+    SeekPlan back = preview(new StartPosition.Time(third));
+    assertThat(back)
+        .usingRecursiveComparison()
+        .isEqualTo(SeekPlan.of(2, 0, List.of(Optional.of(third)), List.of(3L)));
     publish("t", 10, 11);
-    engine.broker.operations().seek("t", "g", back.positions(), NOBODY);
+    admin().seek("t", "g", back.positions());
     same(drain(reader), range(3, 11));
-    assertThatThrownBy(() -> engine.broker.operations().seek("t", "g", List.of(1L, 2L), NOBODY))
+    assertThatThrownBy(() -> admin().seek("t", "g", List.of(1L, 2L)))
         .isInstanceOf(BlipException.Conflict.class);
   }
 
@@ -241,14 +237,15 @@ class OperationsTest extends BacklogFixture {
 
   // ---- pages
 
-  private MessageBrowser browser(int partition, String text, int most) {
-    return engine
-        .broker
-        .operations()
-        .browse("t", new MessageBrowser.Choice(partition, one -> one.text().contains(text), most));
+  private MessagePage browse(BrowseOptions options) {
+    return admin().browse("t", options);
   }
 
-  private static List<String> starts(MessageBrowser.Page page) {
+  private static BrowseOptions upTo(int max) {
+    return BrowseOptions.oldest().withMax(max);
+  }
+
+  private static List<String> starts(MessagePage page) {
     return page.messages().stream().map(found -> found.message().text().split(" ", 2)[0]).toList();
   }
 
@@ -263,15 +260,15 @@ class OperationsTest extends BacklogFixture {
     List<String> all = range(0, many).stream().map(String::valueOf).toList();
     List<String> forwards = new ArrayList<>();
     List<Long> place = List.of();
-    for (var page = browser(-1, "", 70).after(place); !page.messages().isEmpty(); ) {
+    for (var page = browse(upTo(70).after(place)); !page.messages().isEmpty(); ) {
       forwards.addAll(starts(page));
-      page = browser(-1, "", 70).after(page.next());
+      page = browse(upTo(70).after(page.after()));
     }
     assertThat(forwards).isEqualTo(all);
     List<String> backwards = new ArrayList<>();
-    for (var page = browser(-1, "", 70).before(place); !page.messages().isEmpty(); ) {
+    for (var page = browse(upTo(70).before(place)); !page.messages().isEmpty(); ) {
       backwards.addAll(0, starts(page));
-      page = browser(-1, "", 70).before(page.first());
+      page = browse(upTo(70).before(page.before()));
     }
     assertThat(backwards).isEqualTo(all);
     assertThat(engine.broker.admin().describe("t").subscriptions()).isEmpty();
@@ -287,11 +284,11 @@ class OperationsTest extends BacklogFixture {
     for (int i = 0; i < 25_000; i++) {
       engine.publish("t", i + " ");
     }
-    var page = browser(0, "77 ", 1_000).before(List.of());
+    var page = browse(upTo(1_000).withPartition(0).withText("77 ").before(List.of()));
     assertThat(page.searched()).isBetween(10_000L, 20_000L);
     List<String> found = new ArrayList<>(starts(page));
-    while (page.first().getFirst() > 0) {
-      page = browser(0, "77 ", 1_000).before(page.first());
+    while (page.before().getFirst() > 0) {
+      page = browse(upTo(1_000).withPartition(0).withText("77 ").before(page.before()));
       found.addAll(0, starts(page));
     }
     assertThat(found).hasSize(250).startsWith("77", "177").endsWith("24977");
@@ -300,18 +297,18 @@ class OperationsTest extends BacklogFixture {
   @Test
   void refusesPlacesAndPartitionsThatAreNotThere() {
     publish("t", 0, 1);
-    assertThatThrownBy(() -> browser(1, "", 9)).isInstanceOf(BlipException.InvalidRequest.class);
-    assertThatThrownBy(() -> browser(0, "", 9).after(List.of(1L, 2L)))
+    assertThatThrownBy(() -> browse(upTo(9).withPartition(1)))
+        .isInstanceOf(BlipException.InvalidRequest.class);
+    assertThatThrownBy(() -> browse(upTo(9).after(List.of(1L, 2L))))
         .isInstanceOf(BlipException.InvalidRequest.class);
   }
 
   @Test
   void dealtWithLettersAreNotShown() {
     die(0, 3);
-    waiting(() -> letters().discard(offsets(1L)));
-    var choice = new MessageBrowser.Choice(-1, one -> true, 9);
-    assertThat(engine.broker.operations().browse("$dlq/t/g", choice).after(List.of()).messages())
-        .extracting(MessageBrowser.Found::offset)
+    waiting(() -> admin().discardDeadLetters("t", "g", offsets(1L)));
+    assertThat(admin().browse("$dlq/t/g", upTo(9)).messages())
+        .extracting(MessagePage.Entry::offset)
         .containsExactly(0L, 2L);
   }
 }

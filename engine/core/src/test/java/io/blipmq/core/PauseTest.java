@@ -18,7 +18,11 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(20)
 class PauseTest extends BacklogFixture {
   private void pause(boolean pause) {
-    engine.broker.operations().pause("t", "g", pause);
+    if (pause) {
+      engine.broker.admin().pause("t", "g");
+    } else {
+      engine.broker.admin().resume("t", "g");
+    }
     engine.settle();
   }
 

@@ -3,9 +3,11 @@ package io.blipmq.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.Purge;
 import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -27,8 +29,8 @@ class PurgeTest extends BacklogFixture {
   private static final SubscribeOptions LATE =
       SubscribeOptions.group("late").withPrefetch(50).from(new StartPosition.Earliest());
 
-  private Operations.Purge purge(Long... upTo) {
-    Operations.Purge purge = engine.broker.operations().purge("t", List.of(upTo));
+  private Purge purge(Long... upTo) {
+    Purge purge = engine.broker.admin().purge("t", List.of(upTo));
     engine.settle();
     return purge;
   }
@@ -53,9 +55,9 @@ class PurgeTest extends BacklogFixture {
     engine.reader("t", GROUP).close();
     publish("t", 0, messages);
     long most = messages - 4L;
-    Operations.Purge shown = engine.broker.operations().previewPurge("t", List.of(most));
+    Purge shown = engine.broker.admin().previewPurge("t", List.of(most));
     assertThat(shown.messages()).isEqualTo(most);
-    assertThat(purge(most)).isEqualTo(shown);
+    assertThat(purge(most)).usingRecursiveComparison().isEqualTo(shown);
     List<Integer> left = range(messages - 4, messages);
     same(drain(engine.reader("t", LATE)), left);
     assertThat(group().lag()).isEqualTo(4);
@@ -106,7 +108,7 @@ class PurgeTest extends BacklogFixture {
     }
     List<Got> got = reader.poll(5);
     reader.nack(got.get(4), 60_000);
-    assertThat(purge()).returns(6L, Operations.Purge::messages);
+    assertThat(purge()).returns(6L, Purge::messages);
     assertThat(group())
         .returns(4L, SubscriptionStats::inFlight)
         .returns(4L, SubscriptionStats::lag);
@@ -153,7 +155,7 @@ class PurgeTest extends BacklogFixture {
       publish(topic, 0, 100);
       int id = topic.equals("kept") ? 1 : 2;
       assertThat(engine.broker.needs().need(id, 0, 0, 49)).isEqualTo(LogNeeds.Need.REQUIRED);
-      engine.broker.operations().purge(topic, List.of(50L));
+      engine.broker.admin().purge(topic, List.of(50L));
       assertThat(engine.broker.needs().need(id, 0, 0, 49)).isEqualTo(LogNeeds.Need.NONE);
       assertThat(engine.broker.needs().need(id, 0, 50, 59)).isEqualTo(LogNeeds.Need.REQUIRED);
     }
@@ -199,7 +201,7 @@ class PurgeTest extends BacklogFixture {
     assertThatThrownBy(() -> purge(1L, 2L))
         .isInstanceOf(BlipException.InvalidRequest.class)
         .hasMessageContaining("2 offsets for the 1 partitions");
-    Operations operations = engine.broker.operations();
+    Admin operations = engine.broker.admin();
     assertThatThrownBy(() -> operations.purge("none", List.of()))
         .isInstanceOf(BlipException.TopicNotFound.class);
     assertThatThrownBy(() -> operations.purge("$SYS/audit", List.of()))

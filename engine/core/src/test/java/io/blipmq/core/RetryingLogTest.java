@@ -10,7 +10,10 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
+import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.LogThread;
+import io.blipmq.core.registry.RecordedFuture;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -104,9 +107,9 @@ class RetryingLogTest {
     log().automatic(false);
     for (Runnable change :
         List.<Runnable>of(
-            () -> engine.broker.blockingAdmin().create("u", TopicOptions.defaults()),
-            () -> engine.broker.blockingAdmin().alter("u", TopicOptions.defaults()),
-            () -> engine.broker.blockingAdmin().delete("t"))) {
+            () -> engine.broker.admin(LocalCaller.PROGRAM).create("u", TopicOptions.defaults()),
+            () -> engine.broker.admin(LocalCaller.PROGRAM).alter("u", TopicOptions.defaults()),
+            () -> engine.broker.admin(LocalCaller.PROGRAM).delete("t"))) {
       CompletableFuture<Void> done = CompletableFuture.runAsync(change);
       Awaitility.await().until(() -> log().unanswered() == 1);
       assertThat(done).isNotDone();

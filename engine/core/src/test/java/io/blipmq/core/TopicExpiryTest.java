@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
@@ -15,6 +16,8 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
+import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogNeeds;
@@ -294,7 +297,9 @@ class TopicExpiryTest {
 
     assertThat(engine.broker.budget().stateBytes()).isLessThan(config.memoryLimitBytes() / 2);
     assertThat(engine.broker.stats().topics()).isEqualTo(1_400);
-    assertThat(engine.broker.blockingAdmin().list()).hasSize(1_400).allMatch(t -> t.depth() == 1);
+    assertThat(engine.broker.admin(LocalCaller.PROGRAM).list())
+        .hasSize(1_400)
+        .allMatch(t -> t.depth() == 1);
     for (int i = 0; i < 1_400; i += 7) {
       Engine.Reader late = fromEarliest("reply/" + i);
       late.poll(0);
@@ -485,8 +490,7 @@ class TopicExpiryTest {
     pass(Duration.ofDays(30));
     crowd();
 
-    assertThat(
-            engine.broker.operations().deadLetters("t", "g").discard(DeadLetterQueue.Selection.ALL))
+    assertThat(engine.broker.admin().discardDeadLetters("t", "g", DeadLetterSelection.all()))
         .isOne();
 
     pass(Duration.ofDays(8));

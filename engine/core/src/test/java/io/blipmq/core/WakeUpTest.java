@@ -7,6 +7,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.MemoryPressure;
@@ -73,7 +74,7 @@ final class WakeUpTest {
   @ValueSource(ints = {0, 1})
   void aReceiverThatFindsSomethingBehindItsOwnPollDoesNotWait(int looksAtTheClock)
       throws InterruptedException {
-    Consumer subscription = EmbeddedConsumer.attach(broker, "t", SubscribeOptions.unnamed(), null);
+    Consumer subscription = new EmbeddedBroker(broker).subscribe("t", SubscribeOptions.unnamed());
     publish(Message.builder("expired").qos(QoS.AT_MOST_ONCE).ttlMillis(1).build());
     now += Duration.ofMillis(2).toNanos();
     Message fresh = Message.builder("fresh").qos(QoS.AT_MOST_ONCE).build();

@@ -240,7 +240,7 @@ final class Simulation implements SimulationWorld {
             .map(one -> Math.max(0, one.nextOffset() - random.nextInt(8)))
             .toList();
     SimulationTrace.say("purge %s before %s", topic, upTo);
-    Promises.Purge purge = promises.purged(topic, broker.operations().purge(topic, upTo).upTo());
+    Promises.Purge purge = promises.purged(topic, broker.admin().purge(topic, upTo).upTo());
     int then = life;
     broker.afterRecorded(
         topic,

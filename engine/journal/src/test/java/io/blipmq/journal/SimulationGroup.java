@@ -278,7 +278,11 @@ public final class SimulationGroup {
       return;
     }
     SimulationTrace.say("%s/%s: paused %s", pattern, name, pause);
-    simulation.broker().operations().pause(pattern, name, pause);
+    if (pause) {
+      simulation.broker().admin().pause(pattern, name);
+    } else {
+      simulation.broker().admin().resume(pattern, name);
+    }
     paused = pause;
     pauseRecorded = false;
     int then = simulation.life();

@@ -1,33 +1,36 @@
 package io.blipmq.gateway.frame;
 
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
-import io.blipmq.api.Topics;
-import io.blipmq.core.Broker;
+import io.blipmq.core.admin.Administration;
+import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
-import io.blipmq.gateway.connection.Access;
-import io.blipmq.gateway.connection.Audit;
-import io.blipmq.gateway.connection.ClientConnection;
-import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
+import io.blipmq.gateway.connection.RemoteCaller;
+import io.blipmq.gateway.connection.StreamConnection;
+import io.blipmq.wire.AdminCalls;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
 import io.blipmq.wire.StatsReply;
+import io.blipmq.wire.Tags;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 
 /**
- * Topics and statistics. On the connection's event loop; what may take long is done by a virtual
- * thread, one request of a connection at a time.
+ * Administration and statistics. On the connection's event loop; what may take long is done by a
+ * virtual thread, one request of a connection at a time.
  */
 final class AdminRequests {
   /** Requests that may wait for the one that is being done. */
@@ -38,60 +41,83 @@ final class AdminRequests {
 
   private static final int PAGE_TOPICS = 1_000;
 
-  private final Broker broker;
+  /** A RESULT frame has one row, or rows up to this size. */
+  private static final int RESULT_BYTES = 256 << 10;
+
+  private final StreamConnection connection;
   private final OutboundBuffer outbound;
-  private final Mailbox mailbox;
-  private final Audit audit;
-  private final ClientConnection connection;
   private final ArrayDeque<Slow> waiting = new ArrayDeque<>(1);
   private boolean running;
 
-  AdminRequests(GatewayServices services, ConnectionParts parts, Mailbox mailbox) {
-    this.broker = services.broker();
-    this.audit = services.audit();
-    this.outbound = parts.outbound();
-    this.connection = ClientConnection.of(parts.ctx().channel());
-    this.mailbox = mailbox;
+  AdminRequests(StreamConnection connection) {
+    this.connection = connection;
+    this.outbound = connection.outbound();
   }
 
-  void handle(long correlationId, ClientFrame.SubscriptionDelete frame) {
-    broker.admin().deleteGroup(frame.pattern(), frame.group());
-    Audited answer =
-        new Audited(
-            correlationId, "group.deleted", frame.pattern(), Map.of("group", frame.group()));
-    broker.afterRecorded(frame.pattern(), frame.group(), answer);
+  private Administration admin() {
+    return RemoteCaller.admin(connection.services(), connection.access(), connection.client());
   }
 
-  void handle(long correlationId, ClientFrame.TopicCreate frame) {
-    boolean there = broker.hasTopic(frame.topic());
-    broker.admin().create(frame.topic(), frame.options());
-    broker.afterRecorded(
-        frame.topic(),
-        there
-            ? ok(correlationId)
-            : new Audited(correlationId, "topic.created", frame.topic(), Map.of()));
+  /** Makes a change before the next frame is read, and answers once the journal has it. */
+  void change(long correlationId, Consumer<Admin> change) {
+    change.accept(
+        admin()
+            .deferring(pending -> {
+              var answer =
+                  new RecordedAnswer(
+                      connection.mailbox(), outbound, correlationId, new ServerFrame.Ok(0)) {
+                    @Override
+                    protected void read() {
+                      try {
+                        pending.finish();
+                        super.read();
+                      } catch (BlipException e) {
+                        Nacks.write(outbound, correlationId, e);
+                      }
+                    }
+                  };
+              pending.whenAnswered(answer::recorded);
+            }));
   }
 
-  void handle(long correlationId, ClientFrame.TopicAlter frame) {
-    broker.admin().alter(frame.topic(), frame.options());
-    broker.afterRecorded(
-        frame.topic(), new Audited(correlationId, "topic.altered", frame.topic(), Map.of()));
+  /** Runs an operation that may wait, and answers with its count. */
+  void count(long correlationId, ToLongFunction<Admin> operation) {
+    slowly(correlationId, admin -> List.of(new ServerFrame.Ok(operation.applyAsLong(admin))));
   }
 
-  void handle(long correlationId, ClientFrame.TopicDelete frame) {
-    broker.admin().delete(frame.topic());
-    broker.afterRecorded(
-        frame.topic(), new Audited(correlationId, "topic.deleted", frame.topic(), Map.of()));
+  void call(long correlationId, ClientFrame.Call call) {
+    slowly(
+        correlationId,
+        admin ->
+            results(AdminCalls.serve(admin, admin::backups, call.operation(), call.arguments())));
   }
 
-  void handle(long correlationId, ClientFrame.Stats frame) {
-    Work work =
+  private static List<ServerFrame> results(List<Tags> rows) {
+    List<ServerFrame> frames = new ArrayList<>();
+    int from = 0;
+    long bytes = 0;
+    for (int i = 0; i < rows.size(); i++) {
+      int size = rows.get(i).encodedBytes();
+      if (i > from && bytes + size > RESULT_BYTES) {
+        frames.add(new ServerFrame.Result(false, rows.subList(from, i)));
+        from = i;
+        bytes = 0;
+      }
+      bytes += size;
+    }
+    frames.add(new ServerFrame.Result(true, rows.subList(from, rows.size())));
+    return frames;
+  }
+
+  void stats(long correlationId, ClientFrame.Stats frame) {
+    connection.access().watch();
+    slowly(
+        correlationId,
         switch (frame.what()) {
-          case BROKER -> topics -> List.of(StatsReply.of(broker.stats()));
+          case BROKER -> admin -> List.of(StatsReply.of(connection.services().broker().stats()));
           case TOPICS -> new TopicPages();
-          case TOPIC -> topics -> replies(List.of(topics.describe(frame.topic())), true);
-        };
-    slowly(new Slow(correlationId, work));
+          case TOPIC -> admin -> replies(List.of(admin.describe(frame.topic())), true);
+        });
   }
 
   /** All topics, one page for each run. */
@@ -100,9 +126,9 @@ final class AdminRequests {
     private boolean more;
 
     @Override
-    public List<ServerFrame> run(Topics topics) {
+    public List<ServerFrame> run(Administration admin) {
       more = false;
-      List<TopicStats> page = broker.topics("", after, PAGE_TOPICS);
+      List<TopicStats> page = connection.services().broker().topics("", after, PAGE_TOPICS);
       more = page.size() == PAGE_TOPICS;
       after = more ? page.getLast().name() : after;
       return replies(page, !more);
@@ -114,102 +140,34 @@ final class AdminRequests {
     }
   }
 
-  /** Starts the next request, or the next page once the peer has read enough of the last one. */
+  /** Starts the next request or page, once the peer has read enough of the answers so far. */
   void writable() {
-    if (!running
-        && !waiting.isEmpty()
-        && (outbound.writable() || !waiting.getFirst().work.hasMore())) {
+    if (!running && !waiting.isEmpty() && outbound.writable()) {
       running = true;
       Thread.startVirtualThread(waiting.getFirst());
     }
   }
 
-  void handle(long correlationId, ClientFrame.Resend frame) {
-    slowly(
-        new Slow(
-            correlationId,
-            topics -> {
-              long resent = topics.resendDeadLetters(frame.topic(), frame.group());
-              if (resent > 0) {
-                audit.changed(
-                    connection,
-                    "dead_letters.resent",
-                    frame.topic(),
-                    Map.of("group", frame.group(), "count", resent));
-              }
-              return List.of(new ServerFrame.Ok(resent));
-            }));
-  }
-
-  void handle(long correlationId, ClientFrame.DelayedCancel frame) {
-    slowly(
-        new Slow(
-            correlationId,
-            topics -> {
-              long cancelled = topics.cancelDelayed(frame.topic(), frame.key());
-              if (cancelled > 0) {
-                audit.changed(
-                    connection,
-                    "delayed.cancelled",
-                    frame.topic(),
-                    Map.of("key", frame.key(), "count", cancelled));
-              }
-              return List.of(new ServerFrame.Ok(cancelled));
-            }));
-  }
-
-  void call(long correlationId, Access access, ClientFrame.Call frame) {
-    Calls calls = new Calls(broker, access, audit, connection);
-    slowly(new Slow(correlationId, topics -> calls.answer(frame)));
-  }
-
-  /** A consumer has moved its subscription, which others may share if it has a name. */
+  /** Audits that a consumer has moved its subscription, which others may share if it has a name. */
   void moved(ConsumerState consumer, StartPosition to) {
     Subscription subscription = consumer.subscription();
     if (subscription.named()) {
-      Map<String, ?> detail = Map.of("group", subscription.name(), "from", to.text());
+      var event =
+          new AuditEvent(
+              "group.moved",
+              subscription.pattern(),
+              Map.of("group", subscription.name(), "from", to.text()));
+      var caller =
+          new RemoteCaller(connection.access(), connection.services().audit(), connection.client());
       consumer.afterRecorded(
-          new Audited(0, "group.moved", subscription.pattern(), detail) {
+          new RecordedAnswer(connection.mailbox(), outbound, 0, new ServerFrame.Ok(0)) {
             // The seek has an answer of its own.
             @Override
             protected void read() {
-              note();
+              caller.audit(event, failure());
             }
           });
     }
-  }
-
-  /** Audits a change with its outcome, and then answers it. */
-  private class Audited extends RecordedAnswer {
-    private final String action;
-    private final String target;
-    private final Map<String, ?> detail;
-
-    Audited(long correlationId, String action, String target, Map<String, ?> detail) {
-      super(mailbox, outbound, correlationId, new ServerFrame.Ok(0));
-      this.action = action;
-      this.target = target;
-      this.detail = detail;
-    }
-
-    final void note() {
-      BlipException failure = failure();
-      if (failure == null) {
-        audit.changed(connection, action, target, detail);
-      } else {
-        audit.failed(connection, action, target, detail, failure);
-      }
-    }
-
-    @Override
-    protected void read() {
-      note();
-      super.read();
-    }
-  }
-
-  private RecordedAnswer ok(long correlationId) {
-    return new RecordedAnswer(mailbox, outbound, correlationId, new ServerFrame.Ok(0));
   }
 
   private static List<ServerFrame> replies(List<TopicStats> topics, boolean last) {
@@ -247,17 +205,17 @@ final class AdminRequests {
     } while (from < positions.size());
   }
 
-  private void slowly(Slow request) {
+  private void slowly(long correlationId, Work work) {
     if (waiting.size() > MOST_WAITING) {
       throw new BlipException.QueueFull(
           "more than " + MOST_WAITING + " such requests of this connection; wait for answers");
     }
-    waiting.addLast(request);
+    waiting.addLast(new Slow(correlationId, work));
     writable();
   }
 
   private interface Work {
-    List<? extends ServerFrame> run(Topics topics);
+    List<? extends ServerFrame> run(Administration admin);
 
     /** Whether it is to run again, for a further part of its answer. */
     default boolean hasMore() {
@@ -269,6 +227,7 @@ final class AdminRequests {
   private final class Slow extends Mailbox.Letter implements Runnable {
     private final long correlationId;
     private final Work work;
+    private final Administration admin = admin();
     private List<? extends ServerFrame> answers = List.of();
 
     Slow(long correlationId, Work work) {
@@ -279,13 +238,13 @@ final class AdminRequests {
     @Override
     public void run() {
       try {
-        answers = work.run(broker.admin());
+        answers = work.run(admin);
       } catch (BlipException e) {
         answers = List.of(new ServerFrame.Nack(e.code().number(), String.valueOf(e.getMessage())));
       } catch (RuntimeException e) {
         answers = List.of(new ServerFrame.Nack(ErrorCode.STORAGE_FAILED.number(), "failed: " + e));
       }
-      mailbox.post(this);
+      connection.mailbox().post(this);
     }
 
     @Override

@@ -39,8 +39,7 @@ final class PushSession implements FrameSession {
     this.mailbox = connection.mailbox();
     this.scheduler = connection.scheduler();
     this.publishes = new PublishRequests(connection);
-    this.admin =
-        new AdminRequests(services, new ConnectionParts(connection.context(), outbound), mailbox);
+    this.admin = new AdminRequests(connection);
   }
 
   FeedScheduler scheduler() {
@@ -90,28 +89,25 @@ final class PushSession implements FrameSession {
       case ClientFrame.Pong f -> {}
       case ClientFrame.Hello f -> throw FrameConnection.unknown(type);
       case ClientFrame.Auth f -> throw FrameConnection.unknown(type);
-      case ClientFrame.SubscriptionDelete f -> admin().handle(correlationId, f);
-      case ClientFrame.TopicCreate f -> admin().handle(correlationId, f);
-      case ClientFrame.TopicAlter f -> admin().handle(correlationId, f);
-      case ClientFrame.TopicDelete f -> admin().handle(correlationId, f);
-      case ClientFrame.Stats f -> {
-        access.watch();
-        admin.handle(correlationId, f);
-      }
-      case ClientFrame.Resend f -> admin().handle(correlationId, f);
-      case ClientFrame.DelayedCancel f -> admin().handle(correlationId, f);
-      case ClientFrame.Call f -> admin.call(correlationId, access, f);
+      case ClientFrame.SubscriptionDelete f ->
+          admin.change(correlationId, it -> it.deleteGroup(f.pattern(), f.group()));
+      case ClientFrame.TopicCreate f ->
+          admin.change(correlationId, it -> it.create(f.topic(), f.options()));
+      case ClientFrame.TopicAlter f ->
+          admin.change(correlationId, it -> it.alter(f.topic(), f.options()));
+      case ClientFrame.TopicDelete f -> admin.change(correlationId, it -> it.delete(f.topic()));
+      case ClientFrame.Stats f -> admin.stats(correlationId, f);
+      case ClientFrame.Resend f ->
+          admin.count(correlationId, it -> it.resendDeadLetters(f.topic(), f.group()));
+      case ClientFrame.DelayedCancel f ->
+          admin.count(correlationId, it -> it.cancelDelayed(f.topic(), f.key()));
+      case ClientFrame.Call f -> admin.call(correlationId, f);
     }
   }
 
   @Override
   public void framesRead() {
     publishes.publishGathered();
-  }
-
-  private AdminRequests admin() {
-    connection.access().manage();
-    return admin;
   }
 
   private void subscribe(long correlationId, ClientFrame.Subscribe frame) {

@@ -6,8 +6,11 @@ import static io.blipmq.gateway.http.Routes.Route.get;
 import static io.blipmq.gateway.http.Routes.Route.with;
 import static io.blipmq.gateway.http.Routes.Route.without;
 
+import io.blipmq.api.Admin;
+import io.blipmq.core.admin.Administration;
 import io.blipmq.gateway.connection.HttpConfig;
 import io.blipmq.gateway.connection.MqttAdministration;
+import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
@@ -23,17 +26,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The table of everything that can be asked for over HTTP. */
 public final class Api {
   static final String ROOT = "/api/v1";
-  private static final String TOPIC = ROOT + "/topics/{topic}";
-  private static final String GROUP = TOPIC + "/groups/{group}";
-  private static final String SCHEDULE = ROOT + "/schedules/{schedule}";
-
-  /** The path of a group in the first release. */
-  private static final String DEPRECATED_GROUP = TOPIC + "/subscriptions/{group}";
+  static final String TOPIC = ROOT + "/topics/{topic}";
+  static final String GROUP = TOPIC + "/groups/{group}";
 
   private Api() {}
 
@@ -69,11 +70,6 @@ public final class Api {
             get(ROOT + "/retained", watching(retained::list)),
             without(HttpMethod.DELETE, ROOT + "/retained", managing(retained::clear)),
             without(HttpMethod.DELETE, ROOT + "/retained/{topic}", managing(retained::forget)),
-            get(ROOT + "/topics", watching(TopicRequests::list)),
-            get(TOPIC, watching(TopicRequests::describe)),
-            with(HttpMethod.PUT, TOPIC, managing(TopicRequests::create)),
-            with(HttpMethod.PATCH, TOPIC, managing(TopicRequests::alter)),
-            without(HttpMethod.DELETE, TOPIC, managing(TopicRequests::delete)),
             with(HttpMethod.POST, TOPIC + "/messages", publishing(new PublishEndpoint())),
             get(TOPIC + "/messages", reading(messages::read)),
             without(HttpMethod.POST, TOPIC + "/receive", reading(messages::receive)),
@@ -83,52 +79,44 @@ public final class Api {
                 HttpMethod.POST,
                 TOPIC + "/extend",
                 reading(new SettleEndpoint(leased, Verb.EXTEND))),
-            get(GROUP, SubscriptionRequests::show),
-            get(TOPIC + "/subscriptions", watching(SubscriptionRequests::list)));
+            get(ROOT + "/groups", watching(GroupList::answer)));
     return new Routes(
         Stream.of(
                 own,
-                group(GROUP),
-                group(DEPRECATED_GROUP),
-                operations(),
-                new BackupRequests().routes(),
+                TopicRequests.routes(),
+                SubscriptionRequests.routes(),
+                DeadLetterRequests.routes(),
+                DelayedRequests.routes(),
+                ScheduleRequests.routes(),
+                BackupRequests.routes(),
                 more)
             .flatMap(List::stream)
             .toList(),
         "see " + ROOT + "/openapi.json");
   }
 
-  /** The operations on a group that are served under both of its paths. */
-  private static List<Route> group(String path) {
-    return List.of(
-        with(HttpMethod.PUT, path, reading(SubscriptionRequests::put)),
-        without(HttpMethod.DELETE, path, managing(SubscriptionRequests::delete)),
-        with(HttpMethod.POST, path + "/seek", reading(SubscriptionRequests::seek)),
-        without(HttpMethod.POST, path + "/resend", managing(SubscriptionRequests::resend)));
+  /**
+   * Returns the administration for whoever has sent a request. It checks the permissions; a route
+   * checks them too, to refuse a request before it is parsed.
+   */
+  static Administration admin(Exchange exchange) {
+    return RemoteCaller.admin(exchange.services(), exchange.access(), exchange.connection());
   }
 
-  /** What operators do to messages and groups. */
-  private static List<Route> operations() {
-    return List.of(
-        with(HttpMethod.POST, TOPIC + "/purge", managing(TopicRequests::purge)),
-        get(ROOT + "/groups", watching(GroupList::answer)),
-        without(HttpMethod.POST, GROUP + "/pause", managing(SubscriptionRequests::pause)),
-        without(HttpMethod.POST, GROUP + "/resume", managing(SubscriptionRequests::resume)),
-        get(ROOT + "/dead-letters", watching(DeadLetterRequests::list)),
-        with(HttpMethod.POST, GROUP + "/dead-letters/resend", managing(DeadLetterRequests::resend)),
-        with(
-            HttpMethod.POST,
-            GROUP + "/dead-letters/discard",
-            managing(DeadLetterRequests::discard)),
-        get(ROOT + "/delayed", watching(DelayedRequests::all)),
-        get(TOPIC + "/delayed", watching(DelayedRequests::ofTopic)),
-        without(
-            HttpMethod.POST, ROOT + "/delayed/{id}/deliver", managing(DelayedRequests::deliver)),
-        without(HttpMethod.DELETE, ROOT + "/delayed/{id}", managing(DelayedRequests::cancel)),
-        get(ROOT + "/schedules", watching(ScheduleRequests::list)),
-        get(SCHEDULE, watching(ScheduleRequests::show)),
-        with(HttpMethod.PUT, SCHEDULE, managing(ScheduleRequests::declare)),
-        without(HttpMethod.DELETE, SCHEDULE, managing(ScheduleRequests::delete)));
+  /** Has another thread run an operation, which may wait for the journal, and answers. */
+  static void answer(Exchange exchange, Function<Administration, Response> operation) {
+    Administration admin = admin(exchange);
+    exchange.answerSlowly(() -> operation.apply(admin));
+  }
+
+  /** Like {@link #answer}, with the status 204. */
+  static void change(Exchange exchange, Consumer<Admin> change) {
+    answer(
+        exchange,
+        admin -> {
+          change.accept(admin);
+          return Response.empty(HttpResponseStatus.NO_CONTENT);
+        });
   }
 
   /** For who may publish to the topic. */
@@ -140,7 +128,7 @@ public final class Api {
   }
 
   /** For who may read all that the topic, or pattern, matches. */
-  private static Endpoint reading(Endpoint endpoint) {
+  static Endpoint reading(Endpoint endpoint) {
     return exchange -> {
       exchange.access().subscribe(exchange.request().path("topic"));
       endpoint.handle(exchange);

@@ -1,10 +1,8 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.ErrorCode;
-import io.blipmq.core.Broker;
-import io.blipmq.core.port.LogSnapshot;
-import io.blipmq.core.port.LogSnapshot.StoredFile;
+import io.blipmq.api.internal.BackupSource;
+import io.blipmq.core.admin.Backups;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
@@ -15,92 +13,66 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BiConsumer;
 
-/**
- * Backups of the journal: begun, read file by file, ended. Any thread. The journal says how many
- * there may be, and ends those that nobody reads.
- */
+/** Backups of the journal: begun, read file by file, ended. Stateless. */
 final class BackupRequests {
   private static final String ALL = "/api/v1/backups";
   private static final String ONE = ALL + "/{backup}";
 
-  private final Map<String, LogSnapshot> open = new ConcurrentHashMap<>();
+  private BackupRequests() {}
 
-  List<Route> routes() {
+  static List<Route> routes() {
     return List.of(
-        Route.without(HttpMethod.POST, ALL, permitted(this::create)),
-        Route.get(ONE + "/files/{file}", permitted(this::read)),
-        Route.without(HttpMethod.DELETE, ONE, permitted(this::delete)));
+        Route.without(HttpMethod.POST, ALL, permitted(BackupRequests::create)),
+        Route.get(ONE + "/files/{file}", permitted(BackupRequests::read)),
+        Route.without(HttpMethod.DELETE, ONE, permitted(BackupRequests::delete)));
   }
 
-  /** A backup has every message, so it is not only for who manages, but who may read them too. */
-  private static Endpoint permitted(Endpoint endpoint) {
+  private static Endpoint permitted(BiConsumer<Exchange, Backups> endpoint) {
     return exchange -> {
-      exchange.access().manage();
-      exchange.access().subscribe("#");
-      if (!exchange.access().principal().payloads()) {
-        throw new BlipException.NotPermitted(
-            "this login sees no payloads (console.payloads), and a backup has them; use the command"
-                + " line");
-      }
+      Backups backups = Api.admin(exchange).backups();
       exchange.request().query().allow(List.of());
-      endpoint.handle(exchange);
+      endpoint.accept(exchange, backups);
     };
   }
 
-  private void create(Exchange exchange) {
+  private static void create(Exchange exchange, Backups backups) {
     exchange.services().refuseIfGoingDown();
-    Broker broker = exchange.services().broker();
     exchange.answerSlowly(() -> {
-      open.values().removeIf(snapshot -> !snapshot.isOpen());
-      LogSnapshot snapshot = broker.snapshot();
-      String id = UUID.randomUUID().toString();
-      open.put(id, snapshot);
+      BackupSource.Snapshot backup = backups.begin();
       return Response.json(
               HttpResponseStatus.CREATED,
               Json.bytes(json -> {
-                json.beginObject().name("backup").value(id).name("files").beginArray();
-                for (StoredFile file : snapshot.files()) {
-                  json.beginObject().name("file").value(file.name());
-                  json.name("bytes").value(file.bytes()).endObject();
-                }
+                json.beginObject().name("backup").value(backup.id()).name("files").beginArray();
+                backup
+                    .files()
+                    .forEach((file, bytes) ->
+                        json.beginObject()
+                            .name("file")
+                            .value(file)
+                            .name("bytes")
+                            .value(bytes)
+                            .endObject());
                 json.endArray().endObject();
               }))
-          .with(HttpHeaderNames.LOCATION, ALL + "/" + id);
+          .with(HttpHeaderNames.LOCATION, ALL + "/" + backup.id());
     });
   }
 
-  private void read(Exchange exchange) {
-    LogSnapshot snapshot = open.get(exchange.request().path("backup"));
-    String name = exchange.request().path("file");
-    Optional<StoredFile> file =
-        snapshot == null
-            ? Optional.empty()
-            : snapshot.files().stream().filter(one -> one.name().equals(name)).findFirst();
-    if (snapshot == null || !snapshot.isOpen()) {
-      exchange.answer(
-          missing(ErrorCode.CLOSED, "there is no such backup, or it has ended; begin another"));
-    } else if (file.isEmpty()) {
-      exchange.answer(missing(ErrorCode.INVALID_REQUEST, "the backup has no file " + name));
-    } else {
-      FileStream.begin(exchange, snapshot, file.get());
+  private static void read(Exchange exchange, Backups backups) {
+    String id = exchange.request().path("backup");
+    try {
+      FileStream.begin(
+          exchange, backups.require(id), backups.file(id, exchange.request().path("file")));
+    } catch (BlipException missing) {
+      String detail = String.valueOf(missing.getMessage());
+      exchange.answer(new Problem(HttpResponseStatus.NOT_FOUND, missing.code(), detail).response());
     }
   }
 
-  private void delete(Exchange exchange) {
-    @Nullable LogSnapshot snapshot = open.remove(exchange.request().path("backup"));
-    if (snapshot != null) {
-      snapshot.close();
-    }
+  private static void delete(Exchange exchange, Backups backups) {
+    backups.end(exchange.request().path("backup"));
     exchange.answer(Response.empty(HttpResponseStatus.NO_CONTENT));
-  }
-
-  private static Response missing(ErrorCode code, String detail) {
-    return new Problem(HttpResponseStatus.NOT_FOUND, code, detail).response();
   }
 }

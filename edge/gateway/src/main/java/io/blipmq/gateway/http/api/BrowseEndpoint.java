@@ -1,10 +1,9 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.BrowseOptions;
 import io.blipmq.api.Message;
-import io.blipmq.core.Broker;
-import io.blipmq.core.MessageBrowser;
-import io.blipmq.core.subscription.MessageFilter;
+import io.blipmq.api.MessagePage;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Response;
@@ -13,7 +12,6 @@ import io.blipmq.wire.JsonWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -44,49 +42,48 @@ final class BrowseEndpoint {
       throw new BlipException.InvalidRequest("before and after exclude each other; leave one out");
     }
     Optional<String> before = query.text(BEFORE);
-    if (query.text(TEXT).isPresent() && !exchange.access().principal().payloads()) {
-      throw new BlipException.NotPermitted(
-          "this login sees no payloads (console.payloads), so it can't search them");
-    }
-    Predicate<Message> filter = MessageFilter.parse(query.text("filter").orElse(""));
-    Predicate<Message> wanted =
-        query.text(TEXT).<Predicate<Message>>map(TextSearch::new).map(filter::and).orElse(filter);
+    BrowseOptions options =
+        at(before.or(() -> query.text(AFTER)).orElse(""), before.isPresent())
+            .withFilter(query.text("filter").orElse(""))
+            .withMax(FetchParameters.max(query));
+    options = query.text(TEXT).map(options::withText).orElse(options);
     int partition = (int) query.number(PARTITION, 0, MOST_PARTITIONS, -1);
-    var choice = new MessageBrowser.Choice(partition, wanted, FetchParameters.max(query));
+    BrowseOptions wanted = partition < 0 ? options : options.withPartition(partition);
     String topic = exchange.request().path("topic");
-    Broker broker = exchange.services().broker();
-    exchange.answerSlowly(() -> {
-      MessageBrowser browser = broker.operations().browse(topic, choice);
-      MessageBrowser.Page page =
-          before.isPresent()
-              ? browser.before(place(browser, before.get()))
-              : browser.after(place(browser, query.text(AFTER).orElse("")));
-      return Response.json(
-          json -> write(json, topic, page, exchange.access().principal().payloads()));
-    });
+    Api.answer(
+        exchange,
+        admin -> {
+          MessagePage page = admin.browse(topic, wanted);
+          return Response.json(
+              json -> write(json, topic, page, exchange.access().principal().payloads()));
+        });
   }
 
-  private static List<Long> place(MessageBrowser browser, String text) {
-    if (text.contains(":")) {
-      return browser.place(Values.position(text));
+  private static BrowseOptions at(String place, boolean backwards) {
+    BrowseOptions all = BrowseOptions.oldest();
+    if (place.contains(":")) {
+      return backwards ? all.before(Values.position(place)) : all.after(Values.position(place));
     }
     List<Long> offsets = new ArrayList<>();
-    for (String offset : text.isEmpty() ? new String[0] : text.split(",", -1)) {
+    for (String offset : place.isEmpty() ? new String[0] : place.split(",", -1)) {
       offsets.add(Values.number("an offset", offset, 0, Long.MAX_VALUE >> 1));
     }
-    return offsets;
+    return backwards ? all.before(offsets) : all.after(offsets);
   }
 
-  private static void write(
-      JsonWriter json, String topic, MessageBrowser.Page page, boolean payloads) {
+  private static void write(JsonWriter json, String topic, MessagePage page, boolean payloads) {
     json.beginObject().name("messages").beginArray();
-    for (MessageBrowser.Found found : page.messages()) {
+    for (MessagePage.Entry found : page.messages()) {
       Message message = found.message();
       var place = new MessageJson.Place(topic, found.partition(), found.offset(), 1, message.qos());
       MessageJson.write(json, place, null, message, payloads);
     }
-    json.endArray().name("before").value(text(page.first()));
-    json.name("after").value(text(page.next())).name("searched").value(page.searched()).endObject();
+    json.endArray().name("before").value(text(page.before()));
+    json.name("after")
+        .value(text(page.after()))
+        .name("searched")
+        .value(page.searched())
+        .endObject();
   }
 
   private static String text(List<Long> place) {

@@ -1,15 +1,23 @@
 package io.blipmq.gateway.http.api;
 
+import static io.blipmq.gateway.http.Endpoint.managing;
+import static io.blipmq.gateway.http.Endpoint.watching;
+import static io.blipmq.gateway.http.Routes.Route.get;
+import static io.blipmq.gateway.http.Routes.Route.with;
+
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
-import io.blipmq.core.Broker;
-import io.blipmq.core.DeadLetterQueue;
+import io.blipmq.api.DeadLetterSelection;
+import io.blipmq.api.DeadLetterSummary;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Request;
 import io.blipmq.gateway.http.Response;
+import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.gateway.http.Values;
 import io.blipmq.wire.JsonWriter;
+import io.netty.handler.codec.http.HttpMethod;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -22,28 +30,43 @@ final class DeadLetterRequests {
 
   private DeadLetterRequests() {}
 
+  static List<Route> routes() {
+    return List.of(
+        get(Api.ROOT + "/dead-letters", watching(DeadLetterRequests::list)),
+        with(
+            HttpMethod.POST,
+            Api.GROUP + "/dead-letters/resend",
+            managing(DeadLetterRequests::resend)),
+        with(
+            HttpMethod.POST,
+            Api.GROUP + "/dead-letters/discard",
+            managing(exchange -> deal(exchange, Admin::discardDeadLetters))));
+  }
+
   static void list(Exchange exchange) {
     exchange.request().query().allow(List.of("after", "limit"));
     Page page = Page.of(exchange.request().query());
-    Broker broker = exchange.services().broker();
-    exchange.answerSlowly(() -> {
-      List<DeadLetterQueue.Summary> found =
-          broker.operations().deadLetters(page.after(), page.limit() + 1);
-      return Response.json(json -> {
-        json.beginObject();
-        page.write(
-            json, "dead_letters", found, DeadLetterQueue.Summary::letters, one -> write(json, one));
-        json.endObject();
-      });
-    });
+    Api.answer(
+        exchange,
+        admin -> {
+          List<DeadLetterSummary> found = admin.deadLetters(page.after(), page.limit() + 1);
+          return Response.json(json -> {
+            json.beginObject();
+            page.write(
+                json,
+                "dead_letters",
+                found,
+                DeadLetterSummary::lettersTopic,
+                one -> write(json, one));
+            json.endObject();
+          });
+        });
   }
 
-  private static void write(JsonWriter json, DeadLetterQueue.Summary one) {
+  private static void write(JsonWriter json, DeadLetterSummary one) {
     json.beginObject().name("topic").value(one.topic()).name("group").value(one.group());
-    json.name("letters").value(one.letters()).name("count").value(one.count());
-    if (!one.oldest().isEmpty()) {
-      json.name("oldest").value(one.oldest());
-    }
+    json.name("letters").value(one.lettersTopic()).name("count").value(one.count());
+    one.oldest().ifPresent(oldest -> json.name("oldest").value(oldest.toString()));
     writeCounts(json, "reason", one.reasons());
     writeCounts(json, "cause", one.causes());
     json.endObject();
@@ -58,43 +81,29 @@ final class DeadLetterRequests {
 
   static void resend(Exchange exchange) {
     exchange.services().refuseIfGoingDown();
-    deal(
-        exchange,
-        "dead_letters.resent",
-        (letters, selection) ->
-            letters.resend(
-                exchange.request().path("topic"), exchange.request().path("group"), selection));
-  }
-
-  static void discard(Exchange exchange) {
-    deal(exchange, "dead_letters.discarded", DeadLetterQueue::discard);
+    deal(exchange, Admin::resendDeadLetters);
   }
 
   private interface Deal {
-    long with(DeadLetterQueue letters, DeadLetterQueue.Selection selection);
+    long with(Admin admin, String topic, String group, DeadLetterSelection selection);
   }
 
-  private static void deal(Exchange exchange, String action, Deal deal) {
+  private static void deal(Exchange exchange, Deal asked) {
     Request request = exchange.request();
     request.query().allow(List.of(TopicRequests.DRY_RUN));
-    boolean dryRun = request.query().flag(TopicRequests.DRY_RUN);
-    DeadLetterQueue.Selection selection = selection(request.body());
-    Broker broker = exchange.services().broker();
-    exchange.answerSlowly(() -> {
-      DeadLetterQueue letters =
-          broker.operations().deadLetters(request.path("topic"), request.path("group"));
-      long count = dryRun ? letters.count(selection) : deal.with(letters, selection);
-      if (!dryRun && count > 0) {
-        exchange.changed(
-            action, request.path("topic"), Map.of("group", request.path("group"), "count", count));
-      }
-      return Response.json(json -> json.beginObject().name("count").value(count).endObject());
-    });
+    Deal deal = request.query().flag(TopicRequests.DRY_RUN) ? Admin::countDeadLetters : asked;
+    DeadLetterSelection selection = selection(request.body());
+    Api.answer(
+        exchange,
+        admin -> {
+          long count = deal.with(admin, request.path("topic"), request.path("group"), selection);
+          return Response.json(json -> json.beginObject().name("count").value(count).endObject());
+        });
   }
 
-  private static DeadLetterQueue.Selection selection(byte[] body) {
+  private static DeadLetterSelection selection(byte[] body) {
     if (body.length == 0) {
-      return DeadLetterQueue.Selection.ALL;
+      return DeadLetterSelection.all();
     }
     Wish wish = new Wish();
     Json.object("the body", body, 0, body.length, wish::member);
@@ -102,7 +111,8 @@ final class DeadLetterRequests {
       throw new BlipException.InvalidRequest(
           "there are no letters; name some, or leave them out for all");
     }
-    return new DeadLetterQueue.Selection(wish.offsets, wish.filter);
+    return (wish.named ? DeadLetterSelection.of(wish.offsets) : DeadLetterSelection.all())
+        .withFilter(wish.filter);
   }
 
   /** What a body asks for. One thread. */

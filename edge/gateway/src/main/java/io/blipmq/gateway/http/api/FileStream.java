@@ -60,7 +60,7 @@ final class FileStream implements Releasable {
       position = range.get().from();
       end = range.get().to();
       status = HttpResponseStatus.PARTIAL_CONTENT;
-      contentRange = "bytes %d-%d/%d".formatted(position, end - 1, file.bytes());
+      contentRange = "bytes " + position + "-" + (end - 1) + "/" + file.bytes();
     }
     Response head =
         Response.empty(status)

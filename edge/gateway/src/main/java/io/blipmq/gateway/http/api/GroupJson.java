@@ -33,7 +33,6 @@ final class GroupJson {
   void writeMembers(SubscriptionStats stats) {
     json.subscription(stats);
     broker
-        .operations()
         .findGroup(stats.pattern(), stats.name())
         .ifPresent(group -> {
           writeSettings(json, group.settingsInForce());

@@ -92,7 +92,7 @@ final class GroupList {
   }
 
   private static Stream<Entry> all(Broker broker) {
-    return broker.admin().list().stream()
+    return broker.awakeTopics().stream()
         .flatMap(topic ->
             TopicJson.subscriptions(topic).stream().map(stats -> new Entry(topic.name(), stats)))
         .filter(Entry::isGroup);

@@ -63,20 +63,20 @@ final class MessageJson {
    * them. The payload needs the permission to read the topic; for the key and the headers, the
    * permission to manage is enough.
    */
-  static void writeListed(JsonWriter json, String topic, Message message, Access access) {
+  static void writeListed(JsonWriter json, String topic, Message message, int size, Access access) {
     if (seesKeys(topic, access)) {
       json.message(message);
     } else {
       json.name("created").value(message.created().toString());
     }
-    json.name("bytes").value(message.size());
+    json.name("bytes").value(size);
     if (access.reads(topic) && access.principal().payloads()) {
       message.readPayload(json::payload);
     }
   }
 
   /** Whether the caller may see the keys and headers of a topic's messages. */
-  static boolean seesKeys(String topic, Access access) {
+  private static boolean seesKeys(String topic, Access access) {
     return access.reads(topic) || access.principal().permissions().mayManage();
   }
 

@@ -44,7 +44,7 @@ record RetainedRequests(MqttAdministration mqtt) {
 
   private static void write(JsonWriter json, String topic, Message message, Access access) {
     json.beginObject().name("topic").value(topic);
-    MessageJson.writeListed(json, topic, message, access);
+    MessageJson.writeListed(json, topic, message, message.size(), access);
     if (message.ttlMillis() > 0) {
       json.name("expires").value(message.created().plusMillis(message.ttlMillis()).toString());
     }

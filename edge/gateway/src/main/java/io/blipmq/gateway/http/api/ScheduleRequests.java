@@ -1,33 +1,49 @@
 package io.blipmq.gateway.http.api;
 
+import static io.blipmq.gateway.http.Endpoint.managing;
+import static io.blipmq.gateway.http.Endpoint.watching;
+import static io.blipmq.gateway.http.Routes.Route.get;
+import static io.blipmq.gateway.http.Routes.Route.with;
+import static io.blipmq.gateway.http.Routes.Route.without;
+
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.ScheduleStatus;
 import io.blipmq.api.Schedules;
-import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Problem;
 import io.blipmq.gateway.http.Response;
+import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.wire.JsonWriter;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 
 /** Lists, shows, declares and deletes recurring jobs. Stateless. */
 final class ScheduleRequests {
+  private static final String ONE = Api.ROOT + "/schedules/{schedule}";
+
   private ScheduleRequests() {}
+
+  static List<Route> routes() {
+    return List.of(
+        get(Api.ROOT + "/schedules", watching(ScheduleRequests::list)),
+        get(ONE, watching(ScheduleRequests::show)),
+        with(HttpMethod.PUT, ONE, managing(ScheduleRequests::declare)),
+        without(HttpMethod.DELETE, ONE, managing(ScheduleRequests::delete)));
+  }
 
   static void list(Exchange exchange) {
     exchange.request().query().allow(List.of("after", "limit"));
     Page page = Page.of(exchange.request().query());
-    Schedules schedules = exchange.services().broker().schedules();
+    Schedules schedules = Api.admin(exchange).schedules();
     exchange.answerSlowly(() -> {
       List<ScheduleStatus> found = new ArrayList<>(schedules.list(page.after(), page.limit()));
       // The engine's page may be short; one more entry tells whether there is a following one.
@@ -42,7 +58,7 @@ final class ScheduleRequests {
                 "schedules",
                 found,
                 one -> one.schedule().name(),
-                one -> write(json, one, exchange.access()));
+                one -> write(json, one));
         json.endObject();
       });
     });
@@ -57,33 +73,22 @@ final class ScheduleRequests {
     String name = name(exchange);
     exchange.services().refuseIfGoingDown();
     Schedule schedule = read(name, exchange.request().body());
-    exchange.access().publish(schedule.topic());
-    exchange.answerSlowly(() -> {
-      if (exchange.services().broker().schedules().declare(schedule)) {
-        exchange.changed(
-            "schedule.declared",
-            name,
-            Map.of(
-                "topic",
-                schedule.topic(),
-                "cron",
-                schedule.cron(),
-                "zone",
-                schedule.zone().getId()));
-      }
-      return shown(exchange, name);
-    });
+    Api.answer(
+        exchange,
+        admin -> {
+          admin.schedules().declare(schedule);
+          return shown(exchange, name);
+        });
   }
 
   static void delete(Exchange exchange) {
     String name = name(exchange);
-    exchange.answerSlowly(() -> {
-      if (!exchange.services().broker().schedules().delete(name)) {
-        return missing(name);
-      }
-      exchange.changed("schedule.deleted", name);
-      return Response.empty(HttpResponseStatus.NO_CONTENT);
-    });
+    Api.answer(
+        exchange,
+        admin ->
+            admin.schedules().delete(name)
+                ? Response.empty(HttpResponseStatus.NO_CONTENT)
+                : missing(name));
   }
 
   private static String name(Exchange exchange) {
@@ -92,12 +97,10 @@ final class ScheduleRequests {
   }
 
   private static Response shown(Exchange exchange, String name) {
-    return exchange
-        .services()
-        .broker()
+    return Api.admin(exchange)
         .schedules()
         .find(name)
-        .map(status -> Response.json(json -> write(json, status, exchange.access())))
+        .map(status -> Response.json(json -> write(json, status)))
         .orElseGet(() -> missing(name));
   }
 
@@ -105,7 +108,7 @@ final class ScheduleRequests {
     return Problem.of(HttpResponseStatus.NOT_FOUND, "there is no schedule " + name).response();
   }
 
-  private static void write(JsonWriter json, ScheduleStatus status, Access access) {
+  private static void write(JsonWriter json, ScheduleStatus status) {
     Schedule schedule = status.schedule();
     json.beginObject().name("name").value(schedule.name()).name("cron").value(schedule.cron());
     json.name("zone").value(schedule.zone().getId()).name("topic").value(schedule.topic());
@@ -113,7 +116,7 @@ final class ScheduleRequests {
     json.name("next_due").value(status.next().toString());
     status.last().ifPresent(last -> json.name("last_due").value(last.toString()));
     status.problem().ifPresent(problem -> json.name("problem").value(problem));
-    if (access.reads(schedule.topic()) && access.principal().payloads()) {
+    if (!status.messageHidden()) {
       MessageJson.writeNew(json.name("message"), schedule.message());
     }
     json.endObject();

@@ -56,7 +56,7 @@ record SessionRequests(MqttAdministration mqtt) {
   void end(Exchange exchange) {
     exchange.request().query().allow(List.of());
     String client = exchange.request().path("client");
-    if (mqtt.endSession(client, exchange.doneWhenRecorded()::recorded)) {
+    if (mqtt.endSession(client, exchange.doneWhenRecorded())) {
       exchange.changed("session.ended", client);
     } else {
       exchange.answer(

@@ -1,23 +1,34 @@
 package io.blipmq.gateway.http.api;
 
+import static io.blipmq.gateway.http.Endpoint.managing;
+import static io.blipmq.gateway.http.Endpoint.watching;
+import static io.blipmq.gateway.http.Routes.Route.get;
+import static io.blipmq.gateway.http.Routes.Route.with;
+import static io.blipmq.gateway.http.Routes.Route.without;
+
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.SeekPlan;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.Broker;
-import io.blipmq.core.Operations;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Request;
 import io.blipmq.gateway.http.Response;
+import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.gateway.http.Values;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +41,42 @@ import tools.jackson.core.JsonToken;
 final class SubscriptionRequests {
   private static final int MOST_POSITIONS = 100_000;
 
+  /** The path of a group in the first release. */
+  private static final String DEPRECATED_GROUP = Api.TOPIC + "/subscriptions/{group}";
+
   private SubscriptionRequests() {}
+
+  static List<Route> routes() {
+    List<Route> routes =
+        new ArrayList<>(
+            List.of(
+                get(Api.TOPIC + "/subscriptions", watching(SubscriptionRequests::list)),
+                get(Api.GROUP, SubscriptionRequests::show),
+                without(HttpMethod.POST, Api.GROUP + "/pause", change(Admin::pause)),
+                without(HttpMethod.POST, Api.GROUP + "/resume", change(Admin::resume))));
+    for (String path : List.of(Api.GROUP, DEPRECATED_GROUP)) {
+      routes.add(with(HttpMethod.PUT, path, Api.reading(SubscriptionRequests::put)));
+      routes.add(without(HttpMethod.DELETE, path, change(Admin::deleteGroup)));
+      routes.add(with(HttpMethod.POST, path + "/seek", Api.reading(SubscriptionRequests::seek)));
+      routes.add(
+          without(HttpMethod.POST, path + "/resend", managing(SubscriptionRequests::resend)));
+    }
+    return routes;
+  }
+
+  private interface GroupChange {
+    void apply(Admin admin, String pattern, String group);
+  }
+
+  /** Returns the endpoint of a change that needs nothing but the group. */
+  private static Endpoint change(GroupChange change) {
+    return managing(exchange -> {
+      Request request = exchange.request();
+      request.query().allow(List.of());
+      Api.change(
+          exchange, admin -> change.apply(admin, request.path("topic"), request.path("group")));
+    });
+  }
 
   static void list(Exchange exchange) {
     exchange.request().query().allow(List.of("after", "limit"));
@@ -38,7 +84,7 @@ final class SubscriptionRequests {
     String topic = exchange.request().path("topic");
     Broker broker = exchange.services().broker();
     exchange.answerSlowly(() -> {
-      TopicStats stats = broker.admin().describe(topic);
+      TopicStats stats = Api.admin(exchange).describe(topic);
       List<SubscriptionStats> found =
           TopicJson.subscriptions(stats).stream()
               .filter(each -> each.name().compareTo(page.after()) > 0)
@@ -62,11 +108,8 @@ final class SubscriptionRequests {
   static void show(Exchange exchange) {
     String pattern = exchange.request().path("topic");
     String group = exchange.request().path("group");
-    if (!exchange.access().principal().permissions().mayWatch()) {
-      exchange.access().subscribe(pattern);
-    }
     exchange.request().query().allow(List.of());
-    GroupSettings settings = exchange.services().broker().admin().groupSettings(pattern, group);
+    GroupSettings settings = Api.admin(exchange).groupSettings(pattern, group);
     exchange.answer(
         Response.json(json -> {
           json.beginObject().name("pattern").value(pattern).name("group").value(group);
@@ -92,7 +135,7 @@ final class SubscriptionRequests {
     String group = request.path("group");
     Broker broker = exchange.services().broker();
     Optional<GroupSettings> before =
-        broker.operations().findGroup(pattern, group).map(Subscription::ownSettings);
+        broker.findGroup(pattern, group).map(Subscription::ownSettings);
     // A first consumer sets the filter, which a mere change of settings must leave alone.
     if (before.isEmpty() || wish.settings.isEmpty() || !wish.filter.isEmpty()) {
       SubscribeOptions options = SubscribeOptions.group(group).withFilter(wish.filter);
@@ -131,23 +174,20 @@ final class SubscriptionRequests {
     }
     String pattern = request.path("topic");
     String group = request.path("group");
-    Operations operations = exchange.services().broker().operations();
     boolean dryRun = request.query().flag(TopicRequests.DRY_RUN);
     if (from == null) {
       if (dryRun) {
         throw new BlipException.InvalidRequest("a dry run finds positions; send it from");
       }
-      operations.seek(pattern, group, wish.positions, exchange.doneWhenRecorded());
-      changed(exchange, "group.moved", Map.of("positions", wish.positions));
+      Api.change(exchange, admin -> admin.seek(pattern, group, wish.positions));
     } else if (dryRun) {
-      exchange.answerSlowly(() -> wouldSeek(operations.previewSeek(pattern, group, from)));
+      Api.answer(exchange, admin -> wouldSeek(admin.previewSeek(pattern, group, from)));
     } else {
-      operations.seek(pattern, group, from, exchange.doneWhenRecorded());
-      changed(exchange, "group.moved", Map.of("from", from.text()));
+      Api.change(exchange, admin -> admin.seek(pattern, group, from));
     }
   }
 
-  private static Response wouldSeek(Operations.Seek seek) {
+  private static Response wouldSeek(SeekPlan seek) {
     return Response.json(json -> {
       json.beginObject().name("again").value(seek.again()).name("skipped").value(seek.skipped());
       json.name("from").beginArray();
@@ -166,60 +206,16 @@ final class SubscriptionRequests {
     exchange.changed(action, exchange.request().path("topic"), all);
   }
 
-  static void delete(Exchange exchange) {
-    exchange.request().query().allow(List.of());
-    Request request = exchange.request();
-    String pattern = request.path("topic");
-    String group = request.path("group");
-    Broker broker = exchange.services().broker();
-    broker.admin().deleteGroup(pattern, group);
-    broker.afterRecorded(pattern, group, exchange.doneWhenRecorded());
-    changed(exchange, "group.deleted", Map.of());
-  }
-
-  static void pause(Exchange exchange) {
-    pause(exchange, true);
-  }
-
-  static void resume(Exchange exchange) {
-    pause(exchange, false);
-  }
-
-  private static void pause(Exchange exchange, boolean pause) {
-    exchange.request().query().allow(List.of());
-    String pattern = exchange.request().path("topic");
-    String group = exchange.request().path("group");
-    Broker broker = exchange.services().broker();
-    boolean was =
-        broker.operations().findGroup(pattern, group).filter(Subscription::isPaused).isPresent();
-    broker.operations().pause(pattern, group, pause);
-    broker.afterRecorded(pattern, group, exchange.doneWhenRecorded());
-    if (was != pause) {
-      changed(exchange, pause ? "group.paused" : "group.resumed", Map.of());
-    }
-  }
-
   static void resend(Exchange exchange) {
-    exchange.request().query().allow(List.of());
+    Request request = exchange.request();
+    request.query().allow(List.of());
     exchange.services().refuseIfGoingDown();
-    Broker broker = exchange.services().broker();
-    exchange.answerSlowly(() -> {
-      long resent =
-          broker
-              .admin()
-              .resendDeadLetters(
-                  exchange.request().path("topic"), exchange.request().path("group"));
-      if (resent > 0) {
-        changed(exchange, "dead_letters.resent", Map.of("count", resent));
-      }
-      return Response.json(
-          HttpResponseStatus.OK,
-          Json.bytes(json -> {
-            json.beginObject();
-            json.name("resent").value(resent);
-            json.endObject();
-          }));
-    });
+    Api.answer(
+        exchange,
+        admin -> {
+          long resent = admin.resendDeadLetters(request.path("topic"), request.path("group"));
+          return Response.json(json -> json.beginObject().name("resent").value(resent).endObject());
+        });
   }
 
   /** What a body asks for. One thread. */

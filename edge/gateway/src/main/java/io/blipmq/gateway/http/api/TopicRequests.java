@@ -1,20 +1,28 @@
 package io.blipmq.gateway.http.api;
 
+import static io.blipmq.gateway.http.Endpoint.managing;
+import static io.blipmq.gateway.http.Endpoint.watching;
+import static io.blipmq.gateway.http.Routes.Route.get;
+import static io.blipmq.gateway.http.Routes.Route.with;
+import static io.blipmq.gateway.http.Routes.Route.without;
+
+import io.blipmq.api.Admin;
+import io.blipmq.api.Purge;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.Broker;
-import io.blipmq.core.Operations;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Request;
 import io.blipmq.gateway.http.Response;
+import io.blipmq.gateway.http.Routes.Route;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /** Topics: made, changed, deleted, shown. Stateless. */
 final class TopicRequests {
@@ -22,6 +30,16 @@ final class TopicRequests {
   static final String DRY_RUN = "dry_run";
 
   private TopicRequests() {}
+
+  static List<Route> routes() {
+    return List.of(
+        get(Api.ROOT + "/topics", watching(TopicRequests::list)),
+        get(Api.TOPIC, watching(TopicRequests::describe)),
+        with(HttpMethod.PUT, Api.TOPIC, managing(TopicRequests::create)),
+        with(HttpMethod.PATCH, Api.TOPIC, managing(TopicRequests::alter)),
+        without(HttpMethod.DELETE, Api.TOPIC, managing(TopicRequests::delete)),
+        with(HttpMethod.POST, Api.TOPIC + "/purge", managing(TopicRequests::purge)));
+  }
 
   static void list(Exchange exchange) {
     Query query = exchange.request().query();
@@ -47,66 +65,60 @@ final class TopicRequests {
   }
 
   static void describe(Exchange exchange) {
-    exchange.request().query().allow(List.of());
-    show(exchange);
+    String name = name(exchange);
+    Api.answer(exchange, admin -> shown(admin, name));
   }
 
-  private static void show(Exchange exchange) {
-    Broker broker = exchange.services().broker();
-    String name = exchange.request().path("topic");
-    exchange.answerSlowly(() -> {
-      TopicStats topic = broker.admin().describe(name);
-      // The broker's own have none to show.
-      TopicOptions options = name.startsWith("$") ? null : broker.options(name);
-      return Response.json(
-          HttpResponseStatus.OK, Json.bytes(json -> TopicJson.write(json, topic, options)));
-    });
+  private static String name(Exchange exchange) {
+    exchange.request().query().allow(List.of());
+    return exchange.request().path("topic");
+  }
+
+  private static Response shown(Admin admin, String name) {
+    TopicStats topic = admin.describe(name);
+    // The broker's own have none to show.
+    TopicOptions options = name.startsWith("$") ? null : topic.options();
+    return Response.json(json -> TopicJson.write(json, topic, options));
   }
 
   static void create(Exchange exchange) {
-    exchange.request().query().allow(List.of());
+    String name = name(exchange);
     exchange.services().refuseIfGoingDown();
-    String name = exchange.request().path("topic");
-    Broker broker = exchange.services().broker();
-    boolean there = broker.hasTopic(name);
-    broker
-        .admin()
-        .create(name, TopicJson.options(exchange.request().body(), TopicOptions.defaults()));
-    broker.afterRecorded(name, exchange.whenRecorded(() -> show(exchange)));
-    if (!there) {
-      exchange.changed("topic.created", name);
-    }
+    TopicOptions options = TopicJson.options(exchange.request().body(), TopicOptions.defaults());
+    Api.answer(
+        exchange,
+        admin -> {
+          admin.create(name, options);
+          return shown(admin, name);
+        });
   }
 
   static void alter(Exchange exchange) {
-    exchange.request().query().allow(List.of());
+    String name = name(exchange);
     exchange.services().refuseIfGoingDown();
-    String name = exchange.request().path("topic");
-    Broker broker = exchange.services().broker();
-    TopicOptions before = broker.options(name);
-    broker.admin().alter(name, TopicJson.options(exchange.request().body(), before));
-    broker.afterRecorded(name, exchange.whenRecorded(() -> show(exchange)));
-    if (!broker.options(name).equals(before)) {
-      exchange.changed("topic.altered", name);
-    }
+    TopicOptions options =
+        TopicJson.options(exchange.request().body(), exchange.services().broker().options(name));
+    Api.answer(
+        exchange,
+        admin -> {
+          admin.alter(name, options);
+          return shown(admin, name);
+        });
   }
 
   static void delete(Exchange exchange) {
     exchange.request().query().allow(List.of(DRY_RUN));
     String name = exchange.request().path("topic");
-    Broker broker = exchange.services().broker();
     if (exchange.request().query().flag(DRY_RUN)) {
-      exchange.answerSlowly(() -> wouldDelete(broker, name));
-      return;
+      Api.answer(exchange, admin -> wouldDelete(admin, name));
+    } else {
+      Api.change(exchange, admin -> admin.delete(name));
     }
-    broker.admin().delete(name);
-    broker.afterRecorded(name, exchange.doneWhenRecorded());
-    exchange.changed("topic.deleted", name);
   }
 
-  private static Response wouldDelete(Broker broker, String name) {
-    TopicStats topic = broker.admin().describe(name);
-    Operations.Purge all = broker.operations().previewPurge(name, List.of());
+  private static Response wouldDelete(Admin admin, String name) {
+    TopicStats topic = admin.describe(name);
+    Purge all = admin.previewPurge(name);
     return Response.json(json -> {
       json.beginObject().name("messages").value(all.messages()).name("bytes").value(all.bytes());
       List<String> groups =
@@ -135,19 +147,13 @@ final class TopicRequests {
               member.equals("up_to")
                   && upTo.addAll(Json.numbers(member, json, TopicOptions.MAX_PARTITIONS)));
     }
-    Broker broker = exchange.services().broker();
-    if (request.query().flag(DRY_RUN)) {
-      exchange.answer(purged(broker.operations().previewPurge(name, upTo)));
-      return;
-    }
-    Operations.Purge purge = broker.operations().purge(name, upTo);
-    broker.afterRecorded(name, exchange.whenRecorded(() -> exchange.answer(purged(purge))));
-    if (purge.messages() > 0) {
-      exchange.changed("topic.purged", name, Map.of("messages", purge.messages()));
-    }
+    boolean dryRun = request.query().flag(DRY_RUN);
+    Api.answer(
+        exchange,
+        admin -> purged(dryRun ? admin.previewPurge(name, upTo) : admin.purge(name, upTo)));
   }
 
-  private static Response purged(Operations.Purge purge) {
+  private static Response purged(Purge purge) {
     return Response.json(json -> {
       json.beginObject().name("messages").value(purge.messages());
       json.name("bytes").value(purge.bytes()).name("up_to").beginArray();

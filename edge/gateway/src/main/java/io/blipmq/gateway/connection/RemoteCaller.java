@@ -1,0 +1,68 @@
+package io.blipmq.gateway.connection;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.core.admin.Administration;
+import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.admin.Caller;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client as the administration sees it: its permissions, and its name in the audit. Any thread.
+ */
+public record RemoteCaller(Access access, Audit audit, ClientConnection connection)
+    implements Caller {
+  /** Returns the administration for a client. Its changes wait for the journal. */
+  public static Administration admin(
+      GatewayServices services, Access access, ClientConnection connection) {
+    return services.broker().admin(new RemoteCaller(access, services.audit(), connection));
+  }
+
+  @Override
+  public void checkManage() {
+    access.manage();
+  }
+
+  @Override
+  public void checkWatch() {
+    access.watch();
+  }
+
+  @Override
+  public void checkSubscribe(String pattern) {
+    access.subscribe(pattern);
+  }
+
+  @Override
+  public void checkPublish(String topic) {
+    access.publish(topic);
+  }
+
+  @Override
+  public boolean mayManage() {
+    return access.principal().permissions().mayManage();
+  }
+
+  @Override
+  public boolean mayWatch() {
+    return access.principal().permissions().mayWatch();
+  }
+
+  @Override
+  public boolean mayRead(String topic) {
+    return access.reads(topic);
+  }
+
+  @Override
+  public boolean seesPayloads() {
+    return access.principal().payloads();
+  }
+
+  @Override
+  public void audit(AuditEvent event, @Nullable BlipException failure) {
+    if (failure == null) {
+      audit.changed(connection, event.action(), event.target(), event.detail());
+    } else {
+      audit.failed(connection, event.action(), event.target(), event.detail(), failure);
+    }
+  }
+}

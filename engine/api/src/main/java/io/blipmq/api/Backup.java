@@ -1,0 +1,32 @@
+package io.blipmq.api;
+
+/** The result of a {@linkplain Admin#backup backup}. Immutable. */
+public final class Backup {
+  private final long bytes;
+  private final long copiedBytes;
+
+  private Backup(long bytes, long copiedBytes) {
+    this.bytes = bytes;
+    this.copiedBytes = copiedBytes;
+  }
+
+  /** Creates one; for implementations of {@link Admin}. */
+  public static Backup of(long bytes, long copiedBytes) {
+    return new Backup(bytes, copiedBytes);
+  }
+
+  /** Returns the size of the backup. */
+  public long bytes() {
+    return bytes;
+  }
+
+  /** Returns how many of its bytes were copied; the folder already had the others. */
+  public long copiedBytes() {
+    return copiedBytes;
+  }
+
+  @Override
+  public String toString() {
+    return bytes + " bytes, " + copiedBytes + " of them copied";
+  }
+}

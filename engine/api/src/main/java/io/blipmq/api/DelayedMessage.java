@@ -1,0 +1,58 @@
+package io.blipmq.api;
+
+import java.time.Instant;
+
+/** A message that is not due yet: see {@link Admin#delayed}. Immutable. */
+public final class DelayedMessage {
+  private final long id;
+  private final String topic;
+  private final Instant due;
+  private final int size;
+  private final Message message;
+
+  private DelayedMessage(long id, String topic, Instant due, int size, Message message) {
+    this.id = id;
+    this.topic = topic;
+    this.due = due;
+    this.size = size;
+    this.message = message;
+  }
+
+  /** Creates one; for implementations of {@link Admin}. */
+  public static DelayedMessage of(long id, String topic, Instant due, int size, Message message) {
+    return new DelayedMessage(id, topic, due, size, message);
+  }
+
+  /** Returns the number by which it is delivered or cancelled. */
+  public long id() {
+    return id;
+  }
+
+  /** Returns the topic that it will be published to. */
+  public String topic() {
+    return topic;
+  }
+
+  /** Returns when it will be published. */
+  public Instant due() {
+    return due;
+  }
+
+  /** Returns the size of its payload in bytes, also if the payload is hidden. */
+  public int size() {
+    return size;
+  }
+
+  /**
+   * Returns the message. The payload is empty if the caller may not read the topic. If the caller
+   * may not manage either, the key and the headers are left out too.
+   */
+  public Message message() {
+    return message;
+  }
+
+  @Override
+  public String toString() {
+    return "message " + id + " of " + topic + ", due at " + due;
+  }
+}

@@ -1,0 +1,41 @@
+package io.blipmq.api;
+
+import java.util.List;
+
+/** What a {@linkplain Admin#purge(String, List) purge} has deleted, or would delete. Immutable. */
+public final class Purge {
+  private final long messages;
+  private final long bytes;
+  private final List<Long> upTo;
+
+  private Purge(long messages, long bytes, List<Long> upTo) {
+    this.messages = messages;
+    this.bytes = bytes;
+    this.upTo = List.copyOf(upTo);
+  }
+
+  /** Creates one; for implementations of {@link Admin}. */
+  public static Purge of(long messages, long bytes, List<Long> upTo) {
+    return new Purge(messages, bytes, upTo);
+  }
+
+  /** Returns the number of messages. */
+  public long messages() {
+    return messages;
+  }
+
+  /** Returns their size in memory; an estimate for those that are only in the journal. */
+  public long bytes() {
+    return bytes;
+  }
+
+  /** Returns for each partition the first offset that is kept. */
+  public List<Long> upTo() {
+    return upTo;
+  }
+
+  @Override
+  public String toString() {
+    return messages + " messages, " + bytes + " bytes, up to " + upTo;
+  }
+}

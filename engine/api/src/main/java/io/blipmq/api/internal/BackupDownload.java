@@ -1,0 +1,175 @@
+package io.blipmq.api.internal;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Brings a folder up to a broker's backup, and loads only what is not there yet: from an earlier
+ * backup, or from one that was interrupted. One thread.
+ */
+public final class BackupDownload {
+  private final Consumer<BackupDownload> progress;
+  private long loaded;
+  private long done;
+  private long total;
+
+  /** Creates one that reports each time that {@link #done} has changed. */
+  public BackupDownload(Consumer<BackupDownload> progress) {
+    this.progress = progress;
+  }
+
+  /** How many bytes have come from the broker, in all runs. */
+  public long loaded() {
+    return loaded;
+  }
+
+  /** How many bytes the backup has. */
+  public long total() {
+    return total;
+  }
+
+  /** How many of them were there when it ended, whether it went well or not. */
+  public long done() {
+    return done;
+  }
+
+  /** Makes a backup in a folder; throws {@link UncheckedIOException} if the folder fails. */
+  public static BackupDownload copy(BackupSource source, Path folder) {
+    BackupDownload download = new BackupDownload(ignored -> {});
+    try {
+      download.run(source, () -> open(folder));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
+    }
+    return download;
+  }
+
+  /** Opens a folder for a backup. Only an earlier backup that is unchanged may be replaced. */
+  public static IncomingJournal open(Path folder) throws IOException {
+    IncomingJournal target = IncomingJournal.open(folder);
+    try {
+      List<String> names = target.names();
+      if (!names.isEmpty()) {
+        Optional<Map<String, String>> sums = IncomingJournal.sums(folder);
+        String newest =
+            names.stream().filter(name -> name.endsWith(".wal")).reduce("", (a, b) -> b);
+        if (sums.isEmpty()) {
+          throw new IOException(folder + " holds a journal that is no backup; name another folder");
+        }
+        if (!IncomingJournal.sha256(target.current(newest)).equals(sums.get().get(newest))) {
+          throw new IOException(
+              folder + " was a backup, but a broker has written to it since; name another folder");
+        }
+      }
+      return target;
+    } catch (IOException | RuntimeException e) {
+      target.close();
+      throw e;
+    }
+  }
+
+  /** Opens the folder of a backup, once the broker has agreed to it. */
+  @FunctionalInterface
+  public interface Target {
+    /** Returns what {@link BackupDownload#open} does. */
+    IncomingJournal open() throws IOException;
+  }
+
+  /** Begins a backup, loads it and ends it. */
+  public void run(BackupSource source, Target folder) throws IOException {
+    BackupSource.Snapshot backup = source.begin();
+    try (IncomingJournal target = folder.open()) {
+      load(source, backup, target);
+    } finally {
+      try {
+        source.end(backup.id());
+      } catch (RuntimeException brokerGone) {
+        // The backup ends by itself.
+      }
+    }
+  }
+
+  private record RemoteFile(BackupSource source, String backup, String name, long bytes) {
+    String sha256() {
+      return source.sha256(backup, name);
+    }
+  }
+
+  private void load(BackupSource source, BackupSource.Snapshot backup, IncomingJournal target)
+      throws IOException {
+    done = 0;
+    total = backup.files().values().stream().mapToLong(Long::longValue).sum();
+    Map<String, String> sums = new TreeMap<>();
+    for (Map.Entry<String, Long> file : backup.files().entrySet()) {
+      long before = done;
+      sums.put(
+          file.getKey(),
+          fetch(new RemoteFile(source, backup.id(), file.getKey(), file.getValue()), target));
+      done = before + file.getValue();
+      progress.accept(this);
+    }
+    target.complete(sums);
+    target.deleteReplaced();
+  }
+
+  /** Sees to it that a file is there; says its checksum. */
+  private String fetch(RemoteFile file, IncomingJournal target) throws IOException {
+    Path incoming = target.incoming(file.name());
+    Path current = target.current(file.name());
+    if (!Files.exists(incoming) && Files.exists(current)) {
+      long size = Files.size(current);
+      if (size == file.bytes()) {
+        String sum = file.sha256();
+        if (sum.equals(IncomingJournal.sha256(current))) {
+          return sum;
+        }
+      } else if (size < file.bytes()) {
+        Files.copy(current, incoming);
+      }
+    }
+    for (int attempt = 0; attempt < 2; attempt++) {
+      if (Files.exists(incoming) && Files.size(incoming) > file.bytes()) {
+        Files.delete(incoming);
+      }
+      done += Files.exists(incoming) ? Files.size(incoming) : 0;
+      append(file, incoming);
+      String sum = file.sha256();
+      if (sum.equals(IncomingJournal.sha256(incoming))) {
+        return sum;
+      }
+      // The beginning was of another broker's journal, say.
+      done -= Files.size(incoming);
+      Files.delete(incoming);
+    }
+    throw new IOException(
+        file.name() + " has another checksum here than at the broker, twice; check both disks");
+  }
+
+  /** Adds the bytes that a file still lacks. */
+  private void append(RemoteFile file, Path incoming) throws IOException {
+    try (OutputStream out =
+        Files.newOutputStream(incoming, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+      long size = Files.size(incoming);
+      while (size < file.bytes()) {
+        byte[] block = file.source().read(file.backup(), file.name(), size);
+        if (block.length == 0) {
+          throw new IOException(file.name() + " ends at " + size + " instead of " + file.bytes());
+        }
+        out.write(block);
+        size += block.length;
+        loaded += block.length;
+        done += block.length;
+        progress.accept(this);
+      }
+    }
+  }
+}

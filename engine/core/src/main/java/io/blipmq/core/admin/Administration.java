@@ -1,0 +1,580 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.Admin;
+import io.blipmq.api.Backup;
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BrowseOptions;
+import io.blipmq.api.DeadLetterSelection;
+import io.blipmq.api.DeadLetterSummary;
+import io.blipmq.api.DelayedMessage;
+import io.blipmq.api.DelayedQuery;
+import io.blipmq.api.Explanation;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Message;
+import io.blipmq.api.MessagePage;
+import io.blipmq.api.Purge;
+import io.blipmq.api.Schedules;
+import io.blipmq.api.SeekPlan;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
+import io.blipmq.api.TopicStats;
+import io.blipmq.api.internal.BackupDownload;
+import io.blipmq.core.explain.Explainer;
+import io.blipmq.core.explain.Report;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.port.LogSnapshot;
+import io.blipmq.core.port.LogThread;
+import io.blipmq.core.registry.RecordedFuture;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.schedule.Scheduler;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DelayedMessages;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+// style: every operation in one place; the work that takes more than a few lines is elsewhere
+/**
+ * Every administrative operation, for one caller: its permission, its work, its wait for the log
+ * and its audit event. The Java API, the native protocol and HTTP all call this class. Immutable;
+ * any thread that may wait, unless it is {@linkplain #deferring deferring}.
+ */
+public final class Administration implements Admin {
+  /** No page of a list is longer. */
+  private static final int MAX_PAGE = 2_000;
+
+  /** How many pages of messages are searched at a time; each may hold some MiB. */
+  private static final int MAX_BROWSERS = 4;
+
+  /** What all callers share. */
+  private record Shared(
+      Scheduler scheduler,
+      Explainer explainer,
+      ReentrantLock deadLetterLock,
+      Semaphore browsers,
+      Map<String, LogSnapshot> backups) {}
+
+  private final Registry registry;
+  private final Shared shared;
+  private final Caller caller;
+  private final @Nullable Consumer<PendingChange> deferred;
+
+  /** Creates the broker's own, whose changes nobody waits for. */
+  public Administration(Registry registry, Scheduler scheduler, Explainer explainer) {
+    this(
+        registry,
+        new Shared(
+            scheduler,
+            explainer,
+            new ReentrantLock(),
+            new Semaphore(MAX_BROWSERS, true),
+            new ConcurrentHashMap<>()),
+        LocalCaller.BROKER,
+        change -> {});
+  }
+
+  private Administration(
+      Registry registry, Shared shared, Caller caller, @Nullable Consumer<PendingChange> deferred) {
+    this.registry = registry;
+    this.shared = shared;
+    this.caller = caller;
+    this.deferred = deferred;
+  }
+
+  /** Returns one for another caller, which waits until the log has its changes. */
+  public Administration as(Caller other) {
+    return new Administration(registry, shared, other, null);
+  }
+
+  /**
+   * Returns one for an event loop. It hands each change of a topic, a group or one delayed message
+   * over instead of waiting for it. The other operations still wait.
+   */
+  public Administration deferring(Consumer<PendingChange> changes) {
+    return new Administration(registry, shared, caller, changes);
+  }
+
+  // ---- topics
+
+  @Override
+  public void create(String name, TopicOptions options) {
+    beginChange();
+    refuseOwn(name);
+    boolean created =
+        registry.locked(() -> {
+          BrokerTopic existing = registry.topics().find(name);
+          if (existing == null) {
+            registry.make(name, options, TopicOrigin.DECLARED);
+          } else if (!existing.options().equals(options)) {
+            throw new BlipException.Conflict(
+                "topic %s exists with other options: %s; alter it, or delete it first"
+                    .formatted(name, Previews.differences(existing.options(), options)));
+          } else if (existing.origin() != TopicOrigin.DECLARED) {
+            registry.topics().alter(existing, options);
+          }
+          return existing == null;
+        });
+    topicChanged(created, "topic.created", name, Map.of());
+  }
+
+  @Override
+  public void alter(String name, TopicOptions options) {
+    beginChange();
+    refuseOwn(name);
+    boolean changed =
+        registry.locked(() -> {
+          BrokerTopic topic = registry.topics().require(name);
+          TopicOptions before = topic.options();
+          registry.topics().alter(topic, options);
+          return !before.equals(options);
+        });
+    topicChanged(changed, "topic.altered", name, Map.of());
+  }
+
+  @Override
+  public TopicSettings topicSettings(String topic) {
+    caller.checkWatch();
+    return registry.topics().require(topic).settings();
+  }
+
+  @Override
+  public void alterTopic(String name, TopicSettings changes) {
+    beginChange();
+    refuseOwn(name);
+    boolean changed =
+        registry.locked(() -> {
+          BrokerTopic topic = registry.topics().require(name);
+          TopicSettings before = topic.settings();
+          registry.topics().alter(topic, changes);
+          return !before.equals(topic.settings());
+        });
+    topicChanged(changed, "topic.altered", name, Map.of("settings", changes.toMap().toString()));
+  }
+
+  @Override
+  public void delete(String name) {
+    beginChange();
+    refuseOwnMessages(name);
+    List<Subscription> ended =
+        registry.locked(() -> {
+          BrokerTopic topic = registry.topics().require(name);
+          List<Subscription> own = registry.subscriptions().of(name);
+          own.forEach(registry.subscriptions()::remove);
+          registry.topics().delete(topic);
+          return own;
+        });
+    var reason = new BlipException.TopicNotFound("topic " + name + " was deleted");
+    ended.forEach(subscription -> subscription.end(reason));
+    topicChanged(true, "topic.deleted", name, Map.of());
+  }
+
+  @Override
+  public List<TopicStats> list() {
+    caller.checkWatch();
+    return new TopicListing(registry).page("", "", Integer.MAX_VALUE);
+  }
+
+  @Override
+  public TopicStats describe(String name) {
+    caller.checkWatch();
+    return new TopicListing(registry).describe(name);
+  }
+
+  @Override
+  public Purge purge(String topic, List<Long> upTo) {
+    beginChange();
+    refuseOwnMessages(topic);
+    Purge purge =
+        registry.locked(() -> {
+          BrokerTopic found = registry.topics().require(topic);
+          Purge preview = Previews.purge(found, upTo);
+          registry.topics().purge(found, preview.upTo());
+          return preview;
+        });
+    topicChanged(purge.messages() > 0, "topic.purged", topic, Map.of("messages", purge.messages()));
+    return purge;
+  }
+
+  @Override
+  public Purge previewPurge(String topic, List<Long> upTo) {
+    caller.checkManage();
+    refuseOwnMessages(topic);
+    return Previews.purge(registry.topics().require(topic), upTo);
+  }
+
+  @Override
+  public MessagePage browse(String topic, BrowseOptions options) {
+    caller.checkSubscribe(topic);
+    LogThread.checkMayWait();
+    MessageBrowser browser = new MessageBrowser(registry, topic, options, caller.seesPayloads());
+    shared.browsers().acquireUninterruptibly();
+    try {
+      return browser.page();
+    } finally {
+      shared.browsers().release();
+    }
+  }
+
+  // ---- groups
+
+  @Override
+  public void deleteGroup(String topicOrPattern, String group) {
+    beginChange();
+    if (!registry.deleteGroup(topicOrPattern, group)) {
+      throw registry.subscriptions().noGroup(topicOrPattern, group);
+    }
+    groupChanged(true, "group.deleted", topicOrPattern, group, Map.of());
+  }
+
+  @Override
+  public GroupSettings groupSettings(String topicOrPattern, String group) {
+    if (!caller.mayWatch()) {
+      caller.checkSubscribe(topicOrPattern);
+    }
+    return group(topicOrPattern, group).settingsInForce();
+  }
+
+  /** A caller who may subscribe can set these with the options of a consumer anyway. */
+  @Override
+  public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
+    beginChangeOfReader(topicOrPattern);
+    boolean changed =
+        registry.locked(() -> {
+          Subscription found = group(topicOrPattern, group);
+          GroupSettings before = found.ownSettings();
+          registry.subscriptions().alter(found, changes);
+          return !before.equals(found.ownSettings());
+        });
+    groupChanged(
+        changed,
+        "group.altered",
+        topicOrPattern,
+        group,
+        Map.of("settings", changes.toMap().toString()));
+  }
+
+  @Override
+  public boolean pause(String topicOrPattern, String group) {
+    return setPaused(topicOrPattern, group, true);
+  }
+
+  @Override
+  public boolean resume(String topicOrPattern, String group) {
+    return setPaused(topicOrPattern, group, false);
+  }
+
+  private boolean setPaused(String pattern, String group, boolean paused) {
+    beginChange();
+    boolean changed =
+        registry.locked(() -> {
+          Subscription found = group(pattern, group);
+          boolean before = found.isPaused();
+          registry.subscriptions().pause(found, paused);
+          return before != paused;
+        });
+    groupChanged(changed, paused ? "group.paused" : "group.resumed", pattern, group, Map.of());
+    return changed;
+  }
+
+  @Override
+  public void seek(String topicOrPattern, String group, StartPosition to) {
+    move(topicOrPattern, group, found -> found.seek(to), Map.of("group", group, "from", to.text()));
+  }
+
+  @Override
+  public void seek(String topicOrPattern, String group, List<Long> positions) {
+    positions.forEach(StartPosition.Offset::new); // refuses a negative one before anything moves
+    move(
+        topicOrPattern,
+        group,
+        found -> found.seek(positions),
+        Map.of("group", group, "positions", positions));
+  }
+
+  private void move(
+      String pattern, String group, Consumer<Subscription> seek, Map<String, ?> detail) {
+    beginChangeOfReader(pattern);
+    Subscription found = group(pattern, group);
+    seek.accept(found);
+    RecordedFuture recorded = new RecordedFuture();
+    found.afterRecorded(recorded);
+    finish(recorded, true, new AuditEvent("group.moved", pattern, detail));
+  }
+
+  @Override
+  public SeekPlan previewSeek(String topicOrPattern, String group, StartPosition to) {
+    caller.checkSubscribe(topicOrPattern);
+    LogThread.checkMayWait();
+    return Previews.seek(group(topicOrPattern, group), to);
+  }
+
+  private Subscription group(String pattern, String group) {
+    return registry
+        .subscriptions()
+        .named(pattern, group)
+        .orElseThrow(() -> registry.subscriptions().noGroup(pattern, group));
+  }
+
+  // ---- dead letters
+
+  @Override
+  public List<DeadLetterSummary> deadLetters(String after, int max) {
+    caller.checkWatch();
+    LogThread.checkMayWait();
+    return DeadLetterQueue.all(registry, after, pageSize(max));
+  }
+
+  @Override
+  public long countDeadLetters(String topic, String group, DeadLetterSelection selection) {
+    return letters(topic, group).count(selection);
+  }
+
+  @Override
+  public long resendDeadLetters(String topic, String group) {
+    return resendDeadLetters(topic, group, DeadLetterSelection.all());
+  }
+
+  @Override
+  public long resendDeadLetters(String topic, String group, DeadLetterSelection selection) {
+    long count = letters(topic, group).resend(topic, group, selection, shared.deadLetterLock());
+    return counted("dead_letters.resent", topic, "group", group, count);
+  }
+
+  @Override
+  public long discardDeadLetters(String topic, String group, DeadLetterSelection selection) {
+    long count = letters(topic, group).discard(selection, shared.deadLetterLock());
+    return counted("dead_letters.discarded", topic, "group", group, count);
+  }
+
+  private DeadLetterQueue letters(String topic, String group) {
+    caller.checkManage();
+    LogThread.checkMayWait();
+    return DeadLetterQueue.of(registry, topic, group);
+  }
+
+  // ---- delayed messages and schedules
+
+  @Override
+  public List<DelayedMessage> delayed(DelayedQuery query) {
+    caller.checkWatch();
+    if (query.key().isPresent()
+        && !caller.mayManage()
+        && query.topic().filter(caller::mayRead).isEmpty()) {
+      // Otherwise a search would reveal the keys that the list hides.
+      caller.checkSubscribe(query.topic().orElse("#"));
+    }
+    String topic = query.topic().map(registry.topics()::require).map(BrokerTopic::name).orElse("");
+    long after = query.afterDue().toEpochMilli();
+    return registry
+        .delayed()
+        .list(topic, query.key().orElse(null), after, query.afterId(), pageSize(query.max()))
+        .stream()
+        .map(this::visiblePart)
+        .toList();
+  }
+
+  private DelayedMessage visiblePart(DelayedMessages.Waiting waiting) {
+    Message message = waiting.message();
+    boolean reads = caller.mayRead(waiting.topic());
+    if (!reads || !caller.seesPayloads()) {
+      message = MessageBrowser.withoutPayload(message, reads || caller.mayManage());
+    }
+    Instant due = Instant.ofEpochMilli(waiting.dueMillis());
+    return DelayedMessage.of(waiting.id(), waiting.topic(), due, waiting.message().size(), message);
+  }
+
+  @Override
+  public boolean deliverDelayed(long id) {
+    return changeDelayed(id, "delayed.delivered", registry.delayed()::release);
+  }
+
+  @Override
+  public boolean cancelDelayed(long id) {
+    return changeDelayed(id, "delayed.cancelled", registry.delayed()::cancel);
+  }
+
+  private boolean changeDelayed(long id, String action, BiPredicate<Long, RecordedFuture> change) {
+    beginChange();
+    DelayedMessages.Waiting found = registry.delayed().find(id).orElse(null);
+    RecordedFuture recorded = new RecordedFuture();
+    if (found == null || !change.test(id, recorded)) {
+      return false;
+    }
+    // Says which message it was: its id means nothing once it is gone.
+    Map<String, Object> detail = new HashMap<>();
+    detail.put("topic", found.topic());
+    detail.put("due", Instant.ofEpochMilli(found.dueMillis()));
+    detail.put("bytes", found.message().size());
+    found.message().key().ifPresent(key -> detail.put("message_key", key));
+    finish(recorded, true, new AuditEvent(action, Long.toString(id), detail));
+    return true;
+  }
+
+  @Override
+  public long cancelDelayed(String topic, String key) {
+    caller.checkManage();
+    LogThread.checkMayWait();
+    String name = registry.topics().require(topic).name();
+    List<RecordedFuture> cancelled = new ArrayList<>();
+    for (var waiting : registry.delayed().list(name, key, -1, -1, Integer.MAX_VALUE)) {
+      RecordedFuture done = new RecordedFuture();
+      if (registry.delayed().cancel(waiting.id(), done)) {
+        cancelled.add(done);
+      }
+    }
+    cancelled.forEach(done -> done.await());
+    return counted("delayed.cancelled", topic, "key", key, cancelled.size());
+  }
+
+  @Override
+  public Schedules schedules() {
+    return new ScheduleAdministration(registry, shared.scheduler(), caller);
+  }
+
+  // ---- explanations and backups
+
+  @Override
+  public Explanation explain() {
+    return explained(Explainer::broker);
+  }
+
+  @Override
+  public Explanation explain(String topic) {
+    return explained(explainer -> explainer.topic(topic));
+  }
+
+  @Override
+  public Explanation explain(String topicOrPattern, String group) {
+    return explained(explainer -> explainer.group(topicOrPattern, group));
+  }
+
+  @Override
+  public Explanation explainMessage(String topic, int partition, long offset) {
+    return explained(explainer ->
+        explainer.message(topic, partition, new StartPosition.Offset(offset).offset()));
+  }
+
+  @Override
+  public Explanation explainMemory() {
+    return explained(Explainer::memory);
+  }
+
+  private Explanation explained(Function<Explainer, Report> question) {
+    caller.checkWatch();
+    LogThread.checkMayWait();
+    Report report = question.apply(shared.explainer());
+    List<Explanation.Finding> findings =
+        report.findings().stream()
+            .map(one ->
+                Explanation.Finding.of(
+                        one.code(), one.severity().text(), one.title(), one.why(), one.remedy())
+                    .about(one.topic(), one.group()))
+            .toList();
+    return Explanation.of(findings, report.more(), report.checked());
+  }
+
+  @Override
+  public Backup backup(Path folder) {
+    LogThread.checkMayWait();
+    BackupDownload done = BackupDownload.copy(backups(), folder);
+    return Backup.of(done.total(), done.loaded());
+  }
+
+  /** Returns the backups, for a caller who copies their files itself. */
+  public Backups backups() {
+    // A backup has every message.
+    caller.checkManage();
+    caller.checkSubscribe("#");
+    if (!caller.seesPayloads()) {
+      throw new BlipException.NotPermitted(
+          "this login sees no payloads (console.payloads), and a backup has them; use the command"
+              + " line");
+    }
+    return new Backups(registry.services().log(), shared.backups());
+  }
+
+  // ---- what every change goes through
+
+  private void beginChange() {
+    caller.checkManage();
+    if (deferred == null) {
+      LogThread.checkMayWait();
+    }
+  }
+
+  private void beginChangeOfReader(String pattern) {
+    caller.checkSubscribe(pattern);
+    if (deferred == null) {
+      LogThread.checkMayWait();
+    }
+  }
+
+  private void topicChanged(boolean changed, String action, String topic, Map<String, ?> detail) {
+    RecordedFuture recorded = new RecordedFuture();
+    registry.afterRecorded(topic, recorded);
+    finish(recorded, changed, new AuditEvent(action, topic, detail));
+  }
+
+  private void groupChanged(
+      boolean changed, String action, String pattern, String group, Map<String, ?> detail) {
+    RecordedFuture recorded = new RecordedFuture();
+    registry.afterRecorded(pattern, group, recorded);
+    Map<String, Object> all = new HashMap<>(detail);
+    all.put("group", group);
+    finish(recorded, changed, new AuditEvent(action, pattern, all));
+  }
+
+  private void finish(RecordedFuture recorded, boolean changed, AuditEvent event) {
+    var change =
+        new PendingChange(recorded, caller, changed ? Optional.of(event) : Optional.empty());
+    if (deferred == null) {
+      change.finish();
+    } else {
+      deferred.accept(change);
+    }
+  }
+
+  /** Audits a change of several messages that the log already has. */
+  private long counted(String action, String topic, String name, String value, long count) {
+    if (count > 0) {
+      caller.audit(new AuditEvent(action, topic, Map.of(name, value, "count", count)), null);
+    }
+    return count;
+  }
+
+  private static int pageSize(int max) {
+    if (max < 1) {
+      throw new BlipException.InvalidRequest("a page of " + max + " entries; use 1 or more");
+    }
+    return Math.min(max, MAX_PAGE);
+  }
+
+  private static void refuseOwn(String name) {
+    if (name.startsWith("$")) {
+      throw new BlipException.NotPermitted(
+          "topic " + name + " is the broker's own; use a name that does not begin with $");
+    }
+  }
+
+  /** Refuses to delete what the broker says itself, such as the audit trail. */
+  private static void refuseOwnMessages(String topic) {
+    if (topic.startsWith("$") && !topic.startsWith(DeadLetters.PREFIX)) {
+      throw new BlipException.NotPermitted(
+          "topic " + topic + " is the broker's own, and its messages stay");
+    }
+  }
+}

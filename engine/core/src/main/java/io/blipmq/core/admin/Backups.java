@@ -1,0 +1,89 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.BackupSource;
+import io.blipmq.core.port.LogSnapshot;
+import io.blipmq.core.port.MessageLog;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The backups of the journal that have begun. The journal limits their number, and ends those that
+ * nobody reads. Any thread that may wait for a disk.
+ */
+public final class Backups implements BackupSource {
+  private static final int BLOCK_BYTES = 256 << 10;
+
+  private final Optional<MessageLog> log;
+  private final Map<String, LogSnapshot> open;
+
+  Backups(Optional<MessageLog> log, Map<String, LogSnapshot> open) {
+    this.log = log;
+    this.open = open;
+  }
+
+  /** Returns a copy of the journal that has no id; the caller closes it. */
+  public LogSnapshot snapshot() {
+    return log.orElseThrow(() ->
+            new BlipException.InvalidRequest(
+                "this broker has no journal, and so nothing that could be backed up"))
+        .snapshot();
+  }
+
+  @Override
+  public Snapshot begin() {
+    open.values().removeIf(snapshot -> !snapshot.isOpen());
+    LogSnapshot snapshot = snapshot();
+    String id = UUID.randomUUID().toString();
+    open.put(id, snapshot);
+    Map<String, Long> files = new LinkedHashMap<>();
+    snapshot.files().forEach(file -> files.put(file.name(), file.bytes()));
+    return new Snapshot(id, files);
+  }
+
+  /** Returns a backup; throws {@link BlipException.Closed} if it has ended. */
+  public LogSnapshot require(String backup) {
+    LogSnapshot snapshot = open.get(backup);
+    if (snapshot == null || !snapshot.isOpen()) {
+      throw new BlipException.Closed("there is no such backup, or it has ended; begin another");
+    }
+    return snapshot;
+  }
+
+  /** Returns a file of a backup; throws {@link BlipException.InvalidRequest} if it has none. */
+  public LogSnapshot.StoredFile file(String backup, String name) {
+    return require(backup).files().stream()
+        .filter(one -> one.name().equals(name))
+        .findFirst()
+        .orElseThrow(() -> new BlipException.InvalidRequest("the backup has no file " + name));
+  }
+
+  @Override
+  public String sha256(String backup, String file) {
+    return HexFormat.of().formatHex(require(backup).sha256(file(backup, file)));
+  }
+
+  @Override
+  public byte[] read(String backup, String name, long position) {
+    LogSnapshot.StoredFile file = file(backup, name);
+    if (position < 0 || position > file.bytes()) {
+      throw new BlipException.InvalidRequest(
+          "position " + position + " in " + name + "; use 0 to " + file.bytes());
+    }
+    byte[] block = new byte[(int) Math.min(BLOCK_BYTES, file.bytes() - position)];
+    require(backup).read(file, position, ByteBuffer.wrap(block));
+    return block;
+  }
+
+  @Override
+  public void end(String backup) {
+    LogSnapshot snapshot = open.remove(backup);
+    if (snapshot != null) {
+      snapshot.close();
+    }
+  }
+}

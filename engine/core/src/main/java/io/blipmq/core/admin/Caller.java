@@ -1,0 +1,38 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.BlipException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whoever asks for an operation: what they may do, and where their changes are noted. Any thread.
+ */
+// style: one question for each permission, and the audit trail
+public interface Caller {
+  /** Throws {@link BlipException.NotPermitted} unless the caller may manage topics and groups. */
+  void checkManage();
+
+  /** Throws unless the caller may see the broker's figures. */
+  void checkWatch();
+
+  /** Throws unless the caller may read all topics that a pattern matches. */
+  void checkSubscribe(String pattern);
+
+  /** Throws unless the caller may publish to a topic. */
+  void checkPublish(String topic);
+
+  boolean mayManage();
+
+  boolean mayWatch();
+
+  boolean mayRead(String topic);
+
+  /** Returns false for a caller who sees no payloads, even of topics that it may read. */
+  boolean seesPayloads();
+
+  /**
+   * Notes a change, once the log has answered.
+   *
+   * @param failure why the log refused it; null if the log has it
+   */
+  void audit(AuditEvent event, @Nullable BlipException failure);
+}

@@ -1,0 +1,327 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BrowseOptions;
+import io.blipmq.api.Message;
+import io.blipmq.api.MessagePage;
+import io.blipmq.api.MessagePage.Entry;
+import io.blipmq.api.StartPosition;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.subscription.MessageFilter;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.MessageScan;
+import io.blipmq.core.topic.Partition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Pages through a topic's messages, forwards or backwards; those of several partitions by the times
+ * of their creation. Consumes nothing. A page ends early where finding its messages would cost too
+ * much: whoever searches goes on behind it. For threads that may wait; each serves for one page.
+ */
+final class MessageBrowser {
+  /** So many messages, and bytes of them, are looked at for a page, of all partitions together. */
+  private static final int MOST_SEARCHED = 10_000;
+
+  private static final long MOST_SEARCHED_BYTES = 64 << 20;
+
+  /** A page ends with the message with which it reaches so many bytes of memory. */
+  private static final long MOST_BYTES = 1 << 20;
+
+  /** The first stretch that is read backwards, in offsets; each one is twice that before it. */
+  private static final int FIRST_STRETCH = 16;
+
+  private static final long LARGEST_STRETCH_BYTES = 8 << 20;
+
+  private final Registry registry;
+  private final BrokerTopic topic;
+  private final BrowseOptions options;
+  private final Predicate<Message> wanted;
+  private final boolean payloads;
+  private final int parts;
+  private long searched;
+
+  /** The size of the messages that the walks so far have kept. */
+  private long keptBytes;
+
+  /** What one partition has, in the order of the way from one offset to the other. */
+  private record Walk(List<Hit> found, long start, long end) {}
+
+  /**
+   * A candidate for the page. Each partition has at least one, so with many partitions most of them
+   * do not keep their message, and those that reach the page read it again.
+   */
+  private record Hit(int partition, long offset, long createdMillis, @Nullable Message message) {}
+
+  MessageBrowser(Registry registry, String topic, BrowseOptions options, boolean seesPayloads) {
+    if (options.text().isPresent() && !seesPayloads) {
+      throw new BlipException.NotPermitted(
+          "this login sees no payloads (console.payloads), so it can't search them");
+    }
+    Predicate<Message> filter = MessageFilter.parse(options.filter());
+    this.wanted = options.text().map(TextSearch::new).map(filter::and).orElse(filter);
+    this.registry = registry;
+    this.topic = registry.topics().require(topic);
+    this.options = options;
+    this.payloads = seesPayloads || topic.startsWith(TopicRegistry.SYSTEM);
+    int partitions = this.topic.partitions().size();
+    this.parts = options.partition().isEmpty() ? partitions : 1;
+    if (options.partition().orElse(0) >= partitions) {
+      throw new BlipException.InvalidRequest(
+          "topic %s has no partition %d; it has %d, from 0"
+              .formatted(topic, options.partition().getAsInt(), partitions));
+    }
+  }
+
+  MessagePage page() {
+    List<Long> offsets =
+        options
+            .position()
+            .map(position -> topic.partitions().stream().map(one -> offset(one, position)).toList())
+            .orElse(options.offsets());
+    return options.backwards() ? before(offsets) : after(offsets);
+  }
+
+  /**
+   * Returns a copy for a caller who may not see the payload, and perhaps no key or header either.
+   */
+  static Message withoutPayload(Message message, boolean withHeaders) {
+    Message.Builder copy =
+        Message.builder("").qos(message.qos()).createdMillis(message.createdMillis());
+    return (withHeaders ? copy.key(message.keyOrNull()).headers(message.headers()) : copy).build();
+  }
+
+  static long offset(Partition partition, StartPosition position) {
+    return switch (position) {
+      case StartPosition.Earliest ignored -> 0;
+      case StartPosition.Latest ignored -> partition.visible();
+      case StartPosition.LastCommitted ignored ->
+          throw new BlipException.InvalidRequest("only groups have committed something");
+      case StartPosition.Offset at -> at.offset();
+      case StartPosition.Time at -> offset(partition, at.time().toEpochMilli());
+    };
+  }
+
+  /** The first message created at or after that time; the end if there is none. */
+  private static long offset(Partition partition, long millis) {
+    long[] found = {partition.visible()};
+    var ignored =
+        MessageScan.run(
+            partition,
+            partition.placeAt(millis).offset(),
+            partition.visible(),
+            (offset, message) -> {
+              boolean before = message.createdMillis() < millis;
+              found[0] = before ? found[0] : offset;
+              return before;
+            });
+    return found[0];
+  }
+
+  /** The page that begins at an offset of each partition; empty for the earliest. */
+  private MessagePage after(List<Long> offsets) {
+    List<Walk> walks = new ArrayList<>();
+    for (Partition partition : topic.partitions()) {
+      long from = offsets.isEmpty() ? partition.first() : offset(offsets, partition);
+      walks.add(isChosen(partition) ? forwards(partition, from) : new Walk(List.of(), from, from));
+    }
+    List<Entry> page = new ArrayList<>();
+    List<Long> next = merge(walks, true, page);
+    return MessagePage.of(page, walks.stream().map(Walk::start).toList(), next, searched);
+  }
+
+  /** The page that ends before an offset of each partition; empty for the end. */
+  private MessagePage before(List<Long> offsets) {
+    List<Walk> walks = new ArrayList<>();
+    for (Partition partition : topic.partitions()) {
+      long to = offsets.isEmpty() ? partition.visible() : offset(offsets, partition);
+      walks.add(isChosen(partition) ? backwards(partition, to) : new Walk(List.of(), to, to));
+    }
+    List<Entry> page = new ArrayList<>();
+    List<Long> first = merge(walks, false, page);
+    return MessagePage.of(
+        page.reversed(), first, walks.stream().map(Walk::start).toList(), searched);
+  }
+
+  private boolean isChosen(Partition partition) {
+    return options.partition().orElse(partition.index()) == partition.index();
+  }
+
+  private long offset(List<Long> offsets, Partition partition) {
+    if (offsets.size() != topic.partitions().size()) {
+      throw new BlipException.InvalidRequest(
+          "a place in topic %s has %d offsets, one for each partition, not %d"
+              .formatted(topic.name(), topic.partitions().size(), offsets.size()));
+    }
+    return Math.min(offsets.get(partition.index()), partition.visible());
+  }
+
+  /** Fills a page from the partitions; returns where each of them goes on. */
+  private List<Long> merge(List<Walk> walks, boolean forwards, List<Entry> page) {
+    int[] taken = new int[walks.size()];
+    int best = 0;
+    long bytes = 0;
+    while (page.size() < options.max() && bytes < MOST_BYTES && best >= 0) {
+      best = -1;
+      for (int i = 0; i < taken.length; i++) {
+        if (taken[i] < walks.get(i).found().size()
+            && (best < 0 || forwards == (created(walks, taken, i) < created(walks, taken, best)))) {
+          best = i;
+        }
+      }
+      if (best >= 0) {
+        bytes += add(walks.get(best).found().get(taken[best]++), page);
+      }
+    }
+    List<Long> rest = new ArrayList<>();
+    for (int i = 0; i < taken.length; i++) {
+      Walk walk = walks.get(i);
+      boolean all = taken[i] == walk.found().size();
+      rest.add(all ? walk.end() : walk.found().get(taken[i]).offset() + (forwards ? 0 : 1));
+    }
+    return rest;
+  }
+
+  private static long created(List<Walk> walks, int[] taken, int walk) {
+    return walks.get(walk).found().get(taken[walk]).createdMillis();
+  }
+
+  /** Adds a message to the page, unless it has gone since it was found; returns its size. */
+  private long add(Hit hit, List<Entry> page) {
+    int before = page.size();
+    MessageScan.Visitor visitor =
+        (offset, message) ->
+            page.add(
+                Entry.of(
+                    hit.partition(), offset, payloads ? message : withoutPayload(message, true)));
+    if (hit.message() != null) {
+      var ignored = visitor.see(hit.offset(), hit.message());
+    } else {
+      var ignored =
+          MessageScan.run(
+              topic.partitions().get(hit.partition()), hit.offset(), hit.offset() + 1, visitor);
+    }
+    return page.size() > before ? page.getLast().message().memoryBytes() : 0;
+  }
+
+  private Walk walk(List<Entry> found, long start, long end) {
+    List<Hit> hits = new ArrayList<>();
+    for (Entry one : found) {
+      Message message = one.message();
+      hits.add(
+          new Hit(
+              one.partition(),
+              one.offset(),
+              message.createdMillis(),
+              keptBytes < 2 * MOST_BYTES ? message : null));
+      keptBytes += message.memoryBytes();
+    }
+    return new Walk(hits, start, end);
+  }
+
+  private Walk forwards(Partition partition, long from) {
+    Search search = new Search(partition);
+    long end =
+        MessageScan.run(
+            partition,
+            from,
+            Long.MAX_VALUE,
+            (offset, message) -> {
+              search.look(offset, message);
+              return !search.isOver();
+            });
+    return walk(search.found, from, end);
+  }
+
+  /** In stretches, each of which is read forwards, as the log is. */
+  private Walk backwards(Partition partition, long to) {
+    long least = Math.min(to, partition.first());
+    Search search = new Search(partition);
+    long from = to;
+    long length = FIRST_STRETCH;
+    while (from > least && !search.isOver()) {
+      long before = Math.max(least, from - length);
+      Search stretch = new Search(partition);
+      long end =
+          MessageScan.run(
+              partition,
+              before,
+              from,
+              (offset, message) -> {
+                stretch.look(offset, message);
+                return stretch.lookedBytes < LARGEST_STRETCH_BYTES;
+              });
+      search.lookedLike(stretch);
+      if (end < from && length > 1) {
+        length = Math.max(1, length / FIRST_STRETCH);
+        continue;
+      }
+      from = search.takeBackwards(stretch.found, before);
+      length = Math.min(2 * length, MOST_SEARCHED / parts);
+    }
+    return walk(search.found, to, from);
+  }
+
+  /** What is found in one partition, within its share of what a page may cost. */
+  private final class Search {
+    private final Partition partition;
+    private final List<Entry> found = new ArrayList<>();
+    private long foundBytes;
+    private long looked;
+    private long lookedBytes;
+
+    Search(Partition partition) {
+      this.partition = partition;
+    }
+
+    private boolean isFull() {
+      return found.size() >= options.max() || foundBytes >= MOST_BYTES / parts;
+    }
+
+    boolean isOver() {
+      return isFull()
+          || looked >= MOST_SEARCHED / parts
+          || lookedBytes >= MOST_SEARCHED_BYTES / parts;
+    }
+
+    void look(long offset, Message message) {
+      searched++;
+      looked++;
+      lookedBytes += message.memoryBytes();
+      if (!isExpired(message)
+          && wanted.test(message)
+          && DeadLetterQueue.isOpen(registry, partition, offset)) {
+        take(Entry.of(partition.index(), offset, message));
+      }
+    }
+
+    private boolean isExpired(Message message) {
+      return topic.expires(message)
+          && message.createdMillis() + topic.ttlMillis(message) <= registry.services().millis();
+    }
+
+    private void take(Entry one) {
+      found.add(one);
+      foundBytes += one.message().memoryBytes();
+    }
+
+    void lookedLike(Search stretch) {
+      looked += stretch.looked;
+      lookedBytes += stretch.lookedBytes;
+    }
+
+    /** Takes the last ones of a stretch; returns where the next one has to end. */
+    long takeBackwards(List<Entry> stretch, long before) {
+      for (Entry one : stretch.reversed()) {
+        if (isFull()) {
+          return found.getLast().offset();
+        }
+        take(one);
+      }
+      return before;
+    }
+  }
+}

@@ -1,0 +1,112 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.Purge;
+import io.blipmq.api.SeekPlan;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.core.subscription.SeekPreview;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.MessageScan;
+import io.blipmq.core.topic.Partition;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Works out what an operation would do, and changes nothing. Stateless. */
+final class Previews {
+  private Previews() {}
+
+  static Purge purge(BrokerTopic topic, List<Long> upTo) {
+    upTo.forEach(StartPosition.Offset::new); // refuses a negative one
+    List<Partition> partitions = topic.partitions();
+    if (!upTo.isEmpty() && upTo.size() != partitions.size()) {
+      throw new BlipException.InvalidRequest(
+          "there are "
+              + upTo.size()
+              + " offsets for the "
+              + partitions.size()
+              + " partitions of topic "
+              + topic.name()
+              + "; give one for each");
+    }
+    long messages = 0;
+    long bytes = 0;
+    List<Long> ends = new ArrayList<>();
+    for (int i = 0; i < partitions.size(); i++) {
+      long there = partitions.get(i).visible();
+      long end = upTo.isEmpty() ? there : Math.min(there, upTo.get(i));
+      long first = Math.min(end, partitions.get(i).first());
+      messages += end - first;
+      bytes += partitions.get(i).bytes(first, end);
+      ends.add(end);
+    }
+    return Purge.of(messages, bytes, ends);
+  }
+
+  /** May read the log. */
+  static SeekPlan seek(Subscription subscription, StartPosition to) {
+    long again = 0;
+    long skipped = 0;
+    List<Optional<Instant>> from = new ArrayList<>();
+    List<Long> positions = new ArrayList<>();
+    for (Partition partition : subscription.partitions()) {
+      SeekPreview preview = subscription.preview(partition, offset(subscription, partition, to));
+      again += preview.again();
+      skipped += preview.skipped();
+      from.add(firstCreated(partition, preview.to()));
+      positions.add(preview.to());
+    }
+    return SeekPlan.of(again, skipped, from, positions);
+  }
+
+  private static long offset(Subscription group, Partition partition, StartPosition to) {
+    return to instanceof StartPosition.LastCommitted
+        ? group.committed(partition)
+        : MessageBrowser.offset(partition, to);
+  }
+
+  private static Optional<Instant> firstCreated(Partition partition, long offset) {
+    List<Instant> first = new ArrayList<>(1);
+    var ignored =
+        MessageScan.run(
+            partition,
+            offset,
+            partition.visible(),
+            (at, message) -> !first.add(Instant.ofEpochMilli(message.createdMillis())));
+    return first.stream().findFirst();
+  }
+
+  /** Says how the options of a topic differ from those that are asked for. */
+  static String differences(TopicOptions there, TopicOptions asked) {
+    List<String> differences = new ArrayList<>();
+    differ(differences, "partitions", there.partitions(), asked.partitions());
+    differ(differences, "retention", words(there), words(asked));
+    differ(differences, "when full", there.whenFull().text(), asked.whenFull().text());
+    differ(differences, "default TTL", there.defaultTtl(), asked.defaultTtl());
+    differ(differences, "capacity", there.capacity(), asked.capacity());
+    differ(
+        differences,
+        "overflow",
+        there.overflow().map(OverflowPolicy::text).orElse("default"),
+        asked.overflow().map(OverflowPolicy::text).orElse("default"));
+    return String.join(", ", differences);
+  }
+
+  private static void differ(List<String> differences, String what, Object there, Object asked) {
+    if (!there.equals(asked)) {
+      differences.add(what + " " + there + ", not " + asked);
+    }
+  }
+
+  private static String words(TopicOptions options) {
+    return options
+        .retention()
+        .map(most ->
+            most.messages() + " messages, " + most.bytes() + " bytes, " + most.age() + " of age")
+        .orElse("default");
+  }
+}

@@ -1,0 +1,86 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.SubscriptionStats;
+import io.blipmq.api.TopicStats;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DormantTopic;
+import io.blipmq.core.topic.TopicEntry;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.stream.Stream;
+
+/** Lists topics with their figures and subscriptions. Any thread. */
+public record TopicListing(Registry registry) {
+  /** Returns all topics but the dormant ones, sorted by name. */
+  public List<TopicStats> awake() {
+    return entries("", "").filter(BrokerTopic.class::isInstance).map(this::stats).toList();
+  }
+
+  /** Returns the first topics with a prefix that come after a name. */
+  public List<TopicStats> page(String prefix, String after, int most) {
+    return entries(prefix, after).limit(most).map(this::stats).toList();
+  }
+
+  /** Returns the topics with a prefix that have the highest rates. */
+  public List<TopicStats> busiest(String prefix, int most) {
+    record Busy(TopicEntry topic, double rate) {}
+    Comparator<Busy> order =
+        Comparator.comparingDouble(Busy::rate)
+            .reversed()
+            .thenComparing(busy -> busy.topic().name());
+    return first(entries(prefix, "").map(topic -> new Busy(topic, rate(topic))), order, most)
+        .map(busy -> stats(busy.topic()))
+        .toList();
+  }
+
+  /** Sorts only those that are wanted: consoles ask each second for a few of very many. */
+  private static <T> Stream<T> first(Stream<T> all, Comparator<T> order, int most) {
+    PriorityQueue<T> first = new PriorityQueue<>(order.reversed());
+    all.forEach(one -> {
+      if (first.size() < most) {
+        first.add(one);
+      } else if (order.compare(one, first.element()) < 0) {
+        first.remove();
+        first.add(one);
+      }
+    });
+    return first.stream().sorted(order);
+  }
+
+  private static double rate(TopicEntry entry) {
+    return entry instanceof BrokerTopic topic ? topic.messagesPerSecond() : 0;
+  }
+
+  private Stream<TopicEntry> entries(String prefix, String after) {
+    return registry
+        .topics()
+        .entries(prefix, after)
+        .filter(topic -> prefix.startsWith("$") || !topic.name().startsWith(TopicRegistry.SYSTEM));
+  }
+
+  TopicStats describe(String name) {
+    TopicEntry entry = registry.topics().entry(name);
+    return stats(entry != null ? entry : registry.topics().require(name));
+  }
+
+  private TopicStats stats(TopicEntry entry) {
+    return switch (entry) {
+      case BrokerTopic topic -> withSubscriptions(topic);
+      case DormantTopic dormant -> dormant.stats();
+    };
+  }
+
+  private TopicStats withSubscriptions(BrokerTopic topic) {
+    List<SubscriptionStats> readers = new ArrayList<>();
+    for (Subscription subscription : registry.subscriptions().reading(topic.name())) {
+      readers.add(subscription.stats(topic));
+    }
+    readers.sort(Comparator.comparing(SubscriptionStats::name));
+    return topic.stats(readers);
+  }
+}

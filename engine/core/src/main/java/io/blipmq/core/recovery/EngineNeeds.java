@@ -1,0 +1,133 @@
+package io.blipmq.core.recovery;
+
+import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.registry.SubscriptionRegistry;
+import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DormantTopic;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.TopicEntry;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the log which of its segments the topics and subscriptions still need, and publishers who
+ * holds most of a log that is full. Called by the log's thread.
+ */
+public record EngineNeeds(
+    TopicRegistry topics,
+    SubscriptionRegistry subscriptions,
+    AtomicReference<List<LogNeeds.Pin>> pins)
+    implements LogNeeds {
+  private static final int MOST_TOPICS = 16;
+  private static final int MOST_SUBSCRIPTIONS = 1_000;
+
+  private record Holder(long bytes, String name) {}
+
+  @Override
+  public Need need(int topic, int partition, long first, long last) {
+    TopicEntry entry = topics.entry(topic);
+    Need need =
+        entry instanceof DormantTopic dormant
+            ? dormant.need(last)
+            : partition(entry, partition).map(one -> one.need(first, last)).orElse(Need.NONE);
+    // A topic that has just become dormant needs nothing in its old form.
+    boolean changed = need == Need.NONE && !Objects.equals(topics.entry(topic), entry);
+    return changed ? need(topic, partition, first, last) : need;
+  }
+
+  private static Optional<Partition> partition(@Nullable TopicEntry entry, int index) {
+    return entry instanceof BrokerTopic topic && index >= 0 && index < topic.partitions().size()
+        ? Optional.of(topic.partitions().get(index))
+        : Optional.empty();
+  }
+
+  private Optional<BrokerTopic> awake(int id) {
+    return topics.entry(id) instanceof BrokerTopic topic ? Optional.of(topic) : Optional.empty();
+  }
+
+  @Override
+  public void evict(int topic, int partition, long last) {
+    TopicEntry entry = topics.entry(topic);
+    if (entry instanceof DormantTopic dormant) {
+      topics.expiry().evict(dormant, last + 1);
+    }
+    partition(entry, partition).ifPresent(one -> one.evict(last + 1));
+  }
+
+  @Override
+  public void pinned(List<Pin> found) {
+    pins.set(found);
+  }
+
+  @Override
+  public String heaviest(List<Pin> found) {
+    return bytesByTopic(found).entrySet().stream()
+        .sorted(Map.Entry.<Integer, Long>comparingByValue().reversed())
+        .limit(MOST_TOPICS)
+        .flatMap(entry -> awake(entry.getKey()).map(t -> of(t, entry.getValue())).stream())
+        .max(Comparator.comparingLong(Holder::bytes))
+        .map(held -> "%s holds %d bytes of it".formatted(held.name(), held.bytes()))
+        .orElse("");
+  }
+
+  /** Who holds back some segments, as the last round has found it; a part, if many do. */
+  public Set<SegmentHolder> holders(Set<Long> segments) {
+    Set<SegmentHolder> holders = new LinkedHashSet<>();
+    for (Pin pin : pins.get()) {
+      if (!segments.contains(pin.segment())) {
+        continue;
+      }
+      awake(pin.topic())
+          .ifPresent(topic -> {
+            List<SegmentHolder> groups =
+                subscriptions.reading(topic.name()).stream()
+                    .filter(one -> one.pins(pin))
+                    .limit(MOST_TOPICS)
+                    .map(one ->
+                        new SegmentHolder(pin.segment(), topic.name(), Optional.of(one.name())))
+                    .toList();
+            holders.addAll(
+                groups.isEmpty()
+                    ? List.of(new SegmentHolder(pin.segment(), topic.name(), Optional.empty()))
+                    : groups);
+          });
+    }
+    return holders;
+  }
+
+  private static Map<Integer, Long> bytesByTopic(List<Pin> pins) {
+    Map<Integer, Long> bytes = new HashMap<>();
+    Map<Integer, Long> lastSegments = new HashMap<>();
+    for (Pin pin : pins) {
+      Long last = lastSegments.put(pin.topic(), pin.segment());
+      if (last == null || last != pin.segment()) {
+        bytes.merge(pin.topic(), pin.bytes(), Long::sum);
+      }
+    }
+    return bytes;
+  }
+
+  private Holder of(BrokerTopic topic, long bytes) {
+    String otherwise = topic.hasDeadLetters() ? "dead-letter topic " : "the retention of topic ";
+    return subscriptions.reading(topic.name()).stream()
+        .limit(MOST_SUBSCRIPTIONS)
+        .map(one -> new Holder(one.pinnedBytes(topic), name(one) + " of topic " + topic.name()))
+        .filter(held -> held.bytes() > 0)
+        .max(Comparator.comparingLong(Holder::bytes))
+        .orElseGet(() -> new Holder(bytes, otherwise + topic.name()));
+  }
+
+  private static String name(Subscription subscription) {
+    return (subscription.named() ? "group " : "subscription ") + subscription.name();
+  }
+}

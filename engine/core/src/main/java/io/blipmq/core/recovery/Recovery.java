@@ -1,0 +1,254 @@
+package io.blipmq.core.recovery;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.StartPosition;
+import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.registry.OffsetFloors;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.registry.SubscriptionRegistry;
+import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.registry.TopicRounds;
+import io.blipmq.core.schedule.Scheduler;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.table.Tables;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DelayedMessages;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.IdDeduplication;
+import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.ProducerDeduplication;
+import io.blipmq.core.topic.TopicEntry;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Makes a broker what its log says. The opening thread reads the records in order; a record of
+ * something that was deleted later in the log, or before, is passed over.
+ *
+ * <p>The log of a cluster's follower goes on for days before the broker is open. So what is settled
+ * leaves memory while it is read, and the log's own thread asks meanwhile what is needed of it.
+ * That is why what is recovered has the same locks as ever, though nobody else is there yet.
+ */
+public final class Recovery implements MessageLog.Reader {
+  /** Memory is looked for again when what is in use has grown by one part in so many. */
+  private static final int GROWTH = 8;
+
+  private final TopicRegistry topics;
+  private final SubscriptionRegistry subscriptions;
+  private final SubscriptionSettings settings;
+  private final DelayedMessages delayed;
+  private final IdDeduplication dedup;
+  private final ProducerDeduplication producers;
+  private final Tables tables;
+  private final Scheduler scheduler;
+  private final EngineServices services;
+  private final EngineNeeds needs;
+  private final TopicRounds rounds = new TopicRounds();
+  private long lastCheckpoint;
+  private long records;
+  private long messages;
+
+  /** What the last look for memory left in use. */
+  private long leftBytes;
+
+  public Recovery(Registry registry, Scheduler scheduler) {
+    this.services = registry.services();
+    this.topics = registry.topics();
+    this.subscriptions = registry.subscriptions();
+    this.settings = registry.config().subscriptions();
+    this.delayed = registry.delayed();
+    this.producers = registry.producers();
+    this.dedup = registry.dedup();
+    this.tables = registry.tables();
+    this.scheduler = scheduler;
+    this.needs = new EngineNeeds(topics, subscriptions, services.pins());
+  }
+
+  @Override
+  public void read(LogRecord record, long bytes) {
+    records++;
+    switch (record) {
+      case LogRecord.Publish publish -> publish(publish);
+      case LogRecord.Delay delay -> delay(delay);
+      case LogRecord.Release release -> release(release);
+      case LogRecord.Settle settle -> settle(settle);
+      case LogRecord.TopicCreated created -> create(created);
+      case LogRecord.TopicAltered altered ->
+          topics.byId(altered.topic()).ifPresent(topic -> topic.recover(altered));
+      case LogRecord.TopicDeleted deleted -> delete(deleted);
+      case LogRecord.TopicPurged purged ->
+          topics.byId(purged.topic()).ifPresent(topic -> topic.recover(purged));
+      case LogRecord.SubscriptionPaused paused ->
+          subscriptions.byId(paused.subscription()).ifPresent(one -> one.pause(paused.paused()));
+      case LogRecord.DelayCancelled cancelled -> delayed.forget(cancelled.delayed());
+      case LogRecord.SubscriptionOpened opened -> {
+        topics.wake(opened.pattern());
+        subscriptions.recover(opened, settings);
+      }
+      case LogRecord.SubscriptionAltered altered -> subscriptions.recover(altered);
+      case LogRecord.FilterAdded added -> {
+        topics.wake(added.filter());
+        subscriptions.recover(added);
+      }
+      case LogRecord.FilterRemoved removed -> subscriptions.recover(removed);
+      case LogRecord.TablePut put when put.table().equals(OffsetFloors.TABLE) ->
+          topics.floors().recover(put);
+      case LogRecord.TablePut put -> tables.recover(put);
+      case LogRecord.TableRemoved removed -> {
+        tables.recover(removed);
+        scheduler.recover(removed);
+      }
+      case LogRecord.SubscriptionClosed closed ->
+          subscriptions.byId(closed.subscription()).ifPresent(this::close);
+      case LogRecord.CheckpointBegin begin -> begin(begin);
+      case LogRecord.CheckpointEnd ignored -> {}
+      case LogRecord.Applied ignored -> {}
+      case LogRecord.PartitionState state ->
+          topics
+              .partition(state.topic(), state.partition())
+              .ifPresent(partition -> partition.recover(state));
+      case LogRecord.History state ->
+          topics
+              .partition(state.topic(), state.partition())
+              .ifPresent(partition -> partition.recover(state));
+      case LogRecord.Stamped state ->
+          topics
+              .partition(state.topic(), state.partition())
+              .ifPresent(partition -> partition.recover(state));
+      case LogRecord.ProducerState state -> producers.recover(state);
+      case LogRecord.DedupIds ids -> dedup.recover(ids);
+    }
+    findMemory();
+  }
+
+  /**
+   * Leaves to the log what memory has no room for. Each look costs as much as there are topics, so
+   * the next one waits until it can find something.
+   */
+  private void findMemory() {
+    MemoryBudget budget = services.budget();
+    if (budget.pressure() != MemoryPressure.NONE
+        && budget.usedBytes() > leftBytes + leftBytes / GROWTH) {
+      topics.all().forEach(topic -> topic.tend(MemoryPressure.OUT));
+      leftBytes = budget.usedBytes();
+    }
+  }
+
+  @Override
+  public LogNeeds pause() {
+    dedup.expire();
+    rounds.next(topics, topic -> topic.tend(services.budget().pressure()));
+    leftBytes = Math.min(leftBytes, services.budget().usedBytes());
+    return new FollowerNeeds(needs, topics.lastId());
+  }
+
+  @Override
+  public void lost(int topic, int partition, long from, long to) {
+    topics.partition(topic, partition).ifPresent(found -> found.lost(from, to));
+  }
+
+  /** Everything has been read. */
+  public void finish() {
+    delayed.recovered();
+    subscriptions.recovered();
+  }
+
+  /** The number of the last checkpoint, complete or not. */
+  public long lastCheckpoint() {
+    return lastCheckpoint;
+  }
+
+  public long records() {
+    return records;
+  }
+
+  /** Messages read, those that are gone again included. */
+  public long messages() {
+    return messages;
+  }
+
+  private void publish(LogRecord.Publish publish) {
+    producers.recover(publish.producer(), publish.sequence());
+    dedup.recover(publish);
+    scheduler.recover(publish);
+    if (publish.dedupMillis() != 0) {
+      topics.byId(publish.topic()).ifPresent(topic -> topic.gotDedupId(publish.dedupMillis()));
+    }
+    messages += publish.messages().size();
+    topics
+        .partition(publish.topic(), publish.partition())
+        .ifPresent(partition ->
+            partition.recover(publish.firstOffset(), publish.messages(), publish.arrival()));
+  }
+
+  private void delay(LogRecord.Delay delay) {
+    producers.recover(delay.producer(), delay.sequence());
+    dedup.recover(delay);
+    messages++;
+    topics.byId(delay.topic()).ifPresent(topic -> delayed.recover(topic, delay));
+  }
+
+  private void release(LogRecord.Release release) {
+    delayed.forget(release.delayed());
+    topics
+        .partition(release.topic(), release.partition())
+        .ifPresent(partition -> partition.recover(release.offset(), List.of(release.message()), 0));
+  }
+
+  private void settle(LogRecord.Settle settle) {
+    Optional<Subscription> subscription = subscriptions.byId(settle.subscription());
+    Optional<Partition> partition = topics.partition(settle.topic(), settle.partition());
+    if (subscription.isPresent() && partition.isPresent()) {
+      subscription.get().recover(partition.get(), settle);
+    }
+  }
+
+  private void begin(LogRecord.CheckpointBegin begin) {
+    lastCheckpoint = begin.number();
+    topics.expiry().checkpointBegun();
+    topics.recoverLast(begin.lastTopic());
+    subscriptions.recoverLast(begin.lastSubscription());
+    delayed.recoverLast(begin.lastDelayed());
+  }
+
+  private void create(LogRecord.TopicCreated created) {
+    if (topics.entry(created.topic()) != null) {
+      return;
+    }
+    topics.expiry().makeRoom();
+    BrokerTopic topic = topics.recover(created);
+    for (Subscription subscription : subscriptions.reading(topic.name())) {
+      subscription.addTopic(topic, new StartPosition.Earliest());
+    }
+  }
+
+  private void delete(LogRecord.TopicDeleted deleted) {
+    TopicEntry entry = topics.entry(deleted.topic());
+    if (entry != null) {
+      topics.floors().raise(entry.name(), deleted.nextOffset());
+      topics.expiry().removed();
+      topics.remove(entry);
+    }
+    if (entry instanceof BrokerTopic topic) {
+      delete(topic);
+    }
+  }
+
+  private void delete(BrokerTopic topic) {
+    for (Subscription subscription : subscriptions.of(topic.name())) {
+      close(subscription);
+    }
+    topic.delete();
+    delayed.topicDeleted(topic);
+  }
+
+  private void close(Subscription subscription) {
+    subscriptions.forget(subscription);
+    subscription.end(new BlipException.SubscriptionNotFound("deleted"));
+  }
+}

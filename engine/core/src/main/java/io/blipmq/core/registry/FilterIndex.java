@@ -1,0 +1,87 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.MemoryBudget;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Which subscriptions read a topic. Each has a set of filters: the topic or pattern that it was
+ * made for, or those that its session adds and removes. Changes are made under the broker's
+ * registry lock.
+ */
+final class FilterIndex {
+  /** What a filter takes beside its text, in bytes, here and with the session that has it. */
+  private static final long FILTER_BYTES = 320;
+
+  private final MemoryBudget budget;
+  private final Map<Subscription, Set<String>> filters = new ConcurrentHashMap<>();
+  private final Map<String, Set<Subscription>> readers = new ConcurrentHashMap<>();
+  private final FilterShapes shapes = new FilterShapes();
+
+  FilterIndex(MemoryBudget budget) {
+    this.budget = budget;
+  }
+
+  /** What one takes. */
+  static long bytes(String filter) {
+    return FILTER_BYTES + MemoryBudget.textBytes(filter);
+  }
+
+  /** The filters of a subscription. */
+  Set<String> of(Subscription subscription) {
+    return filters.getOrDefault(subscription, Set.of());
+  }
+
+  /** Adds a filter; false if the subscription has it. */
+  boolean add(Subscription subscription, String filter) {
+    boolean added =
+        filters.computeIfAbsent(subscription, key -> ConcurrentHashMap.newKeySet(4)).add(filter);
+    if (added) {
+      budget.takeState(bytes(filter));
+      readers.computeIfAbsent(filter, key -> ConcurrentHashMap.newKeySet(1)).add(subscription);
+      shapes.add(filter);
+    }
+    return added;
+  }
+
+  /** Removes a filter; false if the subscription does not have it. */
+  boolean remove(Subscription subscription, String filter) {
+    Set<String> left = filters.get(subscription);
+    if (left == null || !left.remove(filter)) {
+      return false;
+    }
+    budget.takeState(-bytes(filter));
+    shapes.remove(filter);
+    readers.computeIfPresent(
+        filter,
+        (key, others) -> {
+          others.remove(subscription);
+          return others.isEmpty() ? null : others;
+        });
+    return true;
+  }
+
+  /** The subscription is gone. */
+  void forget(Subscription subscription) {
+    Set.copyOf(of(subscription)).forEach(filter -> remove(subscription, filter));
+    filters.remove(subscription);
+  }
+
+  /** Whether one of its filters matches a topic. */
+  boolean reads(Subscription subscription, String topic) {
+    return shapes.candidates(topic).stream().anyMatch(of(subscription)::contains);
+  }
+
+  /** Those that read a topic, oldest first. */
+  Set<Subscription> reading(String topic) {
+    Set<Subscription> found = new TreeSet<>(Comparator.comparingInt(Subscription::id));
+    for (String filter : shapes.candidates(topic)) {
+      found.addAll(readers.getOrDefault(filter, Set.of()));
+    }
+    return found;
+  }
+}

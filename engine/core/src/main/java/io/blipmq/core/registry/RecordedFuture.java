@@ -1,0 +1,67 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.core.port.LogThread;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.subscription.ConsumerState;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/** Completes when the log has a change, or with what it refused it with. */
+public final class RecordedFuture extends CompletableFuture<Void>
+    implements ConsumerState.RecordedListener, MessageLog.AppendListener {
+  private final int unknown;
+
+  public RecordedFuture() {
+    this(0);
+  }
+
+  /** For a settlement, of which so many deliveries were not in flight. */
+  public RecordedFuture(int unknown) {
+    this.unknown = unknown;
+  }
+
+  @Override
+  public void recorded() {
+    if (unknown == 0) {
+      complete(null);
+    } else {
+      completeExceptionally(
+          new BlipException.InvalidRequest(
+              unknown
+                  + " of these deliveries are not in flight with this consumer any more; they may"
+                  + " come again, see the ack deadline"));
+    }
+  }
+
+  @Override
+  public void appended(Durability durability) {
+    recorded();
+  }
+
+  @Override
+  public void failed(BlipException reason) {
+    completeExceptionally(reason);
+  }
+
+  /** Waits; throws what the log refused it with. */
+  public void await() {
+    await(this);
+  }
+
+  /** Waits for any future that the engine completes. */
+  public static void await(CompletableFuture<?> future) {
+    if (!future.isDone()) {
+      LogThread.checkMayWait();
+    }
+    try {
+      future.join();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof BlipException refused) {
+        throw BlipException.of(refused.code(), String.valueOf(refused.getMessage()));
+      }
+      throw e;
+    }
+  }
+}

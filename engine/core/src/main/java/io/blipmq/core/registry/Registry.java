@@ -1,0 +1,394 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Message;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicName;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.subscription.AttemptStore;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.table.TableRetainer;
+import io.blipmq.core.table.Tables;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DelayedMessages;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.IdDeduplication;
+import io.blipmq.core.topic.ProducerDeduplication;
+import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.PublishListener;
+import io.blipmq.core.topic.TopicRules;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+
+/**
+ * The topics and subscriptions of a broker, and the state that is stored beside them. Any thread;
+ * nothing here waits for the log.
+ *
+ * <p>The registry lock orders the making and deleting of topics and subscriptions, so that a
+ * pattern sees every topic exactly once. Publishing and delivering do not take it.
+ */
+public final class Registry {
+  private final RegistryConfig config;
+  private final EngineServices services;
+  private final Optional<RetryingLog> state;
+  private final Runnable creatingTopic;
+  private final DelayedMessages delayed;
+  private final IdDeduplication dedup;
+  private final ProducerDeduplication producers;
+  private final Tables tables;
+  private final TopicRegistry topics;
+  private final SubscriptionRegistry subscriptions;
+  private final TopicExpiry expiry;
+  private final ReentrantLock registryLock = new ReentrantLock();
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private volatile boolean shuttingDown;
+
+  /**
+   * Creates an empty one.
+   *
+   * @param creatingTopic run before each topic is created
+   */
+  public Registry(
+      RegistryConfig config,
+      EngineServices services,
+      Optional<RetryingLog> state,
+      Runnable creatingTopic) {
+    this.config = config;
+    this.services = services;
+    this.state = state;
+    this.creatingTopic = creatingTopic;
+    this.delayed = new DelayedMessages(services);
+    this.dedup = new IdDeduplication(services, config.dedupWindow());
+    this.producers = new ProducerDeduplication(services);
+    this.tables = new Tables(services);
+    this.topics =
+        new TopicRegistry(
+            this,
+            state,
+            new TopicRules(
+                services,
+                producers,
+                dedup,
+                delayed,
+                config.history(),
+                config.deadLetters(),
+                config.defaultTtl().toMillis(),
+                config.sizeLimit(),
+                new TableRetainer(tables.table(Tables.RETAINED)),
+                this::isShuttingDown,
+                name -> locked(() -> firstUse(name, mayCreate(name)))));
+    this.subscriptions =
+        new SubscriptionRegistry(
+            topics, services, state, this::sendDeadLetter, tables.table(AttemptStore.TABLE));
+    this.expiry = new TopicExpiry(this, config, state);
+  }
+
+  public RegistryConfig config() {
+    return config;
+  }
+
+  public EngineServices services() {
+    return services;
+  }
+
+  public TopicRegistry topics() {
+    return topics;
+  }
+
+  public SubscriptionRegistry subscriptions() {
+    return subscriptions;
+  }
+
+  public TopicExpiry expiry() {
+    return expiry;
+  }
+
+  public DelayedMessages delayed() {
+    return delayed;
+  }
+
+  public IdDeduplication dedup() {
+    return dedup;
+  }
+
+  public ProducerDeduplication producers() {
+    return producers;
+  }
+
+  public Tables tables() {
+    return tables;
+  }
+
+  // ---- topics
+
+  /** Returns the topic to publish to; creates it if it is missing and that is allowed. */
+  public BrokerTopic topic(String name) {
+    BrokerTopic topic = topics.find(name);
+    refusePublishToOwn(name);
+    return topic != null ? topic : firstUse(name, config.createTopics());
+  }
+
+  private static void refusePublishToOwn(String name) {
+    if (name.startsWith("$")) {
+      throw new BlipException.NotPermitted(
+          "topic " + name + " is the broker's own; publish to a name that does not begin with $");
+    }
+  }
+
+  /** Throws if a message could never be published to a topic. Creates nothing. */
+  public void checkPublish(String topic, Message message) {
+    refusePublishToOwn(topic);
+    if (!config.createTopics()) {
+      firstUse(topic, false);
+    }
+    if (!config.sizeLimit().allows(message)) {
+      throw new BlipException.TooLarge(config.sizeLimit().refusal(message));
+    }
+  }
+
+  /** Returns a topic of the broker's own; creates it if it is missing. */
+  public BrokerTopic ownTopic(String name) {
+    BrokerTopic topic = topics.find(name);
+    return topic != null ? topic : firstUse(name, true);
+  }
+
+  private BrokerTopic firstUse(String name, boolean create) {
+    TopicName.check(name);
+    if (!create) {
+      if (topics.find(name) == null && !name.startsWith("$")) {
+        throw new BlipException.TopicNotFound(
+            "there is no topic " + name + "; create it, or see auto_create_topics");
+      }
+      return topics.require(name);
+    }
+    return locked(() -> {
+      BrokerTopic topic = topics.find(name);
+      return topic != null ? topic : make(name, TopicOptions.defaults(), TopicOrigin.IMPLICIT);
+    });
+  }
+
+  /** Whether a publish creates the topic; only the broker itself publishes to its own. */
+  boolean mayCreate(String name) {
+    return config.createTopics() || name.startsWith("$");
+  }
+
+  /** Creates a topic. Under the registry lock. */
+  public BrokerTopic make(String name, TopicOptions options, TopicOrigin origin) {
+    refuseIfClosed();
+    creatingTopic.run();
+    return expiry.withRoom(() -> topics.create(name, options, origin));
+  }
+
+  // ---- subscriptions
+
+  /** Attaches a consumer without credit; creates its subscription if that is missing. */
+  public ConsumerState subscribe(
+      String pattern, Optional<String> group, SubscribeOptions options, Runnable ready) {
+    return locked(() -> {
+      Optional<Subscription> existing = group.flatMap(name -> subscriptions.named(pattern, name));
+      refuseNewConsumer(existing);
+      SubscriptionSettings settings =
+          topics.settings(pattern, config.subscriptions()).with(options);
+      refuseWrongPriority(pattern, options);
+      refuseWrongPartitions(pattern, options);
+      Subscription subscription =
+          existing.orElseGet(() -> createSubscription(pattern, group, options, settings));
+      ConsumerState consumer = subscription.attach(options, settings, ready);
+      subscriptions.alter(subscription, GroupSettings.of(options));
+      return consumer;
+    });
+  }
+
+  /** A topic's first reader comes in although state is full: reading is what lets topics go. */
+  private Subscription createSubscription(
+      String pattern,
+      Optional<String> group,
+      SubscribeOptions options,
+      SubscriptionSettings settings) {
+    Supplier<Subscription> create =
+        () -> {
+          makeTopic(pattern, group.isPresent(), options);
+          wake(pattern);
+          return subscriptions.create(pattern, group, options, settings);
+        };
+    boolean unread = topics.awaitsReader(pattern);
+    return expiry.withRoomToSpare(unread ? () -> services.budget().overdraw(create) : create);
+  }
+
+  /** Wakes the dormant topics that a new subscription will read. */
+  private void wake(String pattern) {
+    topics.checkWake(pattern);
+    topics.wake(pattern);
+  }
+
+  /** Without a group it waits for the topic's first message, and a misspelt name leaves nothing. */
+  private void makeTopic(String pattern, boolean group, SubscribeOptions options) {
+    boolean own = pattern.startsWith("$") && !pattern.startsWith(DeadLetters.PREFIX);
+    boolean mayCreate = config.createTopics() && !own;
+    boolean named = !pattern.isEmpty() && !TopicName.isPattern(pattern);
+    if (named && (group || !mayCreate)) {
+      firstUse(pattern, mayCreate);
+      refuseWrongPartitions(pattern, options);
+    }
+  }
+
+  private static void refuseWrongPriority(String pattern, SubscribeOptions options) {
+    for (String topic : options.priority()) {
+      if (!TopicName.matches(pattern, topic)) {
+        throw new BlipException.InvalidRequest(
+            "the priority names the topic "
+                + topic
+                + ", which "
+                + pattern
+                + " does not match; subscribe to a pattern that matches all of them");
+      }
+    }
+  }
+
+  private void refuseWrongPartitions(String pattern, SubscribeOptions options) {
+    BrokerTopic topic = topics.find(pattern);
+    if (topic == null || options.partitions().isEmpty()) {
+      return;
+    }
+    int last = options.partitions().getLast();
+    if (last >= topic.partitions().size()) {
+      throw new BlipException.InvalidRequest(
+          "topic "
+              + pattern
+              + " has no partition "
+              + last
+              + "; it has "
+              + topic.partitions().size()
+              + ", from 0");
+    }
+  }
+
+  /** Detaches a consumer; an unnamed subscription ends with it. */
+  public void unsubscribe(ConsumerState consumer) {
+    consumer.close();
+    Subscription subscription = consumer.subscription();
+    if (!subscription.named()) {
+      locked(() -> {
+        subscriptions.remove(subscription);
+        return subscription;
+      });
+      subscription.end(new BlipException.Closed("this consumer has been closed"));
+    }
+  }
+
+  /** Adds a filter to the subscription of a consumer. */
+  public void addFilter(ConsumerState consumer, String filter) {
+    TopicName.checkPattern(filter);
+    locked(() ->
+        expiry.withRoomToSpare(() -> {
+          if (TopicExpiry.mayReadHistory(consumer.subscription())) {
+            wake(filter);
+          }
+          subscriptions.addFilter(consumer.subscription(), filter);
+          return filter;
+        }));
+  }
+
+  /** Ends a named subscription; returns false if there is none. */
+  public boolean deleteGroup(String pattern, String name) {
+    Optional<Subscription> found =
+        locked(() -> {
+          Optional<Subscription> named = subscriptions.named(pattern, name);
+          named.ifPresent(subscriptions::remove);
+          return named;
+        });
+    String of = pattern.isEmpty() ? "" : " of " + pattern;
+    found.ifPresent(one ->
+        one.end(
+            new BlipException.SubscriptionNotFound("subscription " + name + of + " was deleted")));
+    return found.isPresent();
+  }
+
+  // ---- the log
+
+  /** Calls the listener when the log has the last change of a topic. */
+  public void afterRecorded(String topic, ConsumerState.RecordedListener listener) {
+    afterRecorded(RetryingLog.Subject.topic(topic), listener);
+  }
+
+  /** Calls the listener when the log has the last change of a group. */
+  public void afterRecorded(String pattern, String group, ConsumerState.RecordedListener listener) {
+    afterRecorded(new RetryingLog.Subject(pattern, Optional.of(group)), listener);
+  }
+
+  /** Calls the listener when the log has a consumer's new group, and where it starts. */
+  public void afterRecorded(ConsumerState consumer, ConsumerState.RecordedListener listener) {
+    state.ifPresentOrElse(log -> log.afterRecorded(consumer, listener), listener::recorded);
+  }
+
+  private void afterRecorded(RetryingLog.Subject subject, ConsumerState.RecordedListener listener) {
+    state.ifPresentOrElse(log -> log.afterRecorded(subject, listener), listener::recorded);
+  }
+
+  // ---- the lock and the end
+
+  /** Refuses publishes from now on. */
+  public void beginShutdown() {
+    shuttingDown = true;
+  }
+
+  boolean isShuttingDown() {
+    return shuttingDown;
+  }
+
+  /** Ends every consumer; false if that has been done. */
+  public boolean end(BlipException reason) {
+    shuttingDown = true;
+    if (!closed.compareAndSet(false, true)) {
+      return false;
+    }
+    // Under the lock, for one that was not refused may be about to be attached.
+    List<Subscription> all = locked(() -> List.copyOf(subscriptions.all()));
+    all.forEach(subscription -> subscription.end(reason));
+    return true;
+  }
+
+  /** Runs an action under the registry lock. */
+  public <T> T locked(Supplier<T> action) {
+    registryLock.lock();
+    try {
+      return action.get();
+    } finally {
+      registryLock.unlock();
+    }
+  }
+
+  /**
+   * Refuses a consumer if memory is short. A group without consumers may always have one: its
+   * unsettled messages may be what fills the memory.
+   */
+  private void refuseNewConsumer(Optional<Subscription> existing) {
+    refuseIfClosed();
+    if (existing.isEmpty() || existing.get().hasConsumers()) {
+      services.budget().checkConsumer(Subscription.CONSUMER_BYTES);
+    }
+  }
+
+  /** Throws if the broker is closed. */
+  public void refuseIfClosed() {
+    if (closed.get()) {
+      throw new BlipException.ShuttingDown("the broker is closed; open it again");
+    }
+  }
+
+  private void sendDeadLetter(String name, Message letter, PublishListener listener) {
+    try {
+      firstUse(name, true).publish(Publication.of(List.of(letter)), listener);
+    } catch (BlipException e) {
+      listener.refused(e.code(), String.valueOf(e.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,24 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.Retention;
+import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.topic.SizeLimit;
+import java.time.Duration;
+
+/**
+ * The part of the broker's configuration that topics and subscriptions follow.
+ *
+ * @param subscriptions the defaults of subscriptions
+ * @param history what a partition keeps in memory for late subscribers
+ * @param deadLetters what a dead-letter topic keeps
+ * @param createTopics whether a topic is created by its first use
+ */
+public record RegistryConfig(
+    SubscriptionSettings subscriptions,
+    Retention history,
+    Duration historyAge,
+    Retention deadLetters,
+    Duration defaultTtl,
+    Duration dedupWindow,
+    SizeLimit sizeLimit,
+    boolean createTopics) {}

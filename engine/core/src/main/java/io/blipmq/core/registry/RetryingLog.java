@@ -1,0 +1,326 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.api.spi.Logger;
+import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.LogSnapshot;
+import io.blipmq.core.port.LogStats;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.port.ReadRequest;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.timer.TimerWheel;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The log as the engine uses it: what says which topics and subscriptions there are gets into it
+ * even if it is refused at first. Any thread.
+ *
+ * <p>A topic or a subscription is there as soon as it is made, and what follows is appended behind
+ * the record of its making. If a full disk refuses that record, it is kept here and tried again
+ * every second, and until the log has taken it, everything else is refused for the same reason: a
+ * message behind a topic that the log does not know would be lost at the next start.
+ *
+ * <p>A log that refuses a record refuses all that was appended before it said so. Whatever is
+ * appended later finds {@code owed} set.
+ *
+ * <p>Whoever asked for a change waits for the log with {@link #afterRecorded}. On a full disk what
+ * is made is refused; what is deleted or altered is not, because that may be what makes room.
+ */
+public final class RetryingLog extends Timeout implements MessageLog {
+  private static final Logger LOG = Logger.of(RetryingLog.class);
+  private static final long RETRY_NANOS = 1_000_000_000;
+  private static final int MAX_UNRECORDED = 50_000;
+
+  private final MessageLog log;
+  private final TimerWheel timers;
+  private final LongSupplier nanos;
+  private final SharedReads sharedReads = new SharedReads();
+
+  /** The last change of each topic and group, until the log has it. Guarded by this. */
+  private final Map<Subject, Change> unrecorded = new HashMap<>();
+
+  /** What the log has refused, in order. Guarded by this. */
+  private final ArrayDeque<Change> refused = new ArrayDeque<>();
+
+  /** How many are on their way again, and what of them came back. Guarded by this. */
+  private int underWay;
+
+  private final ArrayDeque<Change> cameBack = new ArrayDeque<>();
+
+  /** Why the rest is refused; null if nothing is owed. */
+  private volatile @Nullable BlipException owed;
+
+  /** Whether it stays so. Guarded by this. */
+  private boolean abandoned;
+
+  public RetryingLog(MessageLog log, TimerWheel timers, LongSupplier nanos) {
+    this.log = log;
+    this.timers = timers;
+    this.nanos = nanos;
+  }
+
+  @Override
+  public void append(LogRecord record, Durability atLeast, AppendListener listener) {
+    BlipException reason = owed;
+    if (reason == null) {
+      log.append(record, atLeast, listener);
+    } else {
+      listener.failed(reason);
+    }
+  }
+
+  /** What a change is about: a topic, or a group of a topic or pattern. */
+  record Subject(String pattern, Optional<String> group) {
+    static Subject topic(String name) {
+      return new Subject(name, Optional.empty());
+    }
+
+    static Subject group(Subscription subscription) {
+      return new Subject(subscription.pattern(), subscription.identity().group());
+    }
+  }
+
+  /** Appends a record of a topic or a group. */
+  void appendState(Subject subject, LogRecord record) {
+    Change change = new Change(subject, record);
+    synchronized (this) {
+      unrecorded.put(subject, change);
+      if (owed != null) {
+        change.refusal = owed;
+        refused.add(change);
+        return;
+      }
+    }
+    log.append(record, Durability.MEMORY, change);
+  }
+
+  /** Calls the listener when the log has the last change of a topic or group, or at once. */
+  void afterRecorded(Subject subject, ConsumerState.RecordedListener listener) {
+    Change change;
+    synchronized (this) {
+      change = unrecorded.get(subject);
+      if (change != null && change.refusal == null) {
+        change.listeners.add(listener);
+        return;
+      }
+    }
+    if (change == null) {
+      listener.recorded();
+    } else {
+      change.tell(listener);
+    }
+  }
+
+  /** The same for a consumer's group, if that is new, and where it starts. */
+  void afterRecorded(ConsumerState consumer, ConsumerState.RecordedListener listener) {
+    Subject group = Subject.group(consumer.subscription());
+    boolean known;
+    synchronized (this) {
+      known = group.group().isEmpty() || !unrecorded.containsKey(group);
+    }
+    if (known) {
+      listener.recorded();
+      return;
+    }
+    afterRecorded(
+        group,
+        new ConsumerState.RecordedListener() {
+          @Override
+          public void recorded() {
+            consumer.afterRecorded(listener);
+          }
+
+          @Override
+          public void failed(BlipException reason) {
+            listener.failed(reason);
+          }
+        });
+  }
+
+  /**
+   * Refuses to make anything that the log would have to know of while it owes something already: so
+   * what is kept here does not grow.
+   */
+  void refuseIfOwed() {
+    BlipException reason = owed;
+    if (reason != null) {
+      throw reason;
+    }
+  }
+
+  /** Whether it takes changes, and few enough wait for it that optional ones may be added. */
+  synchronized boolean keepsUp() {
+    return owed == null && unrecorded.size() < MAX_UNRECORDED;
+  }
+
+  /** Refuses everything from now on. */
+  public synchronized void abandon(BlipException reason) {
+    abandoned = true;
+    owed = reason;
+  }
+
+  @Override
+  protected void fire() {
+    List<Change> again;
+    synchronized (this) {
+      again = List.copyOf(refused);
+      refused.clear();
+      underWay = again.size();
+    }
+    for (Change change : again) {
+      log.append(change.record, Durability.MEMORY, change);
+    }
+  }
+
+  private void taken(Change change) {
+    List<ConsumerState.RecordedListener> told;
+    synchronized (this) {
+      unrecorded.remove(change.subject, change);
+      told = change.listeners;
+      if (change.refusal != null) {
+        underWay--;
+        endRound();
+      }
+    }
+    told.forEach(ConsumerState.RecordedListener::recorded);
+  }
+
+  private void refused(Change change, BlipException reason) {
+    List<ConsumerState.RecordedListener> told;
+    synchronized (this) {
+      boolean first = change.refusal == null;
+      change.refusal = reason;
+      told = List.copyOf(change.listeners);
+      change.listeners.clear();
+      if (!first) {
+        owed = reason;
+        underWay--;
+        cameBack.add(change);
+        endRound();
+      } else if (!(reason instanceof BlipException.ShuttingDown)) {
+        keep(change, reason);
+      }
+    }
+    told.forEach(change::tell);
+  }
+
+  /** The monitor is held. */
+  private void keep(Change change, BlipException reason) {
+    if (owed == null) {
+      owed = reason;
+      LOG.warn(
+          "event=state_not_journaled record={} reason=\"{}\" tried again every second",
+          change.record,
+          reason.getMessage());
+      timers.schedule(this, nanos.getAsLong() + RETRY_NANOS);
+    }
+    refused.add(change);
+  }
+
+  /** Once all that was tried again is answered. The monitor is held. */
+  private void endRound() {
+    if (underWay > 0 || abandoned) {
+      return;
+    }
+    if (cameBack.isEmpty() && refused.isEmpty()) {
+      owed = null;
+      LOG.info("event=state_journaled");
+      return;
+    }
+    while (!cameBack.isEmpty()) {
+      refused.addFirst(cameBack.removeLast());
+    }
+    timers.schedule(this, nanos.getAsLong() + RETRY_NANOS);
+  }
+
+  /** A change on its way to the log. Its fields are guarded by the log's monitor. */
+  private final class Change implements AppendListener {
+    private final Subject subject;
+    private final LogRecord record;
+    private final List<ConsumerState.RecordedListener> listeners = new ArrayList<>(1);
+
+    /** Why it was refused last; null on the first try. */
+    private volatile @Nullable BlipException refusal;
+
+    Change(Subject subject, LogRecord record) {
+      this.subject = subject;
+      this.record = record;
+    }
+
+    @Override
+    public void appended(Durability durability) {
+      taken(this);
+    }
+
+    @Override
+    public void failed(BlipException reason) {
+      refused(this, reason);
+    }
+
+    /** Tells how it ended: it was refused. */
+    private void tell(ConsumerState.RecordedListener listener) {
+      BlipException reason = refusal;
+      boolean makes =
+          record instanceof LogRecord.TopicCreated
+              || record instanceof LogRecord.SubscriptionOpened;
+      if (reason == null || (reason instanceof BlipException.StorageFull && !makes)) {
+        listener.recorded();
+      } else {
+        listener.failed(reason);
+      }
+    }
+  }
+
+  @Override
+  public void replay(Reader reader) {
+    log.replay(reader);
+  }
+
+  @Override
+  public void read(ReadRequest request, PageListener listener) {
+    log.read(request, sharedReads.around(request, listener));
+  }
+
+  @Override
+  public void reclaim(LogNeeds needs) {
+    log.reclaim(needs);
+  }
+
+  @Override
+  public LogSnapshot snapshot() {
+    return log.snapshot();
+  }
+
+  @Override
+  public Durability durability() {
+    return log.durability();
+  }
+
+  @Override
+  public Health health() {
+    return Optional.ofNullable(owed)
+        .map(reason -> new Health(false, String.valueOf(reason.getMessage())))
+        .orElseGet(log::health);
+  }
+
+  @Override
+  public LogStats stats() {
+    return log.stats();
+  }
+
+  @Override
+  public void close() {
+    log.close();
+  }
+}

@@ -1,0 +1,61 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.core.port.LogPage;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.port.ReadRequest;
+import java.lang.ref.WeakReference;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives all subscriptions that read a large message back from the log the same copy of it. A page
+ * has at least one message, however little memory is left, so hundreds of subscribers that are
+ * behind on one topic would otherwise fill the heap with copies. Any thread.
+ *
+ * <p>The table is direct-mapped, and its references are weak: it keeps no message alive.
+ */
+final class SharedReads {
+  /** Smaller messages fit into the smallest page, which is charged before it is read. */
+  private static final int MIN_BYTES = 16 << 10;
+
+  private static final int SLOTS = 1_024;
+
+  private final AtomicReferenceArray<@Nullable Entry> slots = new AtomicReferenceArray<>(SLOTS);
+
+  private record Place(int topic, int partition, long offset, long createdMillis) {}
+
+  private record Entry(Place place, WeakReference<Message> message) {}
+
+  /** Returns a listener that hands on the page with shared messages in it. */
+  MessageLog.PageListener around(ReadRequest request, MessageLog.PageListener listener) {
+    return new MessageLog.PageListener() {
+      @Override
+      public void read(LogPage page) {
+        listener.read(page.replacing((offset, message) -> shared(request, offset, message)));
+      }
+
+      @Override
+      public void failed(BlipException reason) {
+        listener.failed(reason);
+      }
+    };
+  }
+
+  private Message shared(ReadRequest request, long offset, Message message) {
+    if (message.memoryBytes() < MIN_BYTES) {
+      return message;
+    }
+    Place place = new Place(request.topic(), request.partition(), offset, message.createdMillis());
+    // Neighbours in a partition never take each other's slot.
+    int slot = Math.floorMod(offset + 97L * request.topic() + 389L * request.partition(), SLOTS);
+    Entry entry = slots.get(slot);
+    Message known = entry != null && entry.place().equals(place) ? entry.message().get() : null;
+    if (known != null) {
+      return known;
+    }
+    slots.set(slot, new Entry(place, new WeakReference<>(message)));
+    return message;
+  }
+}

@@ -1,0 +1,331 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.subscription.AttemptStore;
+import io.blipmq.core.subscription.DeadLetterPublisher;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.SubscriptionIdentity;
+import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.MemoryBudget;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/** The subscriptions of a broker. Changes are made under the broker's registry lock. */
+public final class SubscriptionRegistry {
+  /** What a subscription takes beside its cursors and texts, in bytes. */
+  private static final long SUBSCRIPTION_BYTES = 1_200;
+
+  /** A filter is kept as it was written, and in parts. */
+  private static final int FILTER_COPIES = 2;
+
+  private record Name(String pattern, String group) {}
+
+  private final Map<Integer, Subscription> byId = new ConcurrentHashMap<>();
+  private final Map<Name, Subscription> named = new ConcurrentHashMap<>();
+  private final FilterIndex filters;
+  private final TopicRegistry topics;
+  private final EngineServices services;
+  private final Optional<RetryingLog> log;
+  private final DeadLetterPublisher deadLetters;
+  private final Table attempts;
+  private int lastId;
+
+  SubscriptionRegistry(
+      TopicRegistry topics,
+      EngineServices services,
+      Optional<RetryingLog> log,
+      DeadLetterPublisher deadLetters,
+      Table attempts) {
+    this.attempts = attempts;
+    this.topics = topics;
+    this.services = services;
+    this.log = log;
+    this.filters = new FilterIndex(services.budget());
+    this.deadLetters = deadLetters;
+  }
+
+  public Collection<Subscription> all() {
+    return byId.values();
+  }
+
+  public int size() {
+    return byId.size();
+  }
+
+  public Optional<Subscription> named(String pattern, String group) {
+    return Optional.ofNullable(named.get(new Name(pattern, group)));
+  }
+
+  /** Returns the refusal for a group that does not exist, with the pattern that may be meant. */
+  public BlipException noGroup(String pattern, String group) {
+    String advice =
+        reading(pattern).stream()
+            .filter(one -> one.named() && one.name().equals(group) && !one.pattern().isEmpty())
+            .map(one -> "that group reads the pattern " + one.pattern() + ", so name the pattern")
+            .findFirst()
+            .orElse("see the list of groups");
+    return new BlipException.SubscriptionNotFound(
+        "there is no group " + group + " of " + pattern + "; " + advice);
+  }
+
+  public Optional<Subscription> byId(int id) {
+    return Optional.ofNullable(byId.get(id));
+  }
+
+  /**
+   * Makes a subscription, and tells the journal if it is a named one.
+   *
+   * @param pattern the topic or pattern; empty for one without filters at first
+   * @throws BlipException.QueueFull if there is no memory for it
+   */
+  Subscription create(
+      String pattern,
+      Optional<String> group,
+      SubscribeOptions options,
+      SubscriptionSettings settings) {
+    if (group.isPresent()) {
+      log.ifPresent(RetryingLog::refuseIfOwed);
+    }
+    var identity = new SubscriptionIdentity(lastId + 1, pattern, group, options.filter());
+    List<BrokerTopic> read = topics.readBy(pattern);
+    checkMemory(bytes(identity), read, "a subscription of " + pattern);
+    Subscription subscription = add(identity, settings);
+    record(subscription, opened(subscription));
+    if (group.isEmpty()) {
+      subscription.only(options.partitions());
+    }
+    StartPosition start = options.start().orElseGet(StartPosition.LastCommitted::new);
+    read.forEach(topic -> subscription.addTopic(topic, start));
+    return subscription;
+  }
+
+  private void checkMemory(long bytes, List<BrokerTopic> topics, String what) {
+    long cursors = topics.stream().mapToLong(topic -> topic.partitions().size()).sum();
+    services.budget().checkState(bytes + cursors * Subscription.CURSOR_BYTES, what);
+  }
+
+  private static long bytes(SubscriptionIdentity identity) {
+    return SUBSCRIPTION_BYTES
+        + MemoryBudget.textBytes(identity.group().orElse(""))
+        + FILTER_COPIES * MemoryBudget.textBytes(identity.filter());
+  }
+
+  private Subscription add(SubscriptionIdentity identity, SubscriptionSettings settings) {
+    Subscription subscription = new Subscription(identity, settings, services, deadLetters);
+    subscription.storeAttemptsIn(attempts);
+    lastId = Math.max(lastId, identity.id());
+    services.budget().takeState(bytes(identity));
+    byId.put(identity.id(), subscription);
+    identity.group().ifPresent(name -> named.put(new Name(identity.pattern(), name), subscription));
+    if (!identity.pattern().isEmpty()) {
+      filters.add(subscription, identity.pattern());
+    }
+    return subscription;
+  }
+
+  /** The filters of a subscription. */
+  public Set<String> filters(Subscription subscription) {
+    return Set.copyOf(filters.of(subscription));
+  }
+
+  /**
+   * From now on a subscription gets what matches a filter, too; tells the journal.
+   *
+   * @throws BlipException.QueueFull if there is no memory for it
+   * @throws BlipException.StorageFull as for {@link TopicRegistry#create}
+   */
+  public void addFilter(Subscription subscription, String filter) {
+    if (byId.get(subscription.id()) != subscription || filters.of(subscription).contains(filter)) {
+      return;
+    }
+    List<BrokerTopic> more = unread(subscription, filter);
+    checkMemory(FilterIndex.bytes(filter), more, "filter " + filter);
+    if (subscription.named()) {
+      log.ifPresent(RetryingLog::refuseIfOwed);
+    }
+    // Before the cursors: what the journal says of these belongs to a filter that it knows.
+    record(subscription, new LogRecord.FilterAdded(subscription.id(), filter));
+    follow(subscription, filter, more, new StartPosition.Latest());
+  }
+
+  private void follow(
+      Subscription subscription, String filter, List<BrokerTopic> more, StartPosition start) {
+    filters.add(subscription, filter);
+    more.forEach(topic -> subscription.addTopic(topic, start));
+  }
+
+  /** The topics that match a filter and none of the subscription's own. */
+  private List<BrokerTopic> unread(Subscription subscription, String filter) {
+    return topics.readBy(filter).stream()
+        .filter(topic -> !filters.reads(subscription, topic.name()))
+        .toList();
+  }
+
+  /**
+   * From now on a subscription does not get what only that filter matches; unsettled messages of it
+   * are forgotten. Tells the journal.
+   *
+   * @return whether it had the filter
+   */
+  public boolean removeFilter(Subscription subscription, String filter) {
+    boolean had = unfollow(subscription, filter);
+    if (had) {
+      record(subscription, new LogRecord.FilterRemoved(subscription.id(), filter));
+    }
+    return had;
+  }
+
+  private boolean unfollow(Subscription subscription, String filter) {
+    boolean had = filters.remove(subscription, filter);
+    if (had) {
+      unread(subscription, filter).forEach(subscription::removeTopic);
+    }
+    return had;
+  }
+
+  /** Forgets a subscription, and tells the journal; the caller ends it. */
+  public void remove(Subscription subscription) {
+    if (forget(subscription)) {
+      record(subscription, new LogRecord.SubscriptionClosed(subscription.id()));
+    }
+  }
+
+  /** Pauses or resumes a subscription, and tells the journal. */
+  public void pause(Subscription subscription, boolean pause) {
+    subscription.pause(pause);
+    record(subscription, new LogRecord.SubscriptionPaused(subscription.id(), pause));
+  }
+
+  /** Changes the settings of a subscription, and tells the journal if that makes a difference. */
+  public void alter(Subscription subscription, GroupSettings changes) {
+    GroupSettings altered = subscription.ownSettings().with(changes);
+    if (!altered.equals(subscription.ownSettings())) {
+      subscription.alter(altered);
+      record(subscription, altered(subscription));
+    }
+  }
+
+  private static LogRecord altered(Subscription subscription) {
+    return new LogRecord.SubscriptionAltered(subscription.id(), subscription.ownSettings().toMap());
+  }
+
+  private void record(Subscription subscription, LogRecord change) {
+    if (subscription.named()) {
+      log.ifPresent(state -> state.appendState(RetryingLog.Subject.group(subscription), change));
+    }
+  }
+
+  /** Forgets a subscription; false if it is not known. */
+  public boolean forget(Subscription subscription) {
+    if (byId.remove(subscription.id()) == null) {
+      return false;
+    }
+    services.budget().takeState(-bytes(subscription.identity()));
+    filters.forget(subscription);
+    if (subscription.named()) {
+      named.remove(new Name(subscription.pattern(), subscription.name()));
+    }
+    return true;
+  }
+
+  /** The largest number so far. Under the registry lock. */
+  public int lastId() {
+    return lastId;
+  }
+
+  /** Numbers up to that one are taken. */
+  public void recoverLast(int number) {
+    lastId = Math.max(lastId, number);
+  }
+
+  /** Appends a subscription and what it has settled, if it is a named one and not gone. */
+  public void checkpoint(Subscription subscription, Consumer<LogRecord> log) {
+    if (subscription.named() && byId.get(subscription.id()) == subscription) {
+      log.accept(opened(subscription));
+      for (String filter : filters.of(subscription)) {
+        if (!filter.equals(subscription.pattern())) {
+          log.accept(new LogRecord.FilterAdded(subscription.id(), filter));
+        }
+      }
+      if (subscription.isPaused()) {
+        log.accept(new LogRecord.SubscriptionPaused(subscription.id(), true));
+      }
+      if (!subscription.ownSettings().toMap().isEmpty()) {
+        log.accept(altered(subscription));
+      }
+      subscription.checkpoint(log);
+    }
+  }
+
+  private static LogRecord opened(Subscription subscription) {
+    return new LogRecord.SubscriptionOpened(
+        subscription.id(),
+        subscription.pattern(),
+        subscription.name(),
+        subscription.identity().filter());
+  }
+
+  /** Those that read a topic. */
+  public Set<Subscription> reading(String topic) {
+    return filters.reading(topic);
+  }
+
+  /** Those that were made for exactly that topic, and end with it. */
+  public List<Subscription> of(String topic) {
+    return reading(topic).stream().filter(one -> one.pattern().equals(topic)).toList();
+  }
+
+  // ---- recovery
+
+  public void recover(LogRecord.SubscriptionOpened opened, SubscriptionSettings defaults) {
+    if (byId.containsKey(opened.subscription())) {
+      return;
+    }
+    Subscription subscription =
+        add(
+            new SubscriptionIdentity(
+                opened.subscription(),
+                opened.pattern(),
+                Optional.of(opened.name()),
+                opened.filter()),
+            topics.settings(opened.pattern(), defaults));
+    subscription.recovering(true);
+    topics
+        .readBy(opened.pattern())
+        .forEach(topic -> subscription.addTopic(topic, new StartPosition.Earliest()));
+  }
+
+  public void recover(LogRecord.FilterAdded added) {
+    String filter = added.filter();
+    byId(added.subscription())
+        .ifPresent(
+            found -> follow(found, filter, unread(found, filter), new StartPosition.Earliest()));
+  }
+
+  public void recover(LogRecord.FilterRemoved removed) {
+    byId(removed.subscription()).ifPresent(found -> unfollow(found, removed.filter()));
+  }
+
+  public void recover(LogRecord.SubscriptionAltered altered) {
+    byId(altered.subscription())
+        .ifPresent(found -> found.alter(GroupSettings.of(altered.settings())));
+  }
+
+  /** The journal has been read. */
+  public void recovered() {
+    all().forEach(subscription -> subscription.recovering(false));
+    AttemptStore.removeOrphans(attempts, byId::containsKey);
+  }
+}

@@ -1,0 +1,395 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.table.Tables;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DormantTopic;
+import io.blipmq.core.topic.DropReason;
+import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.TopicContents;
+import io.blipmq.core.topic.TopicEntry;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/**
+ * Removes the topics that were created by their first use, once nobody needs them. Guarded by the
+ * registry lock, but for {@link #round} and {@link #evict}.
+ *
+ * <p>Topics take turns in a queue. A topic that has got a message since its last turn is passed
+ * over, so publishing needs no clock. What happens to the others depends on what they hold:
+ *
+ * <pre>
+ *                  as a rule                   when memory for state is short
+ *   nothing        goes after a minute         goes
+ *   history        goes after the history age  goes
+ *   unread QoS 1   stays                       becomes dormant, and goes with its history
+ * </pre>
+ *
+ * <p>An earlier release did not record whether a topic with default options was declared. Such a
+ * topic goes only when memory for state is full.
+ *
+ * <p>A topic is closed before it goes, which fails if a publish has come in between. A publisher
+ * who finds it closed goes on with the next topic of that name.
+ */
+public final class TopicExpiry {
+  private static final long QUIET_MILLIS = 60_000;
+  private static final int TURNS_PER_ROUND = 2_000;
+  private static final int TURNS_PER_NEW_TOPIC = 32;
+
+  /** A search through all topics that has found nothing is not repeated within this time. */
+  private static final long SEARCH_PAUSE_MILLIS = 100;
+
+  /** So many removed topics in the log are worth a checkpoint: a start has to read them all. */
+  private static final long REMOVALS_PER_CHECKPOINT = 50_000;
+
+  /** How much a turn may take away. */
+  private enum Urgency {
+    NONE,
+    SHORT,
+    FULL
+  }
+
+  private final Registry registry;
+  private final RegistryConfig config;
+  private final TopicRegistry topics;
+  private final MemoryBudget budget;
+  private final Optional<RetryingLog> log;
+  private final Table retained;
+  private final Queue<Watched> watched = new ArrayDeque<>();
+  private final Queue<DormantTopic> dormant = new ArrayDeque<>();
+
+  /** The offsets before which the log wants dormant topics to give up their messages. */
+  private final Map<Integer, Long> evictions = new ConcurrentHashMap<>();
+
+  /** While the log is read, only the engine that wrote it decides which topics go. */
+  private boolean recovering = true;
+
+  private long nextSearchMillis = Long.MIN_VALUE;
+  private long removals;
+
+  /** The checkpoints of earlier releases do not say which topic a deduplication id belongs to. */
+  private long unknownStayUntilMillis;
+
+  /** A topic in the queue, with the end that it had at its last turn, and since when. */
+  private static final class Watched {
+    final BrokerTopic topic;
+    long end = -1;
+    long sinceMillis;
+    boolean readRecorded;
+
+    Watched(BrokerTopic topic) {
+      this.topic = topic;
+    }
+  }
+
+  TopicExpiry(Registry registry, RegistryConfig config, Optional<RetryingLog> log) {
+    this.registry = registry;
+    this.config = config;
+    this.topics = registry.topics();
+    this.budget = registry.services().budget();
+    this.log = log;
+    this.retained = registry.tables().table(Tables.RETAINED);
+  }
+
+  /** The log has been read. */
+  public void start() {
+    recovering = false;
+    boolean liveIds = registry.dedup().stats().ids() > 0;
+    unknownStayUntilMillis = millis() + (liveIds ? config.dedupWindow().toMillis() : 0);
+  }
+
+  /** A topic has been created, or woken. */
+  void watch(BrokerTopic topic) {
+    if (mayGo(topic)) {
+      watched.add(new Watched(topic));
+    }
+    if (watched.size() + dormant.size() > 2L * topics.size() + TURNS_PER_ROUND) {
+      watched.removeIf(one -> !mayGo(one.topic));
+      dormant.removeIf(one -> !isCurrent(one));
+    }
+  }
+
+  private static boolean mayGo(BrokerTopic topic) {
+    return !topic.deleted()
+        && topic.origin() != TopicOrigin.DECLARED
+        && topic.options().equals(TopicOptions.defaults());
+  }
+
+  @SuppressWarnings("ReferenceEquality") // an equal one has its own place in the queue
+  private boolean isCurrent(TopicEntry entry) {
+    return topics.entry(entry.id()) == entry;
+  }
+
+  // ---- when memory is short
+
+  /** Keeps some memory for state free, with little work; called before state is added. */
+  public void makeRoom() {
+    for (int i = 0; i < TURNS_PER_NEW_TOPIC && budget.isStateShort(); i++) {
+      turn(Urgency.SHORT);
+    }
+  }
+
+  /** Adds state. If there is no memory for it, removes topics for as long as that may help. */
+  <T> T withRoom(Supplier<T> add) {
+    makeRoom();
+    while (true) {
+      long before = budget.stateBytes();
+      long refusals = budget.stateRefusals();
+      try {
+        return add.get();
+      } catch (BlipException.QueueFull e) {
+        // Undoing what the failed attempt has created or woken is no progress.
+        if (budget.stateRefusals() == refusals
+            || !search(before)
+            || budget.stateBytes() >= before) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /**
+   * Like {@link #withRoom}, for a subscription, whose cursors may take all that was kept free.
+   * Tables cannot make room themselves, because they are written under other locks.
+   */
+  <T> T withRoomToSpare(Supplier<T> add) {
+    T added = withRoom(add);
+    makeRoom();
+    if (budget.isStateFull()) {
+      search(budget.stateBytes());
+    }
+    return added;
+  }
+
+  /**
+   * Frees what a failed attempt has taken, and up to an eighth of the memory for state beyond that.
+   * Returns whether it has freed any.
+   */
+  private boolean search(long before) {
+    if (millis() < nextSearchMillis) {
+      return false;
+    }
+    long target = Math.min(before, budget.stateBytes()) - budget.stateLimitBytes() / 8;
+    boolean freed = false;
+    for (long left = 2L * watched.size(); left > 0 && budget.stateBytes() > target; left--) {
+      freed |= turn(Urgency.FULL);
+    }
+    nextSearchMillis = freed ? Long.MIN_VALUE : millis() + SEARCH_PAUSE_MILLIS;
+    return freed;
+  }
+
+  // ---- the regular round
+
+  /** Gives some topics their turn. The timer's thread; holds the lock for one topic at a time. */
+  public void round() {
+    for (Integer id : evictions.keySet()) {
+      registry.locked(() -> evictNow(id));
+    }
+    int turns = registry.locked(() -> Math.min(TURNS_PER_ROUND, watched.size()));
+    for (int i = 0; i < turns; i++) {
+      registry.locked(() -> turn(budget.isStateFull() ? Urgency.FULL : Urgency.NONE));
+    }
+    turns = registry.locked(() -> Math.min(TURNS_PER_ROUND, dormant.size()));
+    for (int i = 0; i < turns; i++) {
+      registry.locked(this::dormantTurn);
+    }
+  }
+
+  /** Whether so many topics have gone since the last checkpoint that another one is due. */
+  public boolean isCheckpointDue() {
+    return removals >= Math.max(REMOVALS_PER_CHECKPOINT, topics.size());
+  }
+
+  /** The log that is read says that a topic has gone. */
+  public void removed() {
+    removals++;
+  }
+
+  public void checkpointBegun() {
+    removals = 0;
+  }
+
+  // ---- turns
+
+  /** Gives the next topic its turn; returns whether it has gone or become dormant. */
+  private boolean turn(Urgency urgency) {
+    Watched next = watched.poll();
+    if (next == null || !mayGo(next.topic)) {
+      return false;
+    }
+    try {
+      return mayRemoveNow() && look(next, urgency);
+    } finally {
+      if (!next.topic.deleted()) {
+        watched.add(next);
+      }
+    }
+  }
+
+  private boolean mayRemoveNow() {
+    return !registry.isShuttingDown() && log.map(RetryingLog::keepsUp).orElse(true);
+  }
+
+  private boolean look(Watched one, Urgency urgency) {
+    BrokerTopic topic = one.topic;
+    Partition partition = partition(topic);
+    long end = partition.visible();
+    if (end != one.end) {
+      one.end = end;
+      one.sinceMillis = millis();
+      return false;
+    }
+    long idleMillis = millis() - one.sinceMillis;
+    long ageMillis = config.historyAge().toMillis();
+    boolean quiet = idleMillis >= Math.min(QUIET_MILLIS, ageMillis > 0 ? ageMillis : QUIET_MILLIS);
+    if ((!quiet && urgency == Urgency.NONE)
+        || (topic.origin() == TopicOrigin.UNKNOWN
+            && (urgency != Urgency.FULL || millis() < unknownStayUntilMillis))) {
+      return false;
+    }
+    // The audit is among the broker's own topics: no client may push it out.
+    boolean sooner =
+        (urgency != Urgency.NONE || budget.isStateShort())
+            && !topic.name().startsWith(TopicRegistry.SYSTEM);
+    TopicContents contents = partition.contents();
+    boolean gone =
+        switch (contents) {
+          case NOTHING -> retire(topic, end);
+          case HISTORY ->
+              (sooner || (ageMillis > 0 && idleMillis >= ageMillis)) && retire(topic, end);
+          case UNREAD -> sooner && sleep(topic, end);
+          case IN_USE -> false;
+        };
+    if (!gone && contents == TopicContents.HISTORY) {
+      recordRead(one);
+    }
+    return gone;
+  }
+
+  /** After a restart, what the log does not know to be read would have to stay. */
+  private void recordRead(Watched one) {
+    if (!one.readRecorded && !recovering && budget.stateBytes() > budget.stateLimitBytes() / 4) {
+      one.readRecorded = true;
+      log.ifPresent(to ->
+          partition(one.topic)
+              .checkpointRead(read -> to.append(read, Durability.MEMORY, Table.NOBODY)));
+    }
+  }
+
+  private boolean retire(BrokerTopic topic, long end) {
+    if (recovering || mustStay(topic.name())) {
+      return false;
+    }
+    List<Subscription> own =
+        topic.isSubscribed() ? registry.subscriptions().of(topic.name()) : List.of();
+    if (!own.stream().allMatch(TopicExpiry::isIdleDeadLetterGroup)
+        || !partition(topic).close(end)) {
+      return false;
+    }
+    own.forEach(registry.subscriptions()::remove);
+    topics.retire(topic, end);
+    own.forEach(group -> group.end(new BlipException.TopicNotFound("the topic has expired")));
+    removals++;
+    return true;
+  }
+
+  /** Whether the topic has a retained message, or a publish would not create it again. */
+  private boolean mustStay(String name) {
+    return !registry.mayCreate(name) || retained.get(name) != null;
+  }
+
+  /** The broker's own group, which has settled the dead letters that were resent or discarded. */
+  private static boolean isIdleDeadLetterGroup(Subscription group) {
+    return group.pattern().startsWith(DeadLetters.PREFIX)
+        && group.name().equals(DeadLetters.RESENDING)
+        && !group.hasConsumers();
+  }
+
+  private boolean sleep(BrokerTopic topic, long end) {
+    // One that has to stay would wake for good when its history goes.
+    if (topic.origin() != TopicOrigin.IMPLICIT || (!recovering && mustStay(topic.name()))) {
+      return false;
+    }
+    Collection<Subscription> readers =
+        topic.isSubscribed() ? registry.subscriptions().reading(topic.name()) : List.of();
+    Optional<DormantTopic> compact = partition(topic).dormant();
+    if (compact.isEmpty()
+        || readers.stream().anyMatch(TopicExpiry::mayReadHistory)
+        || !partition(topic).close(end)) {
+      return false;
+    }
+    topics.sleep(topic, compact.get());
+    dormant.add(compact.get());
+    return true;
+  }
+
+  /** All subscriptions can seek, or start again from the log, but unnamed sets of filters. */
+  static boolean mayReadHistory(Subscription subscription) {
+    return subscription.named() || !subscription.pattern().isEmpty();
+  }
+
+  // ---- dormant topics
+
+  private boolean dormantTurn() {
+    DormantTopic next = dormant.poll();
+    if (next == null || !isCurrent(next)) {
+      return false;
+    }
+    long ageMillis = config.historyAge().toMillis();
+    if (ageMillis > 0 && next.newestMillis() < registry.services().millis() - ageMillis) {
+      dropHistory(next, next.next());
+    }
+    return isCurrent(next) && dormant.add(next);
+  }
+
+  /** The log is short of space, and wants the messages before an offset to go. Any thread. */
+  public void evict(DormantTopic topic, long before) {
+    if (before > topic.first()) {
+      evictions.merge(topic.id(), before, Math::max);
+    }
+  }
+
+  private boolean evictNow(int id) {
+    Long before = evictions.remove(id);
+    return before != null
+        && topics.entry(id) instanceof DormantTopic topic
+        && dropHistory(topic, before);
+  }
+
+  private boolean dropHistory(DormantTopic topic, long before) {
+    if (!mayRemoveNow()) {
+      return false;
+    }
+    if (before < topic.next() || mustStay(topic.name())) {
+      topics.partition(topic.id(), 0).ifPresent(partition -> partition.evict(before));
+    } else {
+      topics.retire(topic, topic.next());
+      registry.services().tally().dropped(DropReason.UNREAD, topic.next() - topic.first());
+      removals++;
+    }
+    return true;
+  }
+
+  /** A topic with default options has one partition. */
+  private static Partition partition(BrokerTopic topic) {
+    return topic.partitions().getFirst();
+  }
+
+  /** The monotonic clock. */
+  private long millis() {
+    return registry.services().nanos() / 1_000_000;
+  }
+}

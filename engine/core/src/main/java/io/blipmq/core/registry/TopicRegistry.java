@@ -1,0 +1,395 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.TopicName;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DormantTopic;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.TopicRules;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The topics of a broker by name. Looking one up takes no lock; making and deleting takes the
+ * broker's registry lock.
+ *
+ * <p>A {@link DormantTopic} wakes when somebody asks for it as a {@link BrokerTopic}, which takes
+ * that lock too. The methods that return a {@link TopicEntry} wake nothing.
+ */
+public final class TopicRegistry {
+  /** What a partition takes before it has a message, with its share of the topic, in bytes. */
+  private static final long PARTITION_BYTES = 1_024;
+
+  /** What a dormant topic takes beside its name, here and in the log. */
+  private static final long DORMANT_BYTES = 208;
+
+  /** What the names of those begin with that the broker speaks by, and nobody has made. */
+  public static final String SYSTEM = "$SYS/";
+
+  private final AtomicInteger system = new AtomicInteger();
+  private final Map<String, BrokerTopic> awake = new ConcurrentHashMap<>();
+  private final NavigableMap<String, TopicEntry> sorted = new ConcurrentSkipListMap<>();
+  private final Map<Integer, TopicEntry> byId = new ConcurrentHashMap<>();
+  private final OffsetFloors floors = new OffsetFloors();
+  private final Registry registry;
+  private final EngineServices services;
+  private final Optional<RetryingLog> log;
+  private final TopicRules rules;
+  private int lastId;
+
+  /** What was published to topics that are gone; guarded by this, as is that they go. */
+  private long publishedToGone;
+
+  TopicRegistry(Registry registry, Optional<RetryingLog> log, TopicRules rules) {
+    this.registry = registry;
+    this.services = rules.services();
+    this.log = log;
+    this.rules = rules;
+  }
+
+  public @Nullable BrokerTopic find(String name) {
+    BrokerTopic topic = awake.get(name);
+    if (topic != null || !sorted.containsKey(name)) {
+      return topic;
+    }
+    return registry.locked(() -> woken(refuseIfOverdrawn(sorted.get(name)))).orElse(null);
+  }
+
+  /**
+   * A topic may wake although memory for state is full, for that is how it is read or deleted. But
+   * not without bounds: it may never become dormant again.
+   */
+  private @Nullable TopicEntry refuseIfOverdrawn(@Nullable TopicEntry entry) {
+    MemoryBudget budget = services.budget();
+    if (entry instanceof DormantTopic && budget.stateBytes() > budget.overdraftBytes()) {
+      budget.checkState(PARTITION_BYTES, "topic " + entry.name());
+    }
+    return entry;
+  }
+
+  public BrokerTopic require(String name) {
+    BrokerTopic topic = find(name);
+    if (topic == null) {
+      throw new BlipException.TopicNotFound("there is no topic " + name);
+    }
+    return topic;
+  }
+
+  public @Nullable TopicEntry entry(String name) {
+    return sorted.get(name);
+  }
+
+  public @Nullable TopicEntry entry(int id) {
+    return byId.get(id);
+  }
+
+  /** All that are awake. */
+  public Collection<BrokerTopic> all() {
+    return awake.values();
+  }
+
+  /** Those whose names begin with a prefix and come after a name, in the order of the names. */
+  public Stream<TopicEntry> entries(String prefix, String after) {
+    boolean behind = after.compareTo(prefix) >= 0;
+    return sorted.tailMap(behind ? after : prefix, !behind).values().stream()
+        .takeWhile(entry -> entry.name().startsWith(prefix));
+  }
+
+  int size() {
+    return byId.size();
+  }
+
+  /** How many there are beside those that the broker speaks by. */
+  public int count() {
+    return size() - system.get();
+  }
+
+  /** Messages published since the start, to topics that are gone too. */
+  public synchronized long published() {
+    long published = publishedToGone;
+    for (BrokerTopic topic : all()) {
+      published += topic.publishedSinceStart();
+    }
+    return published;
+  }
+
+  /**
+   * Those that a topic's name or a pattern means. A pattern does not mean dormant topics: call
+   * {@link #wake(String)} first where their messages matter.
+   */
+  List<BrokerTopic> readBy(String pattern) {
+    if (TopicName.isPattern(pattern)) {
+      return matching(pattern, BrokerTopic.class);
+    }
+    BrokerTopic topic = find(pattern);
+    return topic == null ? List.of() : List.of(topic);
+  }
+
+  /** Looks only at the names that begin as the pattern does. */
+  private <T extends TopicEntry> List<T> matching(String pattern, Class<T> type) {
+    int plus = pattern.indexOf('+');
+    Stream<TopicEntry> candidates;
+    if (plus < 0 && !pattern.endsWith("#")) {
+      candidates = Stream.ofNullable(sorted.get(pattern));
+    } else if (plus < 0 && pattern.length() > 1) {
+      String parent = pattern.substring(0, pattern.length() - "/#".length());
+      candidates = Stream.concat(Stream.ofNullable(sorted.get(parent)), entries(parent + "/", ""));
+    } else {
+      candidates = entries(pattern.substring(0, Math.max(0, plus)), "");
+    }
+    return candidates
+        .filter(entry -> type.isInstance(entry) && TopicName.matches(pattern, entry.name()))
+        .map(type::cast)
+        .toList();
+  }
+
+  /** What subscriptions to a topic do that do not say otherwise; to a pattern, the defaults. */
+  public SubscriptionSettings settings(String pattern, SubscriptionSettings defaults) {
+    BrokerTopic topic = awake.get(pattern);
+    return topic == null ? defaults : defaults.with(topic.options());
+  }
+
+  /** The largest number so far. Under the registry lock. */
+  public int lastId() {
+    return lastId;
+  }
+
+  public TopicExpiry expiry() {
+    return registry.expiry();
+  }
+
+  public OffsetFloors floors() {
+    return floors;
+  }
+
+  /** Appends a topic and where it stands, if it has not been deleted. Under the registry lock. */
+  public void checkpoint(int id, Consumer<LogRecord> log) {
+    switch (byId.get(id)) {
+      case null -> {}
+      case DormantTopic dormant -> {
+        log.accept(dormant.created());
+        log.accept(dormant.state());
+      }
+      case BrokerTopic topic -> {
+        log.accept(topic.created());
+        topic.partitions().forEach(partition -> partition.checkpoint(log));
+        LogRecord.TopicPurged purged = topic.purged();
+        if (purged.before().stream().anyMatch(offset -> offset > 0)) {
+          log.accept(purged);
+        }
+      }
+    }
+  }
+
+  /**
+   * Makes a topic, which the subscriptions that match it read. Under the registry lock.
+   *
+   * @throws BlipException.QueueFull if the memory limit leaves no room for another topic
+   * @throws BlipException.StorageFull if the log has refused an earlier change of topics or
+   *     subscriptions and not taken it since, likewise storage failed
+   */
+  BrokerTopic create(String name, TopicOptions options, TopicOrigin origin) {
+    TopicName.check(name);
+    log.ifPresent(RetryingLog::refuseIfOwed);
+    if (lastId == Integer.MAX_VALUE) {
+      throw new BlipException.QueueFull(
+          "this broker has created " + lastId + " topics, and has no number for another one");
+    }
+    Collection<Subscription> readers = registry.subscriptions().reading(name);
+    long cursors = (long) options.partitions() * readers.size();
+    services
+        .budget()
+        .checkState(
+            bytes(name, options.partitions()) + cursors * Subscription.CURSOR_BYTES,
+            "topic " + name);
+    var created = new LogRecord.TopicCreated(++lastId, name, options, origin, floors.of(name), 0);
+    BrokerTopic topic = new BrokerTopic(created, rules);
+    record(topic, created);
+    readers.forEach(reader -> reader.addTopic(topic, new StartPosition.Earliest()));
+    put(topic);
+    return topic;
+  }
+
+  private static long bytes(String name, int partitions) {
+    return partitions * PARTITION_BYTES + MemoryBudget.textBytes(name);
+  }
+
+  private static long bytes(TopicEntry entry) {
+    return switch (entry) {
+      case BrokerTopic topic -> bytes(topic.name(), topic.partitions().size());
+      case DormantTopic dormant -> DORMANT_BYTES + MemoryBudget.textBytes(dormant.name());
+    };
+  }
+
+  /** Changes a topic, which stays from then on until it is deleted. Under the registry lock. */
+  public void alter(BrokerTopic topic, TopicOptions options) {
+    record(topic, topic.alter(options));
+  }
+
+  /** Changes a topic's settings; it stays until it is deleted. Under the registry lock. */
+  public void alter(BrokerTopic topic, TopicSettings changes) {
+    record(topic, topic.alter(changes));
+  }
+
+  /** Lets go of a topic's messages before these offsets. Under the registry lock. */
+  public void purge(BrokerTopic topic, List<Long> before) {
+    record(topic, topic.purge(before));
+  }
+
+  /** Deletes a topic. Under the registry lock. */
+  public void delete(BrokerTopic topic) {
+    retire(topic, 0);
+  }
+
+  /**
+   * Deletes a topic so that a later one of its name goes on at an offset. Under the registry lock.
+   */
+  void retire(TopicEntry entry, long nextOffset) {
+    floors.raise(entry.name(), nextOffset);
+    remove(entry);
+    record(entry, new LogRecord.TopicDeleted(entry.id(), nextOffset));
+    if (entry instanceof BrokerTopic topic) {
+      topic.delete();
+      rules.delayed().topicDeleted(topic);
+    }
+  }
+
+  private void record(TopicEntry topic, LogRecord change) {
+    log.ifPresent(state -> state.appendState(RetryingLog.Subject.topic(topic.name()), change));
+  }
+
+  // ---- dormant topics, under the registry lock
+
+  /** Puts a dormant topic in the place of one that is closed to publishers. */
+  void sleep(BrokerTopic topic, DormantTopic dormant) {
+    put(dormant);
+    topic.delete();
+  }
+
+  /** Refuses a subscription if there is no memory to wake the topics that it would read. */
+  void checkWake(String pattern) {
+    int count = size() == awake.size() ? 0 : matching(pattern, DormantTopic.class).size();
+    if (count > 0) {
+      long bytes = count * (PARTITION_BYTES - DORMANT_BYTES + Subscription.CURSOR_BYTES);
+      services.budget().checkState(bytes, "the " + count + " unread topics of " + pattern);
+    }
+  }
+
+  /** Whether there is a topic of that name that has messages and no reader. */
+  boolean awaitsReader(String name) {
+    TopicEntry entry = sorted.get(name);
+    return entry instanceof BrokerTopic topic
+        ? !topic.isSubscribed()
+            && topic.partitions().stream().anyMatch(one -> one.firstKept() < one.visible())
+        : entry != null;
+  }
+
+  /** Wakes the topics that a name or pattern means. */
+  public void wake(String pattern) {
+    if (size() > awake.size()) {
+      matching(pattern, DormantTopic.class).forEach(this::wake);
+    }
+  }
+
+  private Optional<BrokerTopic> woken(@Nullable TopicEntry entry) {
+    return switch (entry) {
+      case null -> Optional.empty();
+      case BrokerTopic topic -> Optional.of(topic);
+      case DormantTopic dormant -> {
+        registry.expiry().makeRoom();
+        yield byId.get(dormant.id()) instanceof DormantTopic still
+            ? Optional.of(wake(still))
+            : woken(byId.get(dormant.id()));
+      }
+    };
+  }
+
+  /** The subscriptions that match a dormant topic want only what is published from now on. */
+  private BrokerTopic wake(DormantTopic dormant) {
+    BrokerTopic topic = new BrokerTopic(dormant.created(), rules);
+    topic.partitions().getFirst().recover(dormant.state());
+    for (Subscription reader : registry.subscriptions().reading(topic.name())) {
+      reader.addTopic(topic, new StartPosition.Latest());
+    }
+    put(topic);
+    return topic;
+  }
+
+  // ---- recovery
+
+  public BrokerTopic recover(LogRecord.TopicCreated record) {
+    BrokerTopic topic = new BrokerTopic(record, rules);
+    lastId = Math.max(lastId, record.topic());
+    put(topic);
+    return topic;
+  }
+
+  /** Numbers up to that one are taken. */
+  public void recoverLast(int number) {
+    lastId = Math.max(lastId, number);
+  }
+
+  public Optional<BrokerTopic> byId(int id) {
+    return byId.get(id) instanceof BrokerTopic topic
+        ? Optional.of(topic)
+        : registry.locked(() -> woken(byId.get(id)));
+  }
+
+  /** A partition by the numbers that the log knows it by. */
+  public Optional<Partition> partition(int topic, int index) {
+    return byId(topic)
+        .filter(found -> index >= 0 && index < found.partitions().size())
+        .map(found -> found.partitions().get(index));
+  }
+
+  public void remove(TopicEntry entry) {
+    sorted.remove(entry.name());
+    byId.remove(entry.id());
+    forget(entry);
+  }
+
+  /** Adds a topic, or replaces its other form: whoever asks by number always finds one of them. */
+  private void put(TopicEntry entry) {
+    services.budget().takeState(bytes(entry));
+    system.addAndGet(entry.name().startsWith(SYSTEM) ? 1 : 0);
+    TopicEntry before = byId.put(entry.id(), entry);
+    sorted.put(entry.name(), entry);
+    if (before != null) {
+      forget(before);
+    }
+    if (entry instanceof BrokerTopic topic) {
+      awake.put(topic.name(), topic);
+      registry.expiry().watch(topic);
+    }
+  }
+
+  private void forget(TopicEntry entry) {
+    if (entry instanceof BrokerTopic topic) {
+      synchronized (this) {
+        awake.remove(topic.name());
+        publishedToGone += topic.publishedSinceStart();
+      }
+    }
+    system.addAndGet(entry.name().startsWith(SYSTEM) ? -1 : 0);
+    services.budget().takeState(-bytes(entry));
+  }
+}

@@ -1,0 +1,26 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.core.topic.BrokerTopic;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.function.Consumer;
+
+/**
+ * Comes to every topic in turn, a bounded number at a time, so that a hundred thousand idle topics
+ * cost no more than a thousand. One thread.
+ */
+public final class TopicRounds {
+  private static final int TOPICS_AT_ONCE = 2_000;
+
+  private Iterator<BrokerTopic> next = Collections.emptyIterator();
+
+  /** Goes on where the last call ended. */
+  public void next(TopicRegistry topics, Consumer<BrokerTopic> action) {
+    if (!next.hasNext()) {
+      next = topics.all().iterator();
+    }
+    for (int i = 0; i < TOPICS_AT_ONCE && next.hasNext(); i++) {
+      action.accept(next.next());
+    }
+  }
+}

@@ -1,0 +1,17 @@
+/**
+ * The topics and subscriptions of a broker by their names: creating, finding and removing them.
+ *
+ * <pre>
+ *   Registry ──▶ TopicRegistry          name ▶ topic.BrokerTopic
+ *       ├──────▶ SubscriptionRegistry   name ▶ subscription.Subscription, FilterIndex
+ *       ├──────▶ TopicExpiry            implicit topics go by themselves
+ *       └──────▶ RetryingLog ──▶ port.MessageLog
+ * </pre>
+ *
+ * <p>Any thread. The registry lock is taken before a subscription's or a partition's, never while
+ * one of these is held.
+ */
+@NullMarked
+package io.blipmq.core.registry;
+
+import org.jspecify.annotations.NullMarked;
