@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
@@ -17,6 +18,8 @@ public final class Main {
 
   /** Runs one command and ends the process with its exit code, see docs/cli.md. */
   public static void main(String... arguments) {
+    // Numbers in output, files and protocols have the same digits and separators in every locale.
+    Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
     Shell shell = Shell.ofProcess();
     if (isGarbled(arguments)) {
       Failure.usage(
