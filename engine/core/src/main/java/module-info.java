@@ -22,15 +22,6 @@ module io.blipmq.core {
       io.blipmq.junit,
       io.blipmq.ratis,
       io.blipmq.server;
-  exports io.blipmq.core.embedded to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
-      io.blipmq.gateway,
-      io.blipmq.journal,
-      io.blipmq.junit,
-      io.blipmq.ratis,
-      io.blipmq.server;
   exports io.blipmq.core.recovery to
       io.blipmq.cli,
       io.blipmq.cluster,
@@ -116,5 +107,5 @@ module io.blipmq.core {
   uses io.blipmq.core.port.MessageLogProvider;
 
   provides io.blipmq.api.spi.BrokerProvider with
-      io.blipmq.core.embedded.EmbeddedProvider;
+      io.blipmq.core.EmbeddedProvider;
 }

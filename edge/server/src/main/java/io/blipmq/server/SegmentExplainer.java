@@ -2,11 +2,11 @@ package io.blipmq.server;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.Broker;
+import io.blipmq.core.SegmentHolder;
 import io.blipmq.core.explain.Action;
 import io.blipmq.core.explain.Amounts;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
-import io.blipmq.core.recovery.SegmentHolder;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.StoredSegment;
 import java.util.ArrayList;

@@ -21,7 +21,6 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.recovery.Checkpoint;
 import io.blipmq.core.recovery.EngineNeeds;
 import io.blipmq.core.recovery.Recovery;
-import io.blipmq.core.recovery.SegmentHolder;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.RegistryConfig;
 import io.blipmq.core.registry.RetryingLog;
@@ -461,7 +460,7 @@ public final class Broker implements AutoCloseable {
    * @param segments by the numbers of their first records
    */
   public Set<SegmentHolder> segmentHolders(Set<Long> segments) {
-    return needs.holders(segments);
+    return SegmentHolder.find(needs, segments);
   }
 
   /** Says so while new topics, groups and sessions are refused for lack of memory. No lock. */

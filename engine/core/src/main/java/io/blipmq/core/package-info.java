@@ -10,11 +10,11 @@
  *     ├──────▶ schedule.Scheduler: recurring jobs
  *     └──────▶ explain.Explainer: why something does not work
  *
- *   imports run: embedded ──▶ core ──▶ admin, recovery ──▶ registry, explain
- *                         ──▶ subscription ──▶ topic ──▶ timer, port
+ *   imports run: core ──▶ admin, recovery ──▶ registry, explain
+ *                ──▶ subscription ──▶ topic ──▶ timer, port
  * </pre>
  *
- * <p>This package assembles; only the package embedded knows it.
+ * <p>This package assembles, and has the embedded API; its sub-packages do not know it.
  */
 @NullMarked
 package io.blipmq.core;

@@ -3,7 +3,6 @@ package io.blipmq.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.TopicName;
-import io.blipmq.core.registry.FilterShapes;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;

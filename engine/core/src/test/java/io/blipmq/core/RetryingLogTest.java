@@ -11,7 +11,6 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.admin.LocalCaller;
-import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
 import java.time.Duration;

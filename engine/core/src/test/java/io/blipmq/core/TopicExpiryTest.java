@@ -17,7 +17,6 @@ import io.blipmq.api.Topic;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.admin.LocalCaller;
-import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogNeeds;

@@ -53,7 +53,7 @@ public final class StatusPages {
     Figures figures() {
       return new Figures(
           broker.stats(),
-          broker.awakeTopics(),
+          broker.admin().list(),
           connections,
           new JournalFigures(
               broker.logStats(),

@@ -4,11 +4,11 @@ import static io.blipmq.gateway.http.Endpoint.managing;
 import static io.blipmq.gateway.http.Endpoint.watching;
 import static io.blipmq.gateway.http.Routes.Route.get;
 
+import io.blipmq.core.SegmentHolder;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.core.Broker;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.recovery.SegmentHolder;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.Listener;
 import io.blipmq.gateway.connection.Principal;

@@ -185,7 +185,9 @@ public final class Administration implements Admin {
   @Override
   public List<TopicStats> list() {
     caller.checkWatch();
-    return new TopicListing(registry).page("", "", Integer.MAX_VALUE);
+    TopicListing topics = new TopicListing(registry);
+    // The broker itself looks for subscriptions, which dormant topics do not have.
+    return caller == LocalCaller.BROKER ? topics.awake() : topics.page("", "", Integer.MAX_VALUE);
   }
 
   @Override

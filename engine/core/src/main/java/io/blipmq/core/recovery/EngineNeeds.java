@@ -10,12 +10,10 @@ import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.TopicEntry;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +49,8 @@ public record EngineNeeds(
         : Optional.empty();
   }
 
-  private Optional<BrokerTopic> awake(int id) {
+  /** Returns the topic of that number, unless it is dormant or gone. */
+  public Optional<BrokerTopic> awake(int id) {
     return topics.entry(id) instanceof BrokerTopic topic ? Optional.of(topic) : Optional.empty();
   }
 
@@ -78,31 +77,6 @@ public record EngineNeeds(
         .max(Comparator.comparingLong(Holder::bytes))
         .map(held -> "%s holds %d bytes of it".formatted(held.name(), held.bytes()))
         .orElse("");
-  }
-
-  /** Who holds back some segments, as the last round has found it; a part, if many do. */
-  public Set<SegmentHolder> holders(Set<Long> segments) {
-    Set<SegmentHolder> holders = new LinkedHashSet<>();
-    for (Pin pin : pins.get()) {
-      if (!segments.contains(pin.segment())) {
-        continue;
-      }
-      awake(pin.topic())
-          .ifPresent(topic -> {
-            List<SegmentHolder> groups =
-                subscriptions.reading(topic.name()).stream()
-                    .filter(one -> one.pins(pin))
-                    .limit(MOST_TOPICS)
-                    .map(one ->
-                        new SegmentHolder(pin.segment(), topic.name(), Optional.of(one.name())))
-                    .toList();
-            holders.addAll(
-                groups.isEmpty()
-                    ? List.of(new SegmentHolder(pin.segment(), topic.name(), Optional.empty()))
-                    : groups);
-          });
-    }
-    return holders;
   }
 
   private static Map<Integer, Long> bytesByTopic(List<Pin> pins) {

@@ -1,11 +1,9 @@
-package io.blipmq.core.embedded;
+package io.blipmq.core;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerSettings;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.spi.BrokerProvider;
-import io.blipmq.core.Broker;
-import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.MessageLogProvider;

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * shop/+/till} have the same one. Only one filter of a shape can match a given topic, so the owner
  * looks that one up in its own map. Thousands of filters usually have a handful of shapes.
  */
-public final class FilterShapes {
+public class FilterTable {
   /** How many filters have each shape; filters without wildcards are not counted. */
   private final Map<Shape, Integer> shapes = new ConcurrentHashMap<>(2);
 

@@ -1,4 +1,4 @@
-package io.blipmq.core.embedded;
+package io.blipmq.core;
 
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipMQ;
@@ -12,7 +12,6 @@ import io.blipmq.api.Topic;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Topics;
 import io.blipmq.api.internal.BrokerTables;
-import io.blipmq.core.Broker;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.subscription.Worker;
 import io.blipmq.core.table.Table;

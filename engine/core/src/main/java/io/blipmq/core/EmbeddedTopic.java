@@ -1,4 +1,4 @@
-package io.blipmq.core.embedded;
+package io.blipmq.core;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Confirmation;
@@ -11,7 +11,6 @@ import io.blipmq.api.PublishResult;
 import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
-import io.blipmq.core.Broker;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.subscription.Worker;
 import io.blipmq.core.topic.BrokerTopic;

@@ -1,4 +1,4 @@
-package io.blipmq.core.embedded;
+package io.blipmq.core;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Consumer;
@@ -10,7 +10,6 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.WorkTracker;
-import io.blipmq.core.Broker;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
