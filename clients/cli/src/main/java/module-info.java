@@ -7,6 +7,8 @@ module io.blipmq.cli {
   requires io.blipmq.server;
   requires io.blipmq.wire;
   requires static org.jspecify;
+  requires ch.qos.logback.classic;
+  requires ch.qos.logback.core;
   requires info.picocli;
   requires jdk.unsupported;
   requires org.slf4j;
@@ -14,4 +16,7 @@ module io.blipmq.cli {
 
   opens io.blipmq.cli to
       info.picocli;
+
+  provides ch.qos.logback.classic.spi.Configurator with
+      io.blipmq.cli.LogConfigurator;
 }

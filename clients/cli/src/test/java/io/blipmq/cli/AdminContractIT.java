@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
-import io.blipmq.core.EmbeddedBroker;
 import io.blipmq.api.Admin;
 import io.blipmq.api.Backup;
 import io.blipmq.api.BlipException;
@@ -30,6 +29,7 @@ import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.EmbeddedBroker;
 import io.blipmq.core.port.Environment;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;

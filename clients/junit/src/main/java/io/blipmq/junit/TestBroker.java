@@ -1,10 +1,10 @@
 package io.blipmq.junit;
 
-import io.blipmq.core.EmbeddedBroker;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.EmbeddedBroker;
 import io.blipmq.core.port.Environment;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;

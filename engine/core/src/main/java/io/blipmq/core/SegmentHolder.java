@@ -1,11 +1,11 @@
 package io.blipmq.core;
 
-import io.blipmq.core.recovery.EngineNeeds;
-import java.util.List;
 import io.blipmq.core.port.LogNeeds;
-import java.util.Set;
+import io.blipmq.core.recovery.EngineNeeds;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Who has still to settle something that a segment of the log has.
@@ -23,7 +23,8 @@ public record SegmentHolder(long segment, String topic, Optional<String> group) 
       if (!segments.contains(pin.segment())) {
         continue;
       }
-      needs.awake(pin.topic())
+      needs
+          .awake(pin.topic())
           .ifPresent(topic -> {
             List<SegmentHolder> groups =
                 needs.subscriptions().reading(topic.name()).stream()
@@ -40,5 +41,4 @@ public record SegmentHolder(long segment, String topic, Optional<String> group) 
     }
     return holders;
   }
-
 }

@@ -4,9 +4,9 @@ import static io.blipmq.gateway.http.Endpoint.managing;
 import static io.blipmq.gateway.http.Endpoint.watching;
 import static io.blipmq.gateway.http.Routes.Route.get;
 
-import io.blipmq.core.SegmentHolder;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.core.Broker;
+import io.blipmq.core.SegmentHolder;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.Gateway;
