@@ -29,6 +29,12 @@
       <groupId>io.blipmq</groupId>
       <artifactId>blipmq-journal</artifactId>
     </dependency>
+    <!-- BrokerSettings.withListen(…): a port for the broker inside the program. -->
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-server</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- BlipMQ.connect(…): the daemon. -->
     <dependency>
       <groupId>io.blipmq</groupId>

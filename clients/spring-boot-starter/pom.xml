@@ -70,7 +70,7 @@
     </dependency>
     <dependency>
       <groupId>io.blipmq</groupId>
-      <artifactId>blipmq-gateway</artifactId>
+      <artifactId>blipmq-server</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

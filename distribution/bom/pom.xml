@@ -82,6 +82,21 @@
         <artifactId>blipmq-gateway</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <dependency>
+        <groupId>io.blipmq</groupId>
+        <artifactId>blipmq-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.blipmq</groupId>
+        <artifactId>blipmq-console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.blipmq</groupId>
+        <artifactId>blipmq-cluster</artifactId>
+        <version>${project.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 

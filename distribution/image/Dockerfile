@@ -9,6 +9,6 @@ USER 10001:10001
 WORKDIR /var/lib/blipmq
 VOLUME ["/var/lib/blipmq"]
 EXPOSE 7878 9090
-HEALTHCHECK CMD ["wget", "-q", "-O", "/dev/null", "http://127.0.0.1:9090/healthz"]
+HEALTHCHECK CMD ["/usr/lib/blipmq/bin/health"]
 ENTRYPOINT ["/usr/lib/blipmq/bin/container"]
 CMD ["start"]

@@ -46,7 +46,7 @@ files=$stage/image-blipmq
 rm -rf "$files"
 mkdir -p "$files"/{etc/blipmq,usr/bin,usr/lib}
 cp -r --link "$stage/blipmq-$version-$platform" "$files/usr/lib/blipmq"
-cp "$source/container" "$files/usr/lib/blipmq/bin"
+cp "$source/container" "$source/health" "$files/usr/lib/blipmq/bin"
 cp "$source/blipmq.toml" "$files/etc/blipmq"
 ln -s ../lib/blipmq/bin/blipmq "$files/usr/bin/blipmq"
 normalize "$files"

@@ -13,6 +13,11 @@
 
   <artifactId>blipmq-server</artifactId>
   <name>BlipMQ server</name>
+  <description>Lets an embedded broker listen on a port: all protocols, the console and metrics.</description>
+
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -43,9 +48,11 @@
       <groupId>io.blipmq</groupId>
       <artifactId>blipmq-wire</artifactId>
     </dependency>
+    <!-- SLF4J and Logback are for the daemon. A program keeps its own logging. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>tools.jackson.dataformat</groupId>
@@ -58,6 +65,7 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>com.networknt</groupId>

@@ -1,4 +1,7 @@
-/** The daemon: configuration, listeners, lifecycle, limits, health and metrics. */
+/**
+ * The server of the daemon and of embedded brokers: configuration, listeners, lifecycle, limits,
+ * health and metrics.
+ */
 @SuppressWarnings("module") // internal: exported only to modules that are compiled later
 module io.blipmq.server {
   requires transitive io.blipmq.api;
@@ -10,10 +13,10 @@ module io.blipmq.server {
   requires transitive io.blipmq.journal;
   requires io.blipmq.wire;
   requires static org.jspecify;
-  requires ch.qos.logback.classic;
-  requires ch.qos.logback.core;
+  requires static ch.qos.logback.classic;
+  requires static ch.qos.logback.core;
   requires java.management;
-  requires org.slf4j;
+  requires static org.slf4j;
   requires tools.jackson.core;
   requires tools.jackson.dataformat.toml;
   requires tools.jackson.dataformat.yaml;
@@ -25,6 +28,6 @@ module io.blipmq.server {
   exports io.blipmq.server.log to
       io.blipmq.cli;
 
-  provides ch.qos.logback.classic.spi.Configurator with
-      io.blipmq.server.log.LogSetup;
+  provides io.blipmq.api.spi.BrokerProvider with
+      io.blipmq.server.EmbeddedServerProvider;
 }

@@ -25,8 +25,8 @@ final class ExamplesTest {
   /** DocumentationSystemTest runs these. */
   private static final Set<String> NEED_A_DAEMON = Set.of("EdgeGateway", "EventIngestion");
 
-  /** LivePageSystemTest runs this one. */
-  private static final String NEEDS_A_BROWSER = "LivePage";
+  /** Each of these has a system test of its name. */
+  private static final Set<String> NEED_A_BROWSER = Set.of("EmbeddedWithPort", "LivePage");
 
   @TempDir private Path folder;
 
@@ -66,7 +66,7 @@ final class ExamplesTest {
               .sorted()
               .toList();
     }
-    assertThat(Stream.concat(examples(), Stream.of(NEEDS_A_BROWSER)))
+    assertThat(Stream.concat(examples(), NEED_A_BROWSER.stream()))
         .containsExactlyInAnyOrderElementsOf(sources);
     assertThat(Files.readString(Path.of("README.md"))).contains(sources);
   }

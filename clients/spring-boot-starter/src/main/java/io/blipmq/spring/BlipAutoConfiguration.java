@@ -1,7 +1,9 @@
 package io.blipmq.spring;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrokerSettings;
 import io.blipmq.micrometer.BlipMetrics;
+import java.util.Optional;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.LazyInitializationExcludeFilter;
@@ -19,6 +21,7 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration
 @EnableConfigurationProperties({
   BlipProperties.class,
+  ServerProperties.class,
   SslProperties.class,
   ListenerProperties.class
 })
@@ -41,8 +44,19 @@ public final class BlipAutoConfiguration {
   /** The broker of the connection details, unless the application has its own. */
   @Bean(destroyMethod = "close")
   @ConditionalOnMissingBean
-  BlipMQ blipmq(BrokerConnection connection, BlipConnectionDetails details) {
-    return connection.open(details);
+  BlipMQ blipmq(
+      BrokerConnection connection,
+      BlipConnectionDetails details,
+      ServerProperties server,
+      Environment environment) {
+    Optional<BrokerSettings> port = server.settings();
+    if (port.isEmpty()) {
+      return connection.open(details);
+    }
+    boolean hasUrl =
+        environment.containsProperty("blipmq.url")
+            || !(details instanceof PropertiesConnectionDetails);
+    return BrokerConnection.listen(hasUrl ? details.url() : "mem:", port.get());
   }
 
   /** Static, so that it is there before the beans that it looks at. */

@@ -1,9 +1,12 @@
 package io.blipmq.spring;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrokerSettings;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.ConnectionEvent;
+import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.client.BackgroundClient;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -33,6 +36,19 @@ final class BrokerConnection {
     return BackgroundClient.open(
         key == null ? options : options.withApiKey(key),
         details.sslBundle() == null ? Optional.empty() : Optional.of(tls));
+  }
+
+  /** Returns an embedded broker that listens on a port. */
+  static BlipMQ listen(String url, BrokerSettings settings) {
+    if (url.equals("mem:")) {
+      return BlipMQ.open(EmbeddedOptions.inMemory(), settings);
+    }
+    String folder = url.startsWith("journal:") ? url.substring("journal:".length()) : "";
+    if (folder.isEmpty()) {
+      throw new IllegalStateException(
+          "blipmq.listen needs an embedded broker; set blipmq.url to mem: or journal:/folder");
+    }
+    return BlipMQ.open(EmbeddedOptions.journaled(Path.of(folder)), settings);
   }
 
   /** Returns why there is no connection; empty too if the application opened the broker itself. */

@@ -1,10 +1,14 @@
 package io.blipmq.server;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.spi.Logger;
+import io.blipmq.core.Broker;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.connection.Authenticator;
 import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.http.Endpoint;
+import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.server.config.ConfigException;
@@ -12,15 +16,15 @@ import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.metrics.StatusPages;
 import io.blipmq.server.operations.PasswordUsers;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The daemon: its status pages, which are there as long as it is, and a broker with its listeners.
- * Started and closed by any thread.
+ * A server, in the daemon or in a program: its status pages, which are there as long as it is, and
+ * a broker with its listeners. Started and closed by any thread.
  */
 public final class BlipServer implements AutoCloseable {
   private final StatusPages pages;
@@ -54,6 +58,16 @@ public final class BlipServer implements AutoCloseable {
    * @param recovered is run when the journal has been read, before there is anything to lose
    */
   static BlipServer start(ServerConfig config, Runnable recovered) throws StartFailedException {
+    return start(config, recovered, false);
+  }
+
+  /** Starts inside a program: the port for clients has the status pages too. */
+  static BlipServer embed(ServerConfig config) throws StartFailedException {
+    return start(config, () -> {}, true);
+  }
+
+  private static BlipServer start(ServerConfig config, Runnable recovered, boolean embedded)
+      throws StartFailedException {
     long before = System.nanoTime();
     StatusPages pages =
         new StatusPages(config.metrics().maxSubscriptions(), config.metrics().maxTopics());
@@ -62,36 +76,52 @@ public final class BlipServer implements AutoCloseable {
       status.ifPresent(opened::add);
       check(config.gateway());
       PasswordUsers users = new PasswordUsers(config.users());
-      Serving serving =
-          config.cluster().isPresent()
-              ? ClusterMember.start(config, pages, port(status), users, recovered, before)
-              : single(config, pages, port(status), users, recovered, before);
+      Serving serving;
+      if (config.cluster().isPresent()) {
+        serving = ClusterMember.start(config, pages, port(status), users, recovered, before);
+      } else {
+        Life.Entrance entrance = embedded ? withPages(pages) : Gateway::start;
+        var process =
+            new Life.Surroundings(config, pages, port(status), entrance, users, Optional.empty());
+        Life life = single(process, recovered);
+        life.report(port(status), before, !embedded);
+        serving = life;
+      }
       opened.keep();
       return new BlipServer(pages, status, users, serving);
     }
   }
 
-  private static Serving single(
-      ServerConfig config,
-      StatusPages pages,
-      OptionalInt statusPort,
-      PasswordUsers users,
-      Runnable recovered,
-      long before)
+  private static Life single(Life.Surroundings process, Runnable recovered)
       throws StartFailedException {
     try (Opened opened = new Opened()) {
-      Optional<Journal> journal = openJournal(config.journal());
+      Optional<Journal> journal = openJournal(process.config().journal());
       journal.ifPresent(opened::add);
-      Life life =
-          Life.begin(
-              new Life.Surroundings(
-                  config, pages, statusPort, Gateway::start, users, Optional.empty()),
-              Life.Storage.of(journal),
-              recovered);
+      Life life = Life.begin(process, Life.Storage.of(journal), recovered);
       opened.keep();
-      life.report(statusPort, before);
       return life;
     }
+  }
+
+  /** Others may reach the port for clients, so pages with names and figures need a key there. */
+  private static Life.Entrance withPages(StatusPages pages) {
+    return (config, broker, authenticator, more) -> {
+      List<Route> routes = new ArrayList<>(more);
+      routes.add(Route.get("/metrics", Endpoint.watching(e -> e.answerSlowly(pages::metrics))));
+      for (Route page : pages.routes().all()) {
+        if (page.template().equals("/healthz")) {
+          routes.add(Route.get(page.template(), Endpoint.watching(page.endpoint())));
+        } else if (page.template().equals("/readyz")) {
+          routes.add(page);
+        }
+      }
+      return Gateway.start(config, broker, authenticator, routes);
+    };
+  }
+
+  /** The broker, while this server has one. */
+  Broker broker() {
+    return pages.broker();
   }
 
   /** What clients come to. */
@@ -114,7 +144,7 @@ public final class BlipServer implements AutoCloseable {
 
   /** Reads certificates, the password file and the ACL file again. Wrong files change nothing. */
   public void reload() {
-    Logger log = LoggerFactory.getLogger(BlipServer.class);
+    Logger log = Logger.of(BlipServer.class);
     serving.reloadCertificates();
     try {
       users.reload();

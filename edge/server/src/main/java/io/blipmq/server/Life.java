@@ -1,6 +1,7 @@
 package io.blipmq.server;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.console.Console;
 import io.blipmq.core.Broker;
 import io.blipmq.core.explain.Check;
@@ -20,20 +21,19 @@ import io.blipmq.server.operations.Keys;
 import io.blipmq.server.operations.PasswordUsers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A broker with the listeners of its clients, from the reading of its journal to its end. Begun and
  * ended by any thread, but by one at a time.
  */
 final class Life implements BlipServer.Serving {
-  private static final Logger LOG = LoggerFactory.getLogger(Life.class);
+  private static final Logger LOG = Logger.of(Life.class);
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   private final ServerConfig config;
@@ -183,10 +183,16 @@ final class Life implements BlipServer.Serving {
    * Says in the log what has begun.
    *
    * @param sinceNanos when that was
+   * @param advice whether to add the first steps with the command line
    */
-  void report(OptionalInt statusPort, long sinceNanos) {
-    new StartReport(config, keys, broker, gateway, statusPort)
-        .write((System.nanoTime() - sinceNanos) / NANOS_PER_MILLI);
+  void report(OptionalInt statusPort, long sinceNanos, boolean advice) {
+    StartReport report = new StartReport(config, keys, broker, gateway, statusPort);
+    long tookMillis = (System.nanoTime() - sinceNanos) / NANOS_PER_MILLI;
+    if (advice) {
+      report.write(tookMillis);
+    } else {
+      report.writeEvent(tookMillis);
+    }
   }
 
   /** What the broker has read at its start. */
@@ -219,10 +225,12 @@ final class Life implements BlipServer.Serving {
         gateway.stats().connections(),
         inFlight,
         config.shutdownTimeout().toMillis());
+    // A program that closes its embedded broker does not wait for its own consumers.
+    boolean others = gateway.stats().connections() > 0 || !connectors.stats().isEmpty();
     gateway.beginShutdown();
     endConnectors();
     broker.beginShutdown();
-    boolean settled = gateway.awaitSettled(config.shutdownTimeout());
+    boolean settled = gateway.awaitSettled(others ? config.shutdownTimeout() : Duration.ZERO);
     gateway.close();
     broker.close();
     LOG.info(

@@ -1,13 +1,12 @@
 package io.blipmq.server;
 
+import io.blipmq.api.spi.Logger;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** What a start has opened so far: closed in reverse, unless the start succeeds. One thread. */
 final class Opened implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Opened.class);
+  private static final Logger LOG = Logger.of(Opened.class);
 
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 

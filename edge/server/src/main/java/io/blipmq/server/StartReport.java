@@ -1,6 +1,7 @@
 package io.blipmq.server;
 
 import io.blipmq.api.internal.ShellCommand;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.core.Broker;
 import io.blipmq.gateway.Gateway;
@@ -15,8 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * What the log says about a start: one event for programs, and in sentences what a person wants to
@@ -24,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 record StartReport(
     ServerConfig config, Keys keys, Broker broker, Gateway gateway, OptionalInt httpPort) {
-  private static final Logger LOG = LoggerFactory.getLogger(StartReport.class);
+  private static final Logger LOG = Logger.of(StartReport.class);
 
   /** How the launcher was called. */
   private static final String COMMAND =
@@ -32,11 +31,27 @@ record StartReport(
 
   private static final int DEFAULT_PORT = 7_878;
 
+  /** Writes the event, and the advice for someone who has started the daemon. */
   void write(long tookMillis) {
-    Optional<Path> journal =
-        config.journal().map(each -> each.folder().toAbsolutePath()).map(Path::normalize);
     long topics = broker.stats().topics();
-    journal.ifPresentOrElse(folder -> writeJournal(folder, topics), StartReport::writeNoJournal);
+    journal().ifPresentOrElse(folder -> writeJournal(folder, topics), StartReport::writeNoJournal);
+    writeEvent(tookMillis);
+    if (topics == 0 && !hasOnlyUsers()) {
+      writeFirstSteps();
+    }
+  }
+
+  private Optional<Path> journal() {
+    return config.journal().map(each -> each.folder().toAbsolutePath()).map(Path::normalize);
+  }
+
+  private boolean hasOnlyUsers() {
+    return keys.required() && keys.count() == 0;
+  }
+
+  /** Writes the event and who may connect. */
+  void writeEvent(long tookMillis) {
+    Optional<Path> journal = journal();
     Broker.Recovered recovered = broker.recovered();
     LOG.info(
         "event=started version={} listen={} http={} journal={} fsync={} recovered_records={}"
@@ -57,12 +72,10 @@ record StartReport(
       LOG.info(
           "No API keys are set: everyone {} can publish and read.", audience(gateway.addresses()));
     }
-    if (keys.required() && keys.count() == 0) {
+    if (hasOnlyUsers()) {
       LOG.info(
           "There are users but no API keys: only MQTT clients can log in. For the command line and"
               + " the console, set auth.allowed_api_keys.");
-    } else if (topics == 0) {
-      writeFirstSteps();
     }
   }
 

@@ -11,6 +11,9 @@
  *                                                                └─ gateway.Gateway ◀─ operations.Keys, DaemonRequests
  * </pre>
  *
+ * <p>EmbeddedServerProvider starts the same BlipServer inside a program. Only ServerMain and what
+ * it calls may touch Logback, SLF4J, signals or the exit code.
+ *
  * <p>A single broker has one Life. A node of a cluster has a ClusterMember instead, which begins
  * one each time that the node leads.
  *

@@ -64,9 +64,13 @@ final class ConfigLayer {
 
   /** What the command line sets, by the paths of the keys. */
   static ConfigLayer ofOptions(Map<String, String> options, List<String> problems) {
+    return ofOptions(options, "command line", problems);
+  }
+
+  /** What that origin sets, by the paths of the keys. */
+  static ConfigLayer ofOptions(Map<String, String> options, String origin, List<String> problems) {
     ConfigLayer layer = new ConfigLayer(problems);
     options.forEach((path, text) -> {
-      String origin = "command line";
       ConfigKeys.find(path)
           .ifPresentOrElse(
               key -> layer.takeText(key, origin, text),

@@ -21,6 +21,7 @@ final class OwnVariables {
           "BLIPMQ_CONFIG",
           "BLIPMQ_HEAP",
           "BLIPMQ_JAVA_OPTS",
+          "BLIPMQ_LISTEN",
           "BLIPMQ_URL",
           "BLIPMQ_VERSION");
 

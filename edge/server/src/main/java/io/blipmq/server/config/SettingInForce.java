@@ -42,7 +42,9 @@ public record SettingInForce(
       if (origin.startsWith(ENVIRONMENT.text + " ")) {
         return ENVIRONMENT;
       }
-      return origin.equals(COMMAND_LINE.text) ? COMMAND_LINE : FILE;
+      return origin.equals(COMMAND_LINE.text) || origin.equals(EmbeddedConfig.PROGRAM)
+          ? COMMAND_LINE
+          : FILE;
     }
   }
 

@@ -3,6 +3,7 @@ package io.blipmq.server.operations;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.table.Table;
@@ -23,8 +24,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Who may come in: the API keys of the configuration, and those that were added since, which are in
@@ -38,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * guess.
  */
 public final class Keys implements Authenticator {
-  private static final Logger LOG = LoggerFactory.getLogger(Keys.class);
+  private static final Logger LOG = Logger.of(Keys.class);
   private static final String TABLE = "api-keys";
   private static final String PREFIX = "blipmq_";
   private static final int RANDOM_BYTES = 32;

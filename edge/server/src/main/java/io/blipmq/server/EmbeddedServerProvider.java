@@ -1,0 +1,56 @@
+package io.blipmq.server;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrokerSettings;
+import io.blipmq.api.EmbeddedOptions;
+import io.blipmq.api.spi.BrokerProvider;
+import io.blipmq.api.spi.Logger;
+import io.blipmq.core.EmbeddedBroker;
+import io.blipmq.gateway.CannotListenException;
+import io.blipmq.server.config.ConfigException;
+import io.blipmq.server.config.EmbeddedConfig;
+import io.blipmq.server.config.ServerConfig;
+import java.util.Optional;
+
+/**
+ * Opens embedded brokers that {@linkplain BrokerSettings#withListen listen on a port}. Each is a
+ * {@link BlipServer}, as the daemon is, but leaves logging, signals and the exit to the program.
+ */
+public final class EmbeddedServerProvider implements BrokerProvider {
+  /** For ServiceLoader. */
+  public EmbeddedServerProvider() {}
+
+  @Override
+  public Optional<BlipMQ> open(EmbeddedOptions options, BrokerSettings settings) {
+    return settings.listen().map(listen -> start(listen, options, settings));
+  }
+
+  private static BlipMQ start(String listen, EmbeddedOptions options, BrokerSettings settings) {
+    try {
+      ServerConfig config = EmbeddedConfig.load(listen, options, settings);
+      Logger log = Logger.of(EmbeddedServerProvider.class);
+      config.warnings().forEach(each -> log.warn("event=config_warning reason=\"{}\"", each));
+      BlipServer server = BlipServer.embed(config);
+      return EmbeddedBroker.listening(server.broker(), server.port(), server::close);
+    } catch (ConfigException e) {
+      throw new BlipException.InvalidRequest(String.join("\n", e.problems()));
+    } catch (StartFailedException e) {
+      throw translate(e);
+    }
+  }
+
+  /** The daemon's advice for a taken port names its command line, which a program does not have. */
+  private static BlipException translate(StartFailedException e) {
+    String text = String.valueOf(e.getMessage());
+    if (e.getCause() instanceof BlipException cause) {
+      return text.equals(cause.getMessage()) ? cause : BlipException.of(cause.code(), text);
+    }
+    if (e.getCause() instanceof CannotListenException listen) {
+      return new BlipException.Conflict(
+          "cannot listen on %s: %s; choose another address or port"
+              .formatted(StartReport.text(listen.address()), listen.getMessage()));
+    }
+    return new BlipException.InvalidRequest(text);
+  }
+}

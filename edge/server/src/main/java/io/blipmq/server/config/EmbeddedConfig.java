@@ -1,0 +1,105 @@
+package io.blipmq.server.config;
+
+import static io.blipmq.server.config.ConfigKeys.*;
+
+import io.blipmq.api.BrokerSettings;
+import io.blipmq.api.EmbeddedOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The configuration of a broker inside a program. From the lowest layer up: the daemon's defaults,
+ * the few that differ for a program, the file, and what the program sets. The environment belongs
+ * to the program and is not read. Stateless.
+ */
+public final class EmbeddedConfig {
+  /** The origin of what the program sets. */
+  static final String PROGRAM = "program";
+
+  /** Opening a port takes no second one, and does not limit the program's messages to 1 MiB. */
+  private static final Map<String, String> DEFAULTS =
+      Map.of(
+          METRICS_ENABLED.path(),
+          "false",
+          MAX_MESSAGE_SIZE_BYTES.path(),
+          String.valueOf((16 << 20) - 65_536));
+
+  private EmbeddedConfig() {}
+
+  /**
+   * Reads the configuration.
+   *
+   * @param listen a port on loopback, or an address
+   * @throws ConfigException with all that is wrong
+   */
+  public static ServerConfig load(String listen, EmbeddedOptions options, BrokerSettings settings)
+      throws ConfigException {
+    List<String> problems = new ArrayList<>();
+    List<ConfigLayer> layers = new ArrayList<>();
+    layers.add(ConfigLayer.ofOptions(DEFAULTS, PROGRAM, problems));
+    settings.serverConfig().ifPresent(file -> layers.add(ConfigLayer.ofFile(file, problems)));
+    layers.add(ConfigLayer.ofOptions(settings.serverSettings(), PROGRAM, problems));
+    String journal = "EmbeddedOptions chooses the journal of an embedded broker";
+    refuse(layers, WAL_ENABLED, journal, problems);
+    refuse(layers, WAL_DIRECTORY, journal, problems);
+    refuse(layers, CLUSTER_NODE, "an embedded broker cannot join a cluster", problems);
+    layers.add(ConfigLayer.ofOptions(keys(listen, options, settings), PROGRAM, problems));
+    return new ConfigLoader(layers, problems, new ArrayList<>()).config();
+  }
+
+  private static void refuse(
+      List<ConfigLayer> layers, ConfigKey<?> key, String reason, List<String> problems) {
+    for (ConfigLayer layer : layers) {
+      layer
+          .get(key)
+          .ifPresent(set ->
+              problems.add(
+                  "%s: %s: %s; remove this key".formatted(set.origin(), key.path(), reason)));
+    }
+  }
+
+  /**
+   * Returns the program's options as keys. Options left at their default leave the file's value.
+   */
+  private static Map<String, String> keys(
+      String listen, EmbeddedOptions options, BrokerSettings settings) {
+    Map<String, String> keys = new LinkedHashMap<>();
+    boolean port = !listen.isEmpty() && listen.chars().allMatch(Character::isDigit);
+    keys.put(SERVER_BIND_ADDR.path(), port ? "127.0.0.1:" + listen : listen);
+    keys.put(WAL_ENABLED.path(), String.valueOf(options.journal().isPresent()));
+    options.journal().ifPresent(folder -> keys.put(WAL_DIRECTORY.path(), folder.toString()));
+    options.maxJournalBytes().ifPresent(max -> keys.put(WAL_MAX_BYTES.path(), Long.toString(max)));
+    EmbeddedOptions usual = EmbeddedOptions.inMemory();
+    if (!options.fsyncPolicy().equals(usual.fsyncPolicy())) {
+      keys.put(FSYNC_POLICY.path(), options.fsyncPolicy().toString());
+    }
+    if (options.memoryLimitBytes() != usual.memoryLimitBytes()) {
+      keys.put(MEMORY_LIMIT_BYTES.path(), Long.toString(options.memoryLimitBytes()));
+    }
+    if (!options.dedupWindow().equals(usual.dedupWindow())) {
+      keys.put(DEDUP_WINDOW_MS.path(), Long.toString(options.dedupWindow().toMillis()));
+    }
+    if (settings.newGroupsAtLatest()) {
+      keys.put(NEW_GROUPS_START.path(), "latest");
+    }
+    settings
+        .groups()
+        .toMap()
+        .forEach((name, value) -> {
+          if (!value.isEmpty()) {
+            keys.put("delivery." + name, value);
+          }
+        });
+    // The engine takes a first backoff above the longest one as the longest; the keys do not.
+    settings
+        .groups()
+        .retryBackoff()
+        .map(Duration::toMillis)
+        .filter(first -> first > RETRY_BACKOFF_MAX_MS.defaultValue())
+        .ifPresent(first -> keys.putIfAbsent(RETRY_BACKOFF_MAX_MS.path(), first.toString()));
+    return keys;
+  }
+}
