@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Login(@Nullable String userName, @Nullable String password, String clientId) {
   /** What may be an API key: the password or, without one, the user name. */
-  @Nullable String key() {
+  public @Nullable String key() {
     return password == null ? userName : password;
   }
 

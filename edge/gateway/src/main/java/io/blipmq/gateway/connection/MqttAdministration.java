@@ -1,6 +1,5 @@
 package io.blipmq.gateway.connection;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
@@ -40,23 +39,6 @@ public interface MqttAdministration {
    * @return false if there is none
    */
   boolean endSession(String client, RecordedListener ended);
-
-  /** Like the other {@code endSession}, but takes a refusal of the journal for success. */
-  default boolean endSession(String client, Runnable ended) {
-    return endSession(
-        client,
-        new RecordedListener() {
-          @Override
-          public void recorded() {
-            ended.run();
-          }
-
-          @Override
-          public void failed(BlipException reason) {
-            ended.run();
-          }
-        });
-  }
 
   /** Retained messages that a filter matches, by topic, from behind one on. */
   Iterable<Map.Entry<String, Message>> retained(String filter, String after);

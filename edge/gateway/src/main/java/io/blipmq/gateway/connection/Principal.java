@@ -23,7 +23,7 @@ public record Principal(String name, Permissions permissions, boolean changes, b
   public static final String USER_PREFIX = "user:";
 
   /** Whether it has logged in with a password. */
-  boolean isUser() {
+  public boolean isUser() {
     return name.startsWith(USER_PREFIX);
   }
 
