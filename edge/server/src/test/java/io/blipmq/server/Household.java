@@ -53,6 +53,7 @@ final class Household {
   private static final int MONTHS = 12;
   private static final int DAYS_A_MONTH = 30;
   private static final long SMALL_JOURNAL_BYTES = 4 << 20;
+  private static final Duration TICK = Duration.ofMillis(2);
 
   /** The size of a run. */
   enum Scale {
@@ -152,7 +153,7 @@ final class Household {
 
   /**
    * Checkpoints and deleting segments take real time on a real disk, while a step of this clock is
-   * many hours. Without this wait, a slow disk would let the journal fill.
+   * many hours. So the clock runs at its real speed until the journal has caught up.
    */
   private void letTheJournalCatchUp(Broker broker) {
     BooleanSupplier behind =
@@ -163,9 +164,9 @@ final class Household {
     if (behind.getAsBoolean()) {
       await()
           .atMost(Duration.ofSeconds(60))
-          .pollInterval(Duration.ofMillis(2))
+          .pollInterval(TICK)
           .until(() -> {
-            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            nanos.addAndGet(TICK.toNanos());
             broker.runTimers();
             return !behind.getAsBoolean();
           });

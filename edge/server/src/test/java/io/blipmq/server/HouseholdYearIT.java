@@ -19,7 +19,7 @@ class HouseholdYearIT {
   @TempDir private Path temp;
 
   @Test
-  @Timeout(120)
+  @Timeout(300)
   void memoryDiskAndStartLevelOff() throws Exception {
     List<String> months = run(Boolean.getBoolean("blipmq.campaign") ? "FULL" : "SMALL");
     System.out.println(COLUMNS + "\n" + String.join("\n", months));
