@@ -2,6 +2,7 @@ package io.blipmq.cli;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -49,11 +50,13 @@ final class TopicAlterCommand implements Callable<Integer> {
           spec.commandLine(), "nothing to change; name at least one option, as --retain-age");
     }
     TopicOptions options;
+    TopicSettings changes = settings.settings();
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
       options = settings.over(broker.topics().describe(topic).options());
+      TopicFlags.change(broker, topic, changes);
       broker.topics().alter(topic, options);
     }
-    TopicOptionsReport.done(blipmq, topic, "altered", options);
+    TopicOptionsReport.done(blipmq, topic, "altered", options, changes);
     return ExitCode.OK;
   }
 }

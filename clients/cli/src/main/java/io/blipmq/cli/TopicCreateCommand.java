@@ -2,6 +2,7 @@ package io.blipmq.cli;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -46,10 +47,12 @@ final class TopicCreateCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     TopicOptions options = settings.over(TopicOptions.defaults().withPartitions(partitions));
+    TopicSettings changes = settings.settings();
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
       broker.topics().create(topic, options);
+      TopicFlags.change(broker, topic, changes);
     }
-    TopicOptionsReport.done(blipmq, topic, "created", options);
+    TopicOptionsReport.done(blipmq, topic, "created", options, changes);
     return ExitCode.OK;
   }
 }

@@ -1,15 +1,23 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.BlipMQ;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.api.WhenFull;
+import io.blipmq.api.internal.TopicSetting;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** What of a topic can be chosen when it is made, and changed later. */
 final class TopicFlags {
@@ -61,6 +69,47 @@ final class TopicFlags {
       description = "When it does: drop_oldest, drop_new, block, fail, or default (the broker's).")
   private @Nullable Overflow overflow;
 
+  private final Map<String, OptionSpec> settingFlags = new HashMap<>();
+
+  /** Gives the command a flag for each topic setting; picocli calls it. */
+  @Spec(Spec.Target.MIXEE)
+  void addSettingFlags(CommandSpec command) {
+    for (TopicSetting setting : TopicSetting.ALL) {
+      String name = setting.name();
+      var flag = OptionSpec.builder("--" + name.replaceFirst("_ms$", "").replace('_', '-'));
+      flag.description(setting.help()).arity("1");
+      if (name.endsWith("_ms")) {
+        flag.type(Duration.class).paramLabel("DURATION").converters(new Converters.Millis());
+      } else if (name.endsWith("_bytes")) {
+        flag.type(Long.class).paramLabel("SIZE").converters(new Converters.Bytes());
+      } else {
+        flag.type(String.class).paramLabel(setting.isNumber() ? "N" : "WHICH");
+      }
+      OptionSpec option = flag.build();
+      settingFlags.put(name, option);
+      command.addOption(option);
+    }
+  }
+
+  /** The settings that were chosen. */
+  TopicSettings settings() {
+    Map<String, String> chosen = new HashMap<>();
+    settingFlags.forEach((name, flag) -> {
+      Object value = flag.getValue();
+      if (value != null) {
+        chosen.put(name, String.valueOf(value instanceof Duration time ? time.toMillis() : value));
+      }
+    });
+    return TopicSettings.of(chosen);
+  }
+
+  /** Changes the settings that were chosen; without any, it works with older brokers too. */
+  static void change(BlipMQ broker, String topic, TopicSettings changes) {
+    if (!changes.isEmpty()) {
+      broker.admin().alterTopic(topic, changes);
+    }
+  }
+
   /** A policy, or none of the topic's own. */
   enum Overflow {
     DROP_OLDEST(OverflowPolicy.DROP_OLDEST),
@@ -84,7 +133,8 @@ final class TopicFlags {
   /** Whether nothing was chosen. */
   boolean isEmpty() {
     return Stream.of(messages, bytes, age, whenFull, ttl, capacity, overflow)
-        .allMatch(Objects::isNull);
+            .allMatch(Objects::isNull)
+        && settings().isEmpty();
   }
 
   /**

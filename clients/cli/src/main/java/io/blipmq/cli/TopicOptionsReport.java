@@ -3,7 +3,9 @@ package io.blipmq.cli;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.api.Units;
+import io.blipmq.api.internal.TopicSetting;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -22,7 +24,8 @@ final class TopicOptionsReport {
   private TopicOptionsReport() {}
 
   /** Says that a topic has these options now. */
-  static void done(Blipmq blipmq, String topic, String what, TopicOptions options)
+  static void done(
+      Blipmq blipmq, String topic, String what, TopicOptions options, TopicSettings changes)
       throws IOException {
     var line = new JsonWriter();
     line.beginObject().name("topic").value(topic).name(what).value(true);
@@ -32,6 +35,16 @@ final class TopicOptionsReport {
     text.append(options.partitions() == 1 ? " partition" : " partitions");
     words(options)
         .forEach((name, value) -> text.append(", ").append(name).append(' ').append(value));
+    changes
+        .toMap()
+        .forEach((name, value) -> {
+          text.append(", ").append(name.replace('_', ' ')).append(' ').append(value);
+          if (TopicSetting.named(name).orElseThrow().isNumber()) {
+            line.name(name).value(Long.parseLong(value));
+          } else {
+            line.name(name).value(value);
+          }
+        });
     blipmq.done(line, text.toString());
   }
 

@@ -8,6 +8,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Rates;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.WhenFull;
 import java.time.Duration;
@@ -42,6 +43,25 @@ final class TopicCommandsTest {
     assertThat(broker.topicOptions).containsExactly(BOUNDED);
     assertThat(run.outText() + run.errText()).isEmpty();
     assertThat(broker.closed).isTrue();
+  }
+
+  @Test
+  void aSettingIsAFlagOfCreateAndAlter() {
+    Run created = Run.with(BlipMQ.open());
+    assertThat(created.exit("topics", "create", "t", "--timestamps", "broker", "--json")).isZero();
+    assertThat(created.outText()).contains("\"timestamps\":\"broker\"");
+
+    BlipMQ stamping = BlipMQ.open();
+    stamping.admin().create("t", TopicOptions.defaults());
+    stamping.admin().alterTopic("t", TopicSettings.unchanged().withBrokerTimestamps());
+    Run undone = Run.with(stamping);
+    assertThat(undone.exit("topics", "alter", "t", "--timestamps", "publisher")).isNotZero();
+    assertThat(undone.errText()).contains("cannot be undone");
+
+    Run wrong = Run.with(broker);
+    assertThat(wrong.exit("topics", "create", "t", "--timestamps", "now")).isNotZero();
+    assertThat(wrong.errText()).contains("use publisher or broker");
+    assertThat(broker.calls).isEmpty();
   }
 
   @Test

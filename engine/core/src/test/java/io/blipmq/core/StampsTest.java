@@ -8,6 +8,8 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.AppendWatch;
 import io.blipmq.core.topic.BrokerTopic;
@@ -211,6 +213,19 @@ class StampsTest {
     partition.dropUnread(8);
 
     assertThat(partition.topic().tally().drops().unread()).isEqualTo(5);
+  }
+
+  @Test
+  void theSettingSurvivesOtherChangesAndARestartBeforeTheFirstMessage() {
+    engine.broker.admin().create("t", TopicOptions.defaults());
+    engine.broker.admin().alterTopic("t", TopicSettings.unchanged().withBrokerTimestamps());
+    engine.broker.admin().alter("t", TopicOptions.defaults().withCapacity(5));
+    engine.settle();
+    reopen(log.crash(0));
+    engine.publish("t", createdAt(5));
+
+    assertThat(engine.broker.admin().topicSettings("t").brokerTimestamps()).isTrue();
+    assertThat(times()).containsExactly(start);
   }
 
   @Test

@@ -6,14 +6,18 @@ import io.blipmq.api.Rates;
 import io.blipmq.api.Retention;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.WhenFull;
+import io.blipmq.api.internal.TopicSetting;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.wire.JsonWriter;
 import io.blipmq.wire.StatsFields;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -30,6 +34,12 @@ final class TopicJson {
 
   /** Writes a topic, with its options where they are known. */
   static void write(JsonWriter json, TopicStats topic, @Nullable TopicOptions options) {
+    write(json, topic, options, TopicSettings.unchanged());
+  }
+
+  /** Writes a topic, with its options and the settings that it has. */
+  static void write(
+      JsonWriter json, TopicStats topic, @Nullable TopicOptions options, TopicSettings settings) {
     json.beginObject();
     json.name("topic").value(topic.name());
     json.fields(StatsFields.of(topic));
@@ -45,6 +55,15 @@ final class TopicJson {
           .forEach(each -> json.beginObject().fields(StatsFields.of(each)).endObject());
       json.endArray().options(options);
     }
+    settings
+        .toMap()
+        .forEach((name, value) -> {
+          if (TopicSetting.named(name).orElseThrow().isNumber()) {
+            json.name(name).value(Long.parseLong(value));
+          } else {
+            json.name(name).value(value);
+          }
+        });
     json.endObject();
   }
 
@@ -73,6 +92,15 @@ final class TopicJson {
     return draft.finish();
   }
 
+  /** The settings that a body changes. */
+  static TopicSettings settings(byte[] body) {
+    Draft draft = new Draft(TopicOptions.defaults());
+    if (body.length > 0) {
+      Json.object("the body", body, 0, body.length, draft::member);
+    }
+    return TopicSettings.of(draft.settings);
+  }
+
   private static <T extends Enum<T>> T choice(
       String name, JsonParser json, T[] all, Function<T, String> text) {
     String wanted = json.currentToken() == JsonToken.VALUE_STRING ? json.getString() : "";
@@ -86,6 +114,7 @@ final class TopicJson {
   }
 
   private static final class Draft {
+    private final Map<String, String> settings = new HashMap<>();
     private TopicOptions options;
     private Optional<Retention> retention;
     private WhenFull whenFull;
@@ -131,10 +160,21 @@ final class TopicJson {
         case "default_ttl_ms" ->
             options = options.withDefaultTtl(Duration.ofMillis(Json.number(name, json, 0, MOST)));
         default -> {
-          return false;
+          TopicSetting.named(name).ifPresent(setting -> settings.put(name, value(setting, json)));
+          return settings.containsKey(name);
         }
       }
       return true;
+    }
+
+    private static String value(TopicSetting setting, JsonParser json) {
+      if (setting.isNumber()) {
+        return Long.toString(Json.number(setting.name(), json, 0, setting.max()));
+      }
+      if (json.currentToken() != JsonToken.VALUE_STRING) {
+        throw new BlipException.InvalidRequest(setting.name() + " is not " + setting.range());
+      }
+      return json.getString();
     }
 
     private static Optional<Retention> retention(JsonParser json) {

@@ -10,6 +10,7 @@ import io.blipmq.api.Admin;
 import io.blipmq.api.Purge;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.Broker;
 import io.blipmq.gateway.http.Exchange;
@@ -78,17 +79,27 @@ final class TopicRequests {
     TopicStats topic = admin.describe(name);
     // The broker's own have none to show.
     TopicOptions options = name.startsWith("$") ? null : topic.options();
-    return Response.json(json -> TopicJson.write(json, topic, options));
+    TopicSettings settings =
+        options == null ? TopicSettings.unchanged() : admin.topicSettings(name);
+    return Response.json(json -> TopicJson.write(json, topic, options, settings));
+  }
+
+  private static void change(Admin admin, String name, TopicSettings changes) {
+    if (!changes.isEmpty()) {
+      admin.alterTopic(name, changes);
+    }
   }
 
   static void create(Exchange exchange) {
     String name = name(exchange);
     exchange.services().refuseIfGoingDown();
     TopicOptions options = TopicJson.options(exchange.request().body(), TopicOptions.defaults());
+    TopicSettings changes = TopicJson.settings(exchange.request().body());
     Api.answer(
         exchange,
         admin -> {
           admin.create(name, options);
+          change(admin, name, changes);
           return shown(admin, name);
         });
   }
@@ -98,10 +109,12 @@ final class TopicRequests {
     exchange.services().refuseIfGoingDown();
     TopicOptions options =
         TopicJson.options(exchange.request().body(), exchange.services().broker().options(name));
+    TopicSettings changes = TopicJson.settings(exchange.request().body());
     Api.answer(
         exchange,
         admin -> {
           admin.alter(name, options);
+          change(admin, name, changes);
           return shown(admin, name);
         });
   }
