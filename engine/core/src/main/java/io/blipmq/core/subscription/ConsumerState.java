@@ -309,6 +309,11 @@ public final class ConsumerState implements AutoCloseable {
     return subscription.settle(this, cursor, from, to, new Disposition.Retry(delayMillis, reason));
   }
 
+  /** Gives back a message that never reached a worker; that is no failed attempt. */
+  public void giveBack(int cursor, long offset) {
+    subscription.settle(this, cursor, offset, offset, new Disposition.GiveBack());
+  }
+
   /** Gives up on offsets. */
   public int reject(int cursor, long from, long to) {
     return reject(cursor, from, to, "");
@@ -578,6 +583,8 @@ public final class ConsumerState implements AutoCloseable {
     Disposition RESTART = new Start(true);
 
     record Accept(boolean through) implements Disposition {}
+
+    record GiveBack() implements Disposition {}
 
     record Reject(String reason) implements Disposition {}
 

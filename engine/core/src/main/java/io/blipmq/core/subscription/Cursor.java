@@ -14,6 +14,8 @@ import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionReader;
 import io.blipmq.core.topic.ReadPosition;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -509,6 +511,32 @@ public final class Cursor extends PartitionReader {
   /** Messages that are not settled, those in flight included. */
   long lag() {
     return backlog.count() + taken.count();
+  }
+
+  /** The lag, without what was settled ahead of the position before a restart. */
+  long unsettledCount() {
+    long position = backlog.position();
+    return position < recoveredEnd
+        ? taken.count() + settledOffsets.missing(position, partition.visible())
+        : lag();
+  }
+
+  /** See {@link Subscription#waitingRanges}. */
+  List<Long> waitingRanges() {
+    List<Long> ranges = new ArrayList<>();
+    for (long offset : taken.waitingOffsets()) {
+      ranges.addAll(List.of(offset, offset + 1));
+    }
+    long from = backlog.position();
+    List<Long> settled = from < recoveredEnd ? settledOffsets.ranges() : List.of();
+    for (int i = 0; i < settled.size(); i += 2) {
+      if (settled.get(i) > from) {
+        ranges.addAll(List.of(from, settled.get(i)));
+      }
+      from = Math.max(from, settled.get(i + 1));
+    }
+    ranges.addAll(List.of(from, Math.max(from, partition.visible())));
+    return ranges;
   }
 
   /** When the oldest unsettled message was created, in milliseconds since 1970; 0 if none is. */

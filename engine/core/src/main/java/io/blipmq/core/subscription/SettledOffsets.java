@@ -47,6 +47,11 @@ final class SettledOffsets {
     return all.missing(from, to);
   }
 
+  /** What is settled above the floor, as pairs of from (inclusive) and to (exclusive). */
+  List<Long> ranges() {
+    return all.toList();
+  }
+
   /** Settles from an offset (inclusive) to another (exclusive). */
   void add(long from, long to) {
     all.add(from, to);

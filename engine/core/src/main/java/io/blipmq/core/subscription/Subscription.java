@@ -691,6 +691,28 @@ public final class Subscription {
     return lock.call(() -> cursors.all().stream().mapToLong(Cursor::lag).sum());
   }
 
+  /** Messages that wait for a consumer: neither settled nor in flight. */
+  public long waiting() {
+    return lock.call(() -> {
+      long waiting = 0;
+      for (Cursor cursor : cursors.all()) {
+        waiting += cursor.unsettledCount();
+      }
+      for (ConsumerState consumer : consumers) {
+        waiting -= consumer.inFlight.size();
+      }
+      return waiting;
+    });
+  }
+
+  /** Their offsets in a partition, as rising pairs of from (inclusive) and to (exclusive). */
+  public List<Long> waitingRanges(Partition partition) {
+    return lock.call(() -> {
+      Cursor cursor = cursors.of(partition);
+      return cursor == null ? List.of() : cursor.waitingRanges();
+    });
+  }
+
   /** What segments of the log take that it holds back with messages of a topic. */
   public long pinnedBytes(BrokerTopic topic) {
     return lock.call(

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -317,6 +319,7 @@ final class UnackedMessages {
                 : TimeUnit.MILLISECONDS.toNanos(Math.min(retry.delayMillis(), MAX_WAIT_MILLIS));
         fail(unacked, DeadLetters.Cause.FAILED, retry.reason(), delay);
       }
+      case ConsumerState.Disposition.GiveBack ignored -> giveBackIfInFlight(unacked);
       case ConsumerState.Disposition.Reject reject -> {
         subscription.answered();
         leaveFlight(unacked, true, true);
@@ -689,6 +692,20 @@ final class UnackedMessages {
   private int bytes(UnackedMessage unacked) {
     int lane = subscription.laneKey(unacked.message) == null ? 0 : LANE_BYTES;
     return ENTRY_BYTES + lane + unacked.message.memoryBytes();
+  }
+
+  /** The offsets of the entries that are to be delivered, now or after a backoff, rising. */
+  SortedSet<Long> waitingOffsets() {
+    SortedSet<Long> offsets = new TreeSet<>();
+    for (UnackedMessage unacked : unsettled.between(Long.MIN_VALUE, Long.MAX_VALUE)) {
+      if (unacked.state == UnackedMessage.State.PENDING
+          || unacked.state == UnackedMessage.State.WAITING) {
+        offsets.add(unacked.offset);
+      }
+    }
+    held.forEach(unacked -> offsets.add(unacked.offset));
+    lanes.forEachPending(unacked -> offsets.add(unacked.offset));
+    return offsets;
   }
 
   /** How many. */
