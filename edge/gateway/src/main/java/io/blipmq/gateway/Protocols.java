@@ -14,6 +14,8 @@ import io.blipmq.gateway.http.api.Api;
 import io.blipmq.gateway.http.websocket.WebSockets;
 import io.blipmq.gateway.jsonlines.JsonLinesProtocol;
 import io.blipmq.gateway.mqtt.MqttProtocol;
+import io.blipmq.gateway.redis.RedisProtocol;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -36,7 +38,17 @@ final class Protocols {
    *
    * @param more routes beside the API's own
    */
+  static Protocols all(GatewayConfig config, List<Route> more) {
+    return all(config.http(), config.mqtt(), config.redisAckDeadline(), more);
+  }
+
+  /** The same with the default for Redis. */
   static Protocols all(HttpConfig http, MqttConfig kept, List<Route> more) {
+    return all(http, kept, Duration.ofHours(1), more);
+  }
+
+  private static Protocols all(
+      HttpConfig http, MqttConfig kept, Duration redisAckDeadline, List<Route> more) {
     Protocol lines = new JsonLinesProtocol();
     MqttProtocol mqtt = new MqttProtocol(kept);
     // Lines are last: whatever else is text.
@@ -46,6 +58,7 @@ final class Protocols {
             new FrameProtocol(),
             mqtt,
             http(http, more, mqtt, lines),
+            new RedisProtocol(redisAckDeadline),
             lines));
   }
 
@@ -64,10 +77,13 @@ final class Protocols {
     Routes routes = new Routes(own, new LeaderRedirect(leader));
     return new Protocols(
         all(http, MqttConfig.defaults(), List.of()).all.stream()
-            .map(protocol ->
-                protocol instanceof HttpProtocol
-                    ? new HttpProtocol(http, routes, new WebSockets(List.of()))
-                    : new Elsewhere(protocol, leader))
+            .<Protocol>map(protocol ->
+                switch (protocol) {
+                  case HttpProtocol ignored ->
+                      new HttpProtocol(http, routes, new WebSockets(List.of()));
+                  case RedisProtocol ignored -> new RedisProtocol(leader);
+                  default -> new Elsewhere(protocol, leader);
+                })
             .toList());
   }
 
@@ -87,6 +103,15 @@ final class Protocols {
   /** Before the first connection. */
   void open(GatewayServices services) {
     all.forEach(protocol -> protocol.open(services));
+  }
+
+  /** After the last connection. The broker may live on. */
+  void close() {
+    for (Protocol protocol : all) {
+      if (protocol instanceof RedisProtocol redis) {
+        redis.close();
+      }
+    }
   }
 
   /** What clients may ask for by ALPN. */

@@ -38,7 +38,7 @@ public interface Client {
    */
   Reply block(Wait wait, long timeoutMillis);
 
-  /** Tells a listener whether the replies up to the current one have reached the socket. */
+  /** Tells a listener whether the reply has reached the socket. Not for pipelined commands. */
   void afterWritten(Written listener);
 
   /** Runs tasks on the connection's event loop, also after its end. Any thread may use it. */
@@ -47,7 +47,8 @@ public interface Client {
   /** Makes the reply to an append that was confirmed. On the event loop. */
   @FunctionalInterface
   interface Appended {
-    Reply reply(long firstOffset);
+    /** The stamp is 0 unless the topic stamps its messages. */
+    Reply reply(long firstOffset, long stampMillis);
   }
 
   /** Called once, on the event loop. */

@@ -20,4 +20,7 @@ public interface DataType {
 
   /** DEL has deleted the key's topic, if it had one. Called for keys of every type. */
   void deleted(Key key);
+
+  /** The gateway has closed its connections: detaches consumers and stops timers. */
+  default void close() {}
 }

@@ -20,6 +20,9 @@ public final class Key {
   /** The databases are numbered from 0. */
   public static final int DATABASES = 16;
 
+  /** A name up to this length is worth keeping. */
+  public static final int SHORT_BYTES = 1_024;
+
   private static final Pattern DATABASE = Pattern.compile("db([1-9]|1[0-5])/");
   private static final int RAW_BYTE = 0xDC00;
 

@@ -1,13 +1,9 @@
 package io.blipmq.gateway.redis.command;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.OverflowPolicy;
-import io.blipmq.api.QoS;
-import io.blipmq.api.StartPosition;
-import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.GatewayServices;
@@ -15,7 +11,6 @@ import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
@@ -29,12 +24,14 @@ public final class Keyspace {
 
   private final GatewayServices services;
   private final Duration ackDeadline;
+  private final Watches watches;
   private final List<DataType> types = new CopyOnWriteArrayList<>();
   private final Semaphore slowCommands = new Semaphore(MAX_SLOW_COMMANDS, true);
 
   public Keyspace(GatewayServices services, Duration ackDeadline) {
     this.services = services;
     this.ackDeadline = ackDeadline;
+    this.watches = new Watches(services.broker());
   }
 
   /** Adds a type, before the first connection. */
@@ -64,9 +61,9 @@ public final class Keyspace {
     return Math.min(MAX_REPLY_BYTES, services.limits().bufferBytes() / 4);
   }
 
-  /** The key's topic; null if there is none. Creates nothing, unless it races with a deletion. */
+  /** The key's topic; null if there is none. */
   public @Nullable BrokerTopic find(Key key) {
-    return broker().hasTopic(key.topic()) ? broker().topic(key.topic()) : null;
+    return broker().findTopic(key.topic()).orElse(null);
   }
 
   /** The type that holds the key; null if none does. */
@@ -88,6 +85,18 @@ public final class Keyspace {
     }
   }
 
+  /** Whether a topic has messages for a group that starts now. */
+  public static boolean hasHistory(BrokerTopic topic) {
+    return topic.partitions().stream().anyMatch(one -> one.firstKept() < one.visible());
+  }
+
+  /** Throws NOPERM unless somebody may publish to a key or read it: either may know its size. */
+  public static void checkVisible(Access access, Key key) {
+    if (!access.principal().permissions().mayPublish(key.topic())) {
+      access.subscribe(key.topic());
+    }
+  }
+
   /** Like {@link #check}, before a type creates the key: the others clear what they have left. */
   public void claim(Key key, DataType wanted) {
     check(key, wanted);
@@ -106,12 +115,11 @@ public final class Keyspace {
     String topic = key.topic();
     return permissions.mayPublish(topic)
         && permissions.mayRead(topic)
-        && (!broker().hasTopic(topic)
-            || broker().admin().describe(topic).subscriptions().stream()
-                .filter(one -> broker().hasGroup(one.pattern(), one.name()))
-                .allMatch(one ->
-                    one.pattern().equals(topic)
-                        && types.stream().anyMatch(type -> type.ownsGroup(key, one.name()))));
+        && broker().readers(topic).stream()
+            .filter(Subscription::named)
+            .allMatch(one ->
+                one.pattern().equals(topic)
+                    && types.stream().anyMatch(type -> type.ownsGroup(key, one.name())));
   }
 
   /** Throws NOPERM unless {@link #mayDestroy}. */
@@ -125,25 +133,19 @@ public final class Keyspace {
    * Watches for the next message of a key, without creating its topic or reading anything. Look at
    * the key again after this call, since a message may have come just before it.
    *
-   * @param arrived run at least once when a message comes; by any thread, must not block
+   * @param arrived run once, when a message comes; by any thread, must not block
    * @return ends the watch
    */
   public Runnable watch(Key key, Runnable arrived) {
-    var options =
-        SubscribeOptions.unnamed()
-            .withQos(QoS.AT_MOST_ONCE)
-            .withOverflow(OverflowPolicy.DROP_OLDEST)
-            .from(new StartPosition.Latest());
-    ConsumerState watcher = broker().subscribeToFilters(Optional.empty(), options, arrived);
-    try {
-      broker().addFilter(watcher, key.topic());
-    } catch (BlipException e) {
-      broker().unsubscribe(watcher);
-      throw e;
-    }
-    watcher.peer(() -> "blocked Redis clients");
-    watcher.addCredit(1, 0);
-    return () -> broker().unsubscribe(watcher);
+    Runnable own = arrived::run;
+    watches.add(key.topic(), own);
+    return () -> watches.remove(key.topic(), own);
+  }
+
+  /** The gateway has closed its connections. */
+  public void close() {
+    types.forEach(DataType::close);
+    watches.close();
   }
 
   /**

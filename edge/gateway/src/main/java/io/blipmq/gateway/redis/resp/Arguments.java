@@ -47,6 +47,11 @@ public final class Arguments {
     return new String(bytes(index), StandardCharsets.UTF_8);
   }
 
+  /** With one character for each byte, so that nothing is lost. */
+  public String latin1(int index) {
+    return new String(bytes(index), StandardCharsets.ISO_8859_1);
+  }
+
   /** The beginning of an argument, for an error. */
   public String shown(int index) {
     byte[] bytes = bytes(index);
@@ -71,7 +76,7 @@ public final class Arguments {
    * @throws RedisError if it is none
    */
   public long integer(int index) {
-    return integer(index, String.valueOf(RedisError.notInteger().getMessage()));
+    return integer(index, RedisError.NOT_INTEGER);
   }
 
   /** The same with another error text. */

@@ -8,6 +8,8 @@ import io.blipmq.api.ErrorCode;
  * Redis's own wherever Redis has the same error.
  */
 public final class RedisError extends RuntimeException implements Reply {
+  static final String NOT_INTEGER = "ERR value is not an integer or out of range";
+
   private static final long serialVersionUID = 1;
 
   private final ErrorCode code;
@@ -47,7 +49,7 @@ public final class RedisError extends RuntimeException implements Reply {
   }
 
   public static RedisError notInteger() {
-    return new RedisError("ERR value is not an integer or out of range");
+    return new RedisError(NOT_INTEGER);
   }
 
   public static RedisError wrongType() {
@@ -55,9 +57,20 @@ public final class RedisError extends RuntimeException implements Reply {
         ErrorCode.CONFLICT, "WRONGTYPE Operation against a key holding the wrong kind of value");
   }
 
+  /** The answer of a node that does not lead; the connection is closed after it. */
+  public static RedisError readOnly() {
+    return of(ErrorCode.NOT_LEADER, "You can't write against a read only replica.");
+  }
+
   /** For a command in lower case, such as {@code lpush} or {@code xgroup|create}. */
   public static RedisError arity(String command) {
     return new RedisError("ERR wrong number of arguments for '" + command + "' command");
+  }
+
+  /** For a request whose second word is not known. */
+  public static RedisError subcommand(Arguments args, String supported) {
+    return new RedisError(
+        "ERR unknown subcommand '" + args.shown(1) + "'. BlipMQ supports " + supported + ".");
   }
 
   public ErrorCode code() {

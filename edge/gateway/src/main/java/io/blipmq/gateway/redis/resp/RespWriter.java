@@ -64,6 +64,11 @@ public final class RespWriter {
     return bulk(text.getBytes(StandardCharsets.UTF_8));
   }
 
+  /** A text that has one character for each byte. */
+  public RespWriter latin1(String text) {
+    return bulk(text.getBytes(StandardCharsets.ISO_8859_1));
+  }
+
   /** A message's payload. */
   public RespWriter bulk(Message message) {
     message.readPayload(this::bulk);

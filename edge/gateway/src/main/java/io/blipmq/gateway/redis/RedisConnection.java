@@ -1,0 +1,369 @@
+package io.blipmq.gateway.redis;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.ErrorCode;
+import io.blipmq.api.Message;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.SizeLimit;
+import io.blipmq.gateway.connection.Cause;
+import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.Mailbox;
+import io.blipmq.gateway.connection.PendingInput;
+import io.blipmq.gateway.connection.ProtocolViolation;
+import io.blipmq.gateway.connection.StreamConnection;
+import io.blipmq.gateway.redis.channel.Channels;
+import io.blipmq.gateway.redis.channel.Subscriber;
+import io.blipmq.gateway.redis.command.Client;
+import io.blipmq.gateway.redis.command.Command;
+import io.blipmq.gateway.redis.command.Key;
+import io.blipmq.gateway.redis.command.PendingReply;
+import io.blipmq.gateway.redis.command.Wait;
+import io.blipmq.gateway.redis.resp.Arguments;
+import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.gateway.redis.resp.Reply;
+import io.blipmq.gateway.redis.resp.RequestDecoder;
+import io.blipmq.gateway.redis.resp.RespWriter;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelOutboundBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** A connection that speaks RESP. On its event loop. */
+final class RedisConnection extends StreamConnection implements Client {
+  /** What an argument may have before the login, as in Redis, and at least after it. */
+  private static final int SMALL_BYTES = 16 << 10;
+
+  private final CommandTable table;
+  private final RespWriter out = new RespWriter(() -> outbound().buffer());
+  private final RequestDecoder decoder = new RequestDecoder(SMALL_BYTES, 4L * SMALL_BYTES);
+  private final Pipeline pipeline;
+  private final Blocking blocking = new Blocking(this);
+
+  private final Mailbox.Letter progress =
+      new Mailbox.Letter() {
+        @Override
+        protected void read() {
+          goOn();
+        }
+      };
+  private final Runnable wake = () -> mailbox().postOnce(progress);
+
+  /** Those who wait for a reply to be written; the replies of the first few are in the buffer. */
+  private final List<Written> unwritten = new ArrayList<>();
+
+  private int buffered;
+  private @Nullable AppendBatch batch;
+  private @Nullable Subscriber subscriber;
+  private @Nullable ProtocolViolation violation;
+  private boolean begun;
+  private boolean stalled;
+  private boolean advancing;
+  private int database;
+
+  // Most requests name the same command and key as the one before.
+  private byte[] lastName = {};
+  private @Nullable Command lastCommand;
+  private @Nullable Key lastKey;
+
+  RedisConnection(GatewayServices services, CommandTable table) {
+    super(services, "redis", 1);
+    this.table = table;
+    this.pipeline = new Pipeline(this);
+  }
+
+  // ---- requests
+
+  @Override
+  protected void take(ByteBuf in) {
+    while (in.isReadable() && mayTake()) {
+      if (violation != null) {
+        in.skipBytes(in.readableBytes());
+      } else if (pipeline.hasRoom(blocking.isBlocked())) {
+        decode(in);
+        advance();
+      } else {
+        stalled = true;
+        pause();
+      }
+    }
+  }
+
+  private void decode(ByteBuf in) {
+    if (!begun) {
+      begun = true;
+      identify("");
+    }
+    try {
+      Arguments args = decoder.next(in);
+      if (args != null) {
+        pipeline.add(new Request.Valid(command(args), args));
+      }
+    } catch (RedisError e) {
+      pipeline.add(new Request.Refused(e));
+    } catch (ProtocolViolation e) {
+      violation = e;
+    }
+  }
+
+  private Command command(Arguments args) {
+    Command command = lastCommand;
+    if (command == null || !Arrays.equals(lastName, args.bytes(0))) {
+      command = table.find(args);
+      lastCommand = command;
+      lastName = args.bytes(0);
+    }
+    if (!command.takes(args.size())) {
+      throw RedisError.arity(command.name());
+    }
+    return command;
+  }
+
+  /** The client has begun to speak, has logged in, or has a new name. */
+  void identify(String name) {
+    introduced(name);
+    if (isAuthorized()) {
+      decoder.limit(Math.max(SMALL_BYTES, services().limits().maxMessageBytes()), maxRequestBytes());
+    }
+    if (subscriber != null && subscriber.count() > 0 && !access().subscribes(Channels.TOPIC)) {
+      close(Cause.NOT_PERMITTED, "it has logged in with a key that may not read its channels");
+    }
+  }
+
+  /** The most memory for one request, for one transaction, and for all unconfirmed requests. */
+  long maxRequestBytes() {
+    var limits = services().limits();
+    return Math.max(limits.maxUnconfirmedBytes(), limits.maxMessageBytes() + 4L * SMALL_BYTES);
+  }
+
+  @Override
+  protected int begunBytes() {
+    long pushes = subscriber == null ? 0 : subscriber.waitingBytes();
+    return Math.clamp(decoder.heldBytes() + pipeline.heldBytes() + pushes, 0, Integer.MAX_VALUE);
+  }
+
+  // ---- replies
+
+  /** Something that it waited for has happened. */
+  void goOn() {
+    stalled = false;
+    advance();
+    resume();
+  }
+
+  /** A flush can call back, in the middle of a command. */
+  private void advance() {
+    if (!advancing) {
+      advancing = true;
+      try {
+        pipeline.advance();
+      } finally {
+        advancing = false;
+      }
+    }
+  }
+
+  /** Whether another command may start, as far as the socket is concerned. */
+  boolean mayRun() {
+    return !isClosing() && !outbound().overfull();
+  }
+
+  void write(Reply reply) {
+    reply.write(out);
+    buffered = unwritten.size();
+    if (reply instanceof RedisError error) {
+      String text = String.valueOf(error.getMessage());
+      if (error.code() == ErrorCode.NOT_LEADER) {
+        close(Cause.NOT_LEADER, table.leader().map(at -> "the leader is " + at).orElse(text));
+      } else {
+        client().refused(Cause.of(error.code()), text);
+      }
+    }
+  }
+
+  @Override
+  protected void writeDue() {
+    if (advancing) {
+      return;
+    }
+    advance();
+    publishBatch();
+    deliver();
+    flushReplies();
+    boolean blocked = blocking.isBlocked();
+    if (stalled && pipeline.hasRoom(blocked)) {
+      wake.run();
+    }
+    if (violation != null && (blocked || pipeline.isIdle())) {
+      services().stats().countProtocolError();
+      new RedisError("ERR Protocol error: " + violation.getMessage()).write(out);
+      close(Cause.PROTOCOL_ERROR, String.valueOf(violation.getMessage()));
+    } else if (!blocked && !pipeline.isIdle()) {
+      // A client that has sent everything and closed its side still has its commands run.
+      PendingInput.of(context().channel()).pending(true);
+    }
+  }
+
+  private void deliver() {
+    Subscriber current = subscriber;
+    if (current != null && current.hasOverflowed()) {
+      client().closing(Cause.NOT_READING, "a Redis subscriber has fallen too far behind");
+      closeNow();
+    } else if (current != null && !pipeline.isReplyOpen()) {
+      advancing = true;
+      current.deliver(out, this::hasRoom);
+      advancing = false;
+    }
+  }
+
+  private boolean hasRoom() {
+    if (outbound().isFull()) {
+      outbound().flush();
+    }
+    return outbound().writable() && !isClosing();
+  }
+
+  /** Flushes, and tells those who wait for that once the socket has taken everything. */
+  private void flushReplies() {
+    if (buffered == 0) {
+      return;
+    }
+    List<Written> flushed = unwritten.subList(0, buffered);
+    List<Written> due = List.copyOf(flushed);
+    flushed.clear();
+    buffered = 0;
+    outbound().flush();
+    ChannelOutboundBuffer rest = context().channel().unsafe().outboundBuffer();
+    if (rest != null && rest.isEmpty() && context().channel().isActive()) {
+      due.forEach(listener -> listener.done(true));
+    } else {
+      context()
+          .writeAndFlush(Unpooled.EMPTY_BUFFER)
+          .addListener(write -> due.forEach(listener -> listener.done(write.isSuccess())));
+    }
+  }
+
+  /** Answers QUIT. */
+  Reply quit() {
+    return writer -> {
+      writer.status("OK");
+      flushReplies();
+      closeWhenWritten();
+    };
+  }
+
+  private void publishBatch() {
+    AppendBatch full = batch;
+    if (full != null) {
+      batch = null;
+      full.publish();
+    }
+  }
+
+  @Override
+  protected void closed() {
+    publishBatch();
+    blocking.end();
+    unwritten.forEach(listener -> listener.done(false));
+    unwritten.clear();
+    buffered = 0;
+    if (subscriber != null) {
+      subscriber.close();
+    }
+  }
+
+  // ---- for commands
+
+  @Override
+  public Key key(byte[] name) {
+    Key key = lastKey;
+    if (key == null || !key.isNamed(name)) {
+      key = Key.of(database, name);
+      lastKey = name.length <= Key.SHORT_BYTES ? key : null;
+    }
+    return key;
+  }
+
+  @Override
+  public BrokerTopic published(Key key) {
+    return published().topic(key.topic(), access());
+  }
+
+  @Override
+  public Reply append(BrokerTopic topic, List<Message> messages, Appended appended) {
+    SizeLimit limit = services().broker().sizeLimit();
+    for (Message message : messages) {
+      if (!limit.allows(message)) {
+        throw new BlipException.TooLarge(limit.refusal(message));
+      }
+    }
+    AppendBatch open = batch;
+    if (open == null || !open.takes(topic, pipeline.isWithinExec())) {
+      publishBatch();
+      open = new AppendBatch(this, topic);
+      batch = open;
+    }
+    return open.add(messages, appended);
+  }
+
+  @Override
+  public PendingReply pending() {
+    return new PendingReply(wake);
+  }
+
+  @Override
+  public Reply block(Wait wait, long timeoutMillis) {
+    return blocking.begin(wait, pipeline.isWithinExec() ? Wait.NO_BLOCKING : timeoutMillis);
+  }
+
+  @Override
+  public void afterWritten(Written listener) {
+    if (hasEnded()) {
+      listener.done(false);
+    } else {
+      unwritten.add(listener);
+    }
+  }
+
+  @Override
+  public Executor loop() {
+    return executor();
+  }
+
+  CommandTable table() {
+    return table;
+  }
+
+  Pipeline pipeline() {
+    return pipeline;
+  }
+
+  RespWriter writer() {
+    return out;
+  }
+
+  int database() {
+    return database;
+  }
+
+  void select(int number) {
+    database = number;
+    lastKey = null;
+  }
+
+  Subscriber subscriber() {
+    if (subscriber == null) {
+      subscriber = new Subscriber(services(), wake);
+      client().countSubscriptions(subscriber::count);
+    }
+    return subscriber;
+  }
+
+  /** In RESP2, a client with subscriptions cannot tell replies from messages. */
+  boolean onlyListens() {
+    return subscriber != null && subscriber.count() > 0 && !out.isResp3();
+  }
+}

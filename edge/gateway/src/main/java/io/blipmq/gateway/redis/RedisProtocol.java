@@ -1,0 +1,93 @@
+package io.blipmq.gateway.redis;
+
+import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.Protocol;
+import io.blipmq.gateway.redis.channel.Channels;
+import io.blipmq.gateway.redis.command.Keyspace;
+import io.blipmq.gateway.redis.list.Lists;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandler;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** RESP2 and RESP3. One for all connections of a gateway; any thread. */
+public final class RedisProtocol implements Protocol {
+  private final Duration ackDeadline;
+  private volatile @Nullable CommandTable table;
+  private volatile @Nullable Keyspace keyspace;
+
+  /** For a gateway with a broker; the deadline is for the groups that Redis clients create. */
+  public RedisProtocol(Duration ackDeadline) {
+    this.ackDeadline = ackDeadline;
+  }
+
+  /**
+   * For a node that does not lead, and redirects: it answers as a replica and as a Sentinel.
+   *
+   * @param leader where clients reach the leader, as host:port
+   */
+  public RedisProtocol(Supplier<Optional<String>> leader) {
+    this(Duration.ZERO);
+    this.table = new CommandTable(null, leader);
+  }
+
+  @Override
+  public String name() {
+    return "redis";
+  }
+
+  /** An asterisk, digits and CR LF, with which no web page can make a browser begin. */
+  @Override
+  public Match match(ByteBuf first) {
+    int start = first.readerIndex();
+    int length = Math.min(first.readableBytes(), MOST_FIRST_BYTES);
+    if (first.getByte(start) != '*') {
+      return Match.NO;
+    }
+    int end = 1;
+    while (end < length && Character.isDigit(first.getByte(start + end))) {
+      end++;
+    }
+    if (end >= MOST_FIRST_BYTES - 1) {
+      // No request has so many arguments, and the decoder says so.
+      return Match.YES;
+    }
+    if (end < length && (end == 1 || first.getByte(start + end) != '\r')) {
+      return Match.NO;
+    }
+    return end + 1 < length ? Match.of(first.getByte(start + end + 1) == '\n') : Match.MORE;
+  }
+
+  @Override
+  public void open(GatewayServices services) {
+    if (table != null) {
+      return;
+    }
+    Keyspace keys = new Keyspace(services, ackDeadline);
+    Lists lists = new Lists(keys);
+    keys.add(lists);
+    Channels channels = new Channels(services.broker());
+    CommandTable commands = new CommandTable(channels, Optional::empty);
+    keys.types().forEach(type -> commands.add(type.commands()));
+    commands.add(channels.commands());
+    commands.add(new KeyCommands(keys, lists).all());
+    keyspace = keys;
+    table = commands;
+  }
+
+  /** Called after the last connection has ended. */
+  public void close() {
+    Keyspace keys = keyspace;
+    if (keys != null) {
+      keys.close();
+    }
+  }
+
+  @Override
+  public ChannelHandler handler(GatewayServices services) {
+    return new RedisConnection(services, Objects.requireNonNull(table));
+  }
+}

@@ -1,0 +1,27 @@
+package io.blipmq.gateway.redis;
+
+import io.blipmq.gateway.redis.command.Command;
+import io.blipmq.gateway.redis.resp.Arguments;
+import io.blipmq.gateway.redis.resp.RedisError;
+
+/** What a client has sent, after the look into the command table. */
+sealed interface Request {
+  /** What it holds while it waits. */
+  long memoryBytes();
+
+  /** A command with a valid number of arguments. */
+  record Valid(Command command, Arguments args) implements Request {
+    @Override
+    public long memoryBytes() {
+      return 64 + args.memoryBytes();
+    }
+  }
+
+  /** An unknown command, a wrong number of arguments, or too many bytes. */
+  record Refused(RedisError error) implements Request {
+    @Override
+    public long memoryBytes() {
+      return 512;
+    }
+  }
+}

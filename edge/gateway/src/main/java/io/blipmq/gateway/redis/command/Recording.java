@@ -1,0 +1,47 @@
+package io.blipmq.gateway.redis.command;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.gateway.redis.resp.Reply;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** Holds a reply back until the journal has several changes. Any thread. */
+public final class Recording implements ConsumerState.RecordedListener {
+  private final PendingReply pending;
+  private final AtomicInteger open = new AtomicInteger(1);
+  private volatile Reply reply = Reply.OK;
+  private volatile @Nullable RedisError failure;
+
+  public Recording(Client client) {
+    this.pending = client.pending();
+  }
+
+  /** The listener for one more change. */
+  public ConsumerState.RecordedListener next() {
+    open.incrementAndGet();
+    return this;
+  }
+
+  /** There are no more changes: returns what answers once they are recorded. */
+  public Reply then(Reply success) {
+    reply = success;
+    recorded();
+    return pending;
+  }
+
+  @Override
+  public void recorded() {
+    if (open.decrementAndGet() == 0) {
+      RedisError failed = failure;
+      pending.complete(failed == null ? reply : failed);
+    }
+  }
+
+  @Override
+  public void failed(BlipException reason) {
+    failure = RedisError.of(reason);
+    recorded();
+  }
+}

@@ -1,0 +1,90 @@
+package io.blipmq.gateway.redis.command;
+
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.QoS;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.Broker;
+import io.blipmq.core.subscription.ConsumerState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells blocked clients of the next message of topics that need not exist. One subscription has a
+ * filter for each topic. It refuses every message, so that all stay unread. Any thread.
+ */
+final class Watches {
+  private static final SubscribeOptions OPTIONS =
+      SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE).withOverflow(OverflowPolicy.DROP_OLDEST);
+
+  private final Broker broker;
+  private final Map<String, Set<Runnable>> byTopic = new HashMap<>();
+  private final AtomicBoolean scheduled = new AtomicBoolean();
+  private @Nullable ConsumerState watcher;
+
+  Watches(Broker broker) {
+    this.broker = broker;
+  }
+
+  synchronized void add(String topic, Runnable arrived) {
+    ConsumerState current = watcher;
+    if (current == null) {
+      current = broker.subscribeToFilters(Optional.empty(), OPTIONS, this::signalled);
+      current.peer(() -> "blocked Redis clients");
+      current.addCredit(1, 0);
+      watcher = current;
+    }
+    if (!byTopic.containsKey(topic)) {
+      broker.addFilter(current, topic);
+    }
+    byTopic.computeIfAbsent(topic, absent -> new HashSet<>()).add(arrived);
+  }
+
+  synchronized void remove(String topic, Runnable arrived) {
+    Set<Runnable> waiting = byTopic.get(topic);
+    if (waiting != null && waiting.remove(arrived) && waiting.isEmpty()) {
+      end(topic);
+    }
+  }
+
+  private Set<Runnable> end(String topic) {
+    if (watcher != null) {
+      broker.removeFilter(watcher, topic);
+    }
+    Set<Runnable> waiting = byTopic.remove(topic);
+    return waiting == null ? Set.of() : waiting;
+  }
+
+  /** The caller may hold the engine's locks, which come after this one's. */
+  private void signalled() {
+    if (scheduled.compareAndSet(false, true)) {
+      Thread.startVirtualThread(this::tell);
+    }
+  }
+
+  private synchronized void tell() {
+    scheduled.set(false);
+    List<String> found = new ArrayList<>(1);
+    while (watcher != null) {
+      watcher.poll((cursor, offset, attempt, qos, message) -> !found.add(cursor.topic()), 1);
+      if (found.isEmpty()) {
+        return;
+      }
+      found.forEach(topic -> end(topic).forEach(Runnable::run));
+      found.clear();
+    }
+  }
+
+  synchronized void close() {
+    if (watcher != null) {
+      broker.unsubscribe(watcher);
+      watcher = null;
+    }
+  }
+}
