@@ -40,6 +40,8 @@ final class Pipeline {
   /** Whether the unanswered command is not a pipelined one. */
   private boolean exclusive;
 
+  private boolean forStreams;
+
   /** The commands since MULTI; null outside a transaction. */
   private @Nullable List<Request> queued;
 
@@ -105,13 +107,22 @@ final class Pipeline {
         unanswered.add(new Unanswered(reply, request.memoryBytes()));
         unansweredBytes += request.memoryBytes();
         exclusive = !isPipelined(request);
+        forStreams = isForStreams(request);
       }
     }
   }
 
   private boolean mayStart(Request request) {
     return unanswered.isEmpty()
-        || (!exclusive && isPipelined(request) && withinExec == (executing > 0));
+        || (!exclusive
+            && isPipelined(request)
+            && forStreams == isForStreams(request)
+            && withinExec == (executing > 0));
+  }
+
+  /** Pushes and stream writes do not overlap: a list looks empty until its push is confirmed. */
+  private static boolean isForStreams(Request request) {
+    return request instanceof Request.Valid valid && valid.command().name().startsWith("x");
   }
 
   private static boolean isPipelined(Request request) {
