@@ -162,16 +162,16 @@ final class RedisIT {
       untilBlocked(1);
       mqtt.publish(2, "in", 1, "", "from MQTT").next();
       worker.expect("[in, from MQTT]");
-      http.post("/v1/topics/in/messages", "from HTTP");
+      http.post("/api/v1/topics/in/messages", "from HTTP").expect(200);
       worker.is("BLPOP in 0", "[in, from HTTP]");
 
       redis.is("RPUSH out value", ":1");
       assertThat(mqtt.receive().payload()).isEqualTo("value");
-      assertThat(http.get("/v1/topics/out").body()).contains("\"redis\"");
-      assertThat(http.get("/v1/connections").body()).contains("\"redis\"");
+      assertThat(http.get("/api/v1/groups").body()).contains("\"redis\"");
+      assertThat(http.get("/api/v1/connections").body()).contains("\"redis\"");
 
       worker.is("SUBSCRIBE news", "[subscribe, news, :1]");
-      http.post("/v1/topics/redis%2Fchannels/messages", "hello", "Blipmq-Key", "news");
+      http.post("/api/v1/topics/redis%2Fchannels/messages", "hello", "Blipmq-Key", "news").expect(200);
       worker.expect("[message, news, hello]");
     }
   }
