@@ -93,11 +93,13 @@ final class RedisIT {
 
   @Test
   void eachBlockedClientGetsOneValue() {
-    List<RedisPeer> workers = IntStream.range(0, 8).mapToObj(i -> connect().send("BRPOP q 0")).toList();
+    List<RedisPeer> workers =
+        IntStream.range(0, 8).mapToObj(i -> connect().send("BRPOP q 0")).toList();
     untilBlocked(8);
     redis.is("LPUSH q 0 1 2 3 4 5 6 7", ":8");
     assertThat(workers.stream().map(RedisPeer::next))
-        .containsExactlyInAnyOrderElementsOf(IntStream.range(0, 8).mapToObj(i -> "[q, " + i + "]").toList());
+        .containsExactlyInAnyOrderElementsOf(
+            IntStream.range(0, 8).mapToObj(i -> "[q, " + i + "]").toList());
   }
 
   @Test
@@ -105,7 +107,10 @@ final class RedisIT {
     redis.is("LPUSH jobs a b", ":2").is("BRPOPLPUSH jobs busy 0", "a");
     redis.is("RPOPLPUSH jobs busy", "b").is("LRANGE busy 0 -1", "[b, a]").is("LLEN jobs", ":0");
     redis.fails("LPUSH busy c", "ERR this key shows").is("LREM busy 1 a", ":1");
-    gateway.broker().admin().alterGroup("jobs", "redis", GroupSettings.unchanged().withMaxRetries(1));
+    gateway
+        .broker()
+        .admin()
+        .alterGroup("jobs", "redis", GroupSettings.unchanged().withMaxRetries(1));
     gateway.advance(Duration.ofMinutes(59));
     redis.is("LLEN busy", ":1");
     gateway.advance(Duration.ofMinutes(2));
@@ -171,7 +176,8 @@ final class RedisIT {
       assertThat(http.get("/api/v1/connections").body()).contains("\"redis\"");
 
       worker.is("SUBSCRIBE news", "[subscribe, news, :1]");
-      http.post("/api/v1/topics/redis%2Fchannels/messages", "hello", "Blipmq-Key", "news").expect(200);
+      http.post("/api/v1/topics/redis%2Fchannels/messages", "hello", "Blipmq-Key", "news")
+          .expect(200);
       worker.expect("[message, news, hello]");
     }
   }
@@ -215,7 +221,9 @@ final class RedisIT {
     redis.is("AUTH default both", "+OK").fails("RPOPLPUSH q other", "NOPERM").is("DEL q", ":1");
     redis.is("LPUSH q a", ":1");
     gateway.broker().subscribe("q", SubscribeOptions.group("java"), () -> {}).close();
-    redis.fails("DEL q", "NOPERM").is("SUBSCRIBE +switch-master", "[subscribe, +switch-master, :1]");
+    redis
+        .fails("DEL q", "NOPERM")
+        .is("SUBSCRIBE +switch-master", "[subscribe, +switch-master, :1]");
   }
 
   @Test
@@ -228,7 +236,13 @@ final class RedisIT {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"PING\r\n", "*2000000000\r\n", "*1\r\n$9999999999", "*1\r\n*1\r\n*1\r\n", "*-1\r\n"})
+      strings = {
+        "PING\r\n",
+        "*2000000000\r\n",
+        "*1\r\n$9999999999",
+        "*1\r\n*1\r\n*1\r\n",
+        "*-1\r\n"
+      })
   void aBadFrameClosesAfterTheAnswersBeforeIt(String bytes) throws IOException {
     redis.raw("*3\r\n$5\r\nRPUSH\r\n$1\r\nq\r\n$1\r\na\r\n" + bytes).expect(":1");
     assertThat(redis.next()).startsWith("-ERR Protocol error");

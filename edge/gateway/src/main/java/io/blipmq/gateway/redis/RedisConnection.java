@@ -50,7 +50,6 @@ final class RedisConnection extends StreamConnection implements Client {
           goOn();
         }
       };
-  private final Runnable wake = () -> mailbox().postOnce(progress);
 
   /** Those who wait for a reply to be written; the replies of the first few are in the buffer. */
   private final List<Written> unwritten = new ArrayList<>();
@@ -126,7 +125,8 @@ final class RedisConnection extends StreamConnection implements Client {
   void identify(String name) {
     introduced(name);
     if (isAuthorized()) {
-      decoder.limit(Math.max(SMALL_BYTES, services().limits().maxMessageBytes()), maxRequestBytes());
+      decoder.limit(
+          Math.max(SMALL_BYTES, services().limits().maxMessageBytes()), maxRequestBytes());
     }
     if (subscriber != null && subscriber.count() > 0 && !access().subscribes(Channels.TOPIC)) {
       close(Cause.NOT_PERMITTED, "it has logged in with a key that may not read its channels");
@@ -146,6 +146,11 @@ final class RedisConnection extends StreamConnection implements Client {
   }
 
   // ---- replies
+
+  /** Makes it go on soon. Any thread. */
+  private void wake() {
+    mailbox().postOnce(progress);
+  }
 
   /** Something that it waited for has happened. */
   void goOn() {
@@ -195,7 +200,7 @@ final class RedisConnection extends StreamConnection implements Client {
     flushReplies();
     boolean blocked = blocking.isBlocked();
     if (stalled && pipeline.hasRoom(blocked)) {
-      wake.run();
+      wake();
     }
     if (violation != null && (blocked || pipeline.isIdle())) {
       services().stats().countProtocolError();
@@ -311,7 +316,7 @@ final class RedisConnection extends StreamConnection implements Client {
 
   @Override
   public PendingReply pending() {
-    return new PendingReply(wake);
+    return new PendingReply(this::wake);
   }
 
   @Override
@@ -356,7 +361,7 @@ final class RedisConnection extends StreamConnection implements Client {
 
   Subscriber subscriber() {
     if (subscriber == null) {
-      subscriber = new Subscriber(services(), wake);
+      subscriber = new Subscriber(services(), this::wake);
       client().countSubscriptions(subscriber::count);
     }
     return subscriber;

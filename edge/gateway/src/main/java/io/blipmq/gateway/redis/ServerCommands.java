@@ -136,7 +136,8 @@ final class ServerCommands {
     Optional<String> known = connection.table().leader();
     if (known.isEmpty()
         && connection.table().leads()
-        && Origin.of(connection.context().channel()).listener() instanceof InetSocketAddress local) {
+        && Origin.of(connection.context().channel()).listener()
+            instanceof InetSocketAddress local) {
       return Optional.of(
           new Address(local.getAddress().getHostAddress(), Integer.toString(local.getPort())));
     }

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.redis.channel;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
@@ -7,7 +8,6 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.BlipException;
 import io.blipmq.core.Broker;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;

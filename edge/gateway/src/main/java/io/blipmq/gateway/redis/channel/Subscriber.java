@@ -4,6 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.redis.resp.Arguments;
+import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import io.blipmq.gateway.redis.resp.RespWriter;
 import java.util.ArrayList;
@@ -16,7 +17,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import io.blipmq.gateway.redis.resp.RedisError;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
