@@ -1,6 +1,7 @@
 package io.blipmq.gateway.connection;
 
 import io.netty.channel.Channel;
+import io.netty.channel.socket.DuplexChannel;
 import java.util.EnumSet;
 import java.util.Optional;
 
@@ -54,8 +55,13 @@ final class ReadGate {
 
   /** Goes on reading, unless there is another reason. */
   void open(Reason reason) {
-    if (reasons.remove(reason) && reasons.isEmpty()) {
+    if (reasons.remove(reason) && reasons.isEmpty() && !hasInputEnded()) {
       channel.config().setAutoRead(true);
     }
+  }
+
+  /** Resuming after the end of the input fails with epoll, which closes before the last answers. */
+  private boolean hasInputEnded() {
+    return channel instanceof DuplexChannel socket && socket.isInputShutdown();
   }
 }
