@@ -100,7 +100,7 @@ public final class Gateway implements AutoCloseable {
 
   /** The part of {@link #check} that concerns certificates. */
   public static void checkTls(GatewayConfig config) throws IOException {
-    var ignored = tls(config, Protocols.all(config.http(), config.mqtt(), List.of()));
+    var ignored = tls(config, Protocols.all(config, List.of()));
   }
 
   /** The part of {@link #check} that concerns one address. */
@@ -139,7 +139,7 @@ public final class Gateway implements AutoCloseable {
   public static Gateway start(
       GatewayConfig config, Broker broker, Authenticator authenticator, List<Route> more)
       throws IOException {
-    Protocols protocols = Protocols.all(config.http(), config.mqtt(), more);
+    Protocols protocols = Protocols.all(config, more);
     return start(config, protocols, () -> broker, authenticator, false, Transport.best())
         .explaining(broker.explainer());
   }
@@ -152,7 +152,7 @@ public final class Gateway implements AutoCloseable {
       Authenticator authenticator,
       List<Route> more)
       throws IOException {
-    Protocols protocols = Protocols.all(config.http(), config.mqtt(), more);
+    Protocols protocols = Protocols.all(config, more);
     Gateway gateway =
         prepare(config, protocols, () -> broker, authenticator, false, front.transport);
     try {
@@ -169,7 +169,7 @@ public final class Gateway implements AutoCloseable {
   static Gateway start(
       GatewayConfig config, Broker broker, Authenticator authenticator, Transport transport)
       throws IOException {
-    Protocols protocols = Protocols.all(config.http(), config.mqtt(), List.of());
+    Protocols protocols = Protocols.all(config, List.of());
     return start(config, protocols, () -> broker, authenticator, false, transport)
         .explaining(broker.explainer());
   }
@@ -406,6 +406,7 @@ public final class Gateway implements AutoCloseable {
     stopListening();
     atEnd.run();
     connections.abort(LAST_WRITES);
+    protocols.close();
     var ignored = endLoops();
   }
 
@@ -415,6 +416,7 @@ public final class Gateway implements AutoCloseable {
     beginShutdown();
     atEnd.run();
     connections.close(LAST_WRITES);
+    protocols.close();
     endLoops().forEach(Future::awaitUninterruptibly);
   }
 
