@@ -34,6 +34,7 @@ public final class Subscriber {
   private static final Pattern SENTINEL =
       Pattern.compile("(\\[-\\+]|[+-])?(switch-master|[so]down|slave|slave-reconf-done|sentinel)");
 
+  @SuppressWarnings("ArrayRecordComponent") // never compared, and shared by all receivers
   private record Push(Kind kind, @Nullable String pattern, byte[] channel, Message message) {
     long bytes() {
       return (long) PUSH_BYTES + channel.length + message.size();
