@@ -160,30 +160,30 @@ final class ConnectionCommands {
 
   private static Reply client(RedisConnection connection, Arguments args) {
     String name = connection.client().client();
-    switch (args.word(1)) {
+    return switch (args.word(1)) {
       case "id" -> {
         requireSize(args, 2);
-        return Reply.integer(connection.client().id());
+        yield Reply.integer(connection.client().id());
       }
       case "getname" -> {
         requireSize(args, 2);
-        return name.isEmpty() ? Reply.NULL : out -> out.bulk(name);
+        yield name.isEmpty() ? Reply.NULL : out -> out.bulk(name);
       }
       case "setname" -> {
         requireSize(args, 3);
         connection.identify(name(args, 2));
-        return Reply.OK;
+        yield Reply.OK;
       }
       case "setinfo" -> {
         requireSize(args, 4);
-        return args.is(2, "lib-name") || args.is(2, "lib-ver")
+        yield args.is(2, "lib-name") || args.is(2, "lib-ver")
             ? Reply.OK
             : new RedisError("ERR Unrecognized option '" + args.shown(2) + "'");
       }
       default ->
           throw RedisError.subcommand(
               args, "CLIENT ID, GETNAME, SETNAME and SETINFO, and no client-side caching");
-    }
+    };
   }
 
   private static void requireSize(Arguments args, int size) {
