@@ -137,6 +137,7 @@ public final class Keyspace {
    * @return ends the watch
    */
   public Runnable watch(Key key, Runnable arrived) {
+    @SuppressWarnings("UnnecessaryMethodReference") // each watch needs an identity of its own
     Runnable own = arrived::run;
     watches.add(key.topic(), own);
     return () -> watches.remove(key.topic(), own);
