@@ -28,6 +28,7 @@ final class KillLoop {
   private final Promises promises = new Promises(Durability.LOG, false);
   private final BrokerProcess broker;
   private final KillLoopLoad load;
+  private final KillLoopList list;
 
   private KillLoop(Path folder, Path jar, int rounds, long seed) {
     this.rounds = rounds;
@@ -39,6 +40,7 @@ final class KillLoop {
         .withJvmFlag("-Xmx192m")
         .withJvmFlag("-XX:TieredStopAtLevel=1");
     load = new KillLoopLoad(broker::client, promises, seed, false);
+    list = new KillLoopList(broker.port());
   }
 
   /** Runs it. */
@@ -53,7 +55,7 @@ final class KillLoop {
     Runtime.getRuntime().addShutdownHook(new Thread(loop.broker::close));
     try {
       loop.run();
-      System.out.println("kill-loop: passed: " + loop.load.summary());
+      System.out.println("kill-loop: passed: " + loop.load.summary() + ", " + loop.list.summary());
       delete(folder);
     } catch (AssertionError | RuntimeException e) {
       System.out.println("kill-loop: " + loop.load.summary());
@@ -75,9 +77,11 @@ final class KillLoop {
         load.begin();
       }
       load.join();
+      list.join();
       LockSupport.parkNanos(Duration.ofMillis(50 + random.nextInt(1_200)).toNanos());
       broker.kill();
       load.brokerDied();
+      list.brokerDied();
       load.check();
       if (round % 10 == 0 || rounds < 20) {
         System.out.printf(
@@ -100,6 +104,7 @@ final class KillLoop {
   /** Everything that is owed comes, and then a journal that was full has space again. */
   private void drain() throws InterruptedException {
     broker.start();
+    list.drain();
     load.drain();
     load.withoutPublishers(this::awaitSpace);
     if (broker.stop() != 0) {

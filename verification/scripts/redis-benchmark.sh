@@ -1,0 +1,54 @@
+#!/usr/bin/env bash
+# Runs valkey-benchmark against BlipMQ and Valkey in turns, at the same fsync policy, and prints
+# requests per second. The first round warms both up.
+#
+#   verification/scripts/redis-benchmark.sh [always|everysec|no] [requests] [rounds]
+set -euo pipefail
+
+policy=${1:-everysec}
+requests=${2:-300000}
+rounds=${3:-4}
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
+work=$(mktemp -d)
+servers=()
+trap 'kill -KILL "${servers[@]}" 2>/dev/null; wait 2>/dev/null; rm -rf "$work"' EXIT
+
+declare -A policies=([always]=always [everysec]=interval_ms:1000 [no]=none)
+base=$((20000 + RANDOM % 12000))
+declare -A ports=([blipmq]=$base [valkey]=$((base + 1)))
+
+PORT=$base METRICS_PORT=$((base + 2)) WAL_PATH="$work/wal" FSYNC_POLICY=${policies[$policy]} \
+  "$root/blipmq" start >"$work/blipmq.log" 2>&1 &
+servers+=($!)
+valkey-server --bind 127.0.0.1 --port "${ports[valkey]}" --dir "$work" --save '' \
+  --appendonly yes --appendfsync "$policy" --auto-aof-rewrite-percentage 0 >"$work/valkey.log" &
+servers+=($!)
+
+for port in "${ports[@]}"; do
+  until [[ $(valkey-cli -p "$port" ping 2>/dev/null) == PONG ]]; do
+    if ((SECONDS > 120)); then
+      cat "$work"/*.log >&2
+      exit 1
+    fi
+    sleep 0.1
+  done
+done
+
+value=$(printf '%064d' 0)
+echo "round pipeline server command requests/s"
+for ((round = 1; round <= rounds; round++)); do
+  for pipeline in 1 16; do
+    for command in "LPUSH list $value" "RPOP list" "XADD stream * field $value"; do
+      read -ra words <<<"$command"
+      for server in blipmq valkey; do
+        rate=$(valkey-benchmark -p "${ports[$server]}" -n $((requests * (pipeline > 1 ? 4 : 1))) \
+          -c 50 -P "$pipeline" --csv "${words[@]}" 2>"$work/error" | tail -n 1 | cut -d '"' -f 4) ||
+          rate="failed: $(tail -n 1 "$work/error")"
+        echo "$round $pipeline $server ${words[0]} $rate"
+      done
+    done
+  done
+  for port in "${ports[@]}"; do
+    valkey-cli -p "$port" del stream >/dev/null
+  done
+done
