@@ -63,7 +63,8 @@ final class RedisProgramsSystemTest {
   void redisPy(String protocol) throws Exception {
     assumeTrue(Programs.runs("redis-py-python", "--version"), MISSING);
     String program = CLIENTS.resolve("redis_client.py").toString();
-    assertThat(Running.of(folder, "redis-py-python", program, "" + daemon.port(), protocol).output())
+    assertThat(
+            Running.of(folder, "redis-py-python", program, "" + daemon.port(), protocol).output())
         .endsWith("ok\n");
   }
 
