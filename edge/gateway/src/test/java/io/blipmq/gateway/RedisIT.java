@@ -3,13 +3,17 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.blipmq.api.Durability;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.port.MessageLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -71,6 +75,28 @@ final class RedisIT {
     redis.send("LLEN q", "LPOP q", "RPUSH r x", "LPOP r", "PING").endOutput();
     IntStream.rangeClosed(1, 600).forEach(length -> redis.expect(":" + length));
     redis.expect(":600", "0", ":1", "x", "+PONG").closed();
+  }
+
+  @Test
+  void theReplyToAPushLeavesOutLaterPushesThatAreNotConfirmed() {
+    Queue<MessageLog.AppendListener> held = new ConcurrentLinkedQueue<>();
+    replace(
+        RunningGateway.withLog(
+            new ScriptedLog() {
+              @Override
+              void published(AppendListener listener) {
+                held.add(listener);
+              }
+            }));
+    redis.send("RPUSH q a");
+    until(() -> held.size() == 1);
+    redis.send("RPUSH q b c");
+    until(() -> held.size() == 2);
+    held.remove().appended(Durability.LOG);
+    redis.expect(":1");
+    connect().is("LLEN q", ":1");
+    held.remove().appended(Durability.LOG);
+    redis.expect(":3");
   }
 
   @Test

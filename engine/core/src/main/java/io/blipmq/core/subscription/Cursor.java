@@ -513,12 +513,12 @@ public final class Cursor extends PartitionReader {
     return backlog.count() + taken.count();
   }
 
-  /** The lag, without what was settled ahead of the position before a restart. */
-  long unsettledCount() {
-    long position = backlog.position();
-    return position < recoveredEnd
-        ? taken.count() + settledOffsets.missing(position, partition.visible())
-        : lag();
+  /** The lag up to an offset, without what is unconfirmed or was settled ahead before a restart. */
+  long unsettledBefore(long end) {
+    long from = backlog.position();
+    long to = Math.max(from, Math.min(end, partition.visible()));
+    long unread = from < recoveredEnd && from < to ? settledOffsets.missing(from, to) : to - from;
+    return taken.count() + Math.min(unread, backlog.count());
   }
 
   /** See {@link Subscription#waitingRanges}. */

@@ -693,10 +693,15 @@ public final class Subscription {
 
   /** Messages that wait for a consumer: neither settled nor in flight. */
   public long waiting() {
+    return waitingBefore(Long.MAX_VALUE);
+  }
+
+  /** The same without the unread messages from an offset on. */
+  public long waitingBefore(long end) {
     return lock.call(() -> {
       long waiting = 0;
       for (Cursor cursor : cursors.all()) {
-        waiting += cursor.unsettledCount();
+        waiting += cursor.unsettledBefore(end);
       }
       for (ConsumerState consumer : consumers) {
         waiting -= consumer.inFlight.size();

@@ -56,12 +56,7 @@ final class ListCommands {
     return client.append(
         queue.topic,
         messages,
-        (first, stamp) -> Reply.integer(Math.max(count, lengthUpTo(queue, first + count))));
-  }
-
-  /** The length of a list without what was pushed from an offset on. */
-  private static long lengthUpTo(ListQueue queue, long end) {
-    return queue.group.waiting() - (queue.topic.partitions().getFirst().visible() - end);
+        (first, stamp) -> Reply.integer(Math.max(count, queue.group.waitingBefore(first + count))));
   }
 
   private Reply pop(Client client, Arguments args, boolean left) {
