@@ -40,7 +40,7 @@ final class KillLoop {
         .withJvmFlag("-Xmx192m")
         .withJvmFlag("-XX:TieredStopAtLevel=1");
     load = new KillLoopLoad(broker::client, promises, seed, false);
-    list = new KillLoopList(broker.port());
+    list = new KillLoopList(broker::port);
   }
 
   /** Runs it. */

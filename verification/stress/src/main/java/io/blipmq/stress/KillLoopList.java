@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.util.BitSet;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 
 /**
  * A Redis client that pushes numbers to a list and works them off with the reliable pattern. Each
@@ -18,7 +19,7 @@ import java.util.Optional;
 final class KillLoopList {
   private static final int PIPELINE = 8;
 
-  private final int port;
+  private final IntSupplier port;
   private final BitSet confirmed = new BitSet();
   private final BitSet received = new BitSet();
   private final BitSet removed = new BitSet();
@@ -26,7 +27,7 @@ final class KillLoopList {
   private Optional<Thread> worker = Optional.empty();
   private volatile Optional<Throwable> failure = Optional.empty();
 
-  KillLoopList(int port) {
+  KillLoopList(IntSupplier port) {
     this.port = port;
   }
 
@@ -41,7 +42,7 @@ final class KillLoopList {
   }
 
   private void work() {
-    try (Connection redis = new Connection(port)) {
+    try (Connection redis = new Connection(port.getAsInt())) {
       while (true) {
         push(redis);
         // One less than it has pushed, so that every kill finds a backlog.
@@ -90,7 +91,7 @@ final class KillLoopList {
 
   /** Empties the list, and checks that nothing is missing. */
   void drain() {
-    try (Connection redis = new Connection(port)) {
+    try (Connection redis = new Connection(port.getAsInt())) {
       boolean more = true;
       while (more) {
         more = take(redis);
