@@ -1,0 +1,174 @@
+package io.blipmq.gateway.redis.stream;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.BrokerTopic;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The offsets that XDEL has hidden in one stream, as ranges in a table. Any thread may ask; changes
+ * and counts need the stream's lock.
+ *
+ * <p>The row {@code <topic number>/} has the topic's name and the greatest deleted ID. Each range
+ * is a row {@code <topic number>/<first offset in hexadecimal>} with the offset behind it. When two
+ * ranges join, the joined one is written first, so a reader or a crash in between loses nothing.
+ */
+final class DeletedEntries {
+  static final String TABLE = "redis/deleted";
+  static final int MAX_RANGES = 100_000;
+
+  private static final String MAX_ID = "max-id";
+
+  /** From an offset (inclusive) to another (exclusive). */
+  record Range(long from, long to) {}
+
+  private final Table table;
+  private final String topic;
+  private final String prefix;
+  private final NavigableMap<String, Message> rows;
+  private volatile int ranges;
+  private long offsets;
+  private volatile StreamId maxId = StreamId.MIN;
+
+  DeletedEntries(Table table, BrokerTopic topic) {
+    this.table = table;
+    this.topic = topic.name();
+    this.prefix = topic.id() + "/";
+    this.rows = table.entries().subMap(prefix, false, prefix + Character.MAX_VALUE, false);
+    Message head = table.get(prefix);
+    if (head != null) {
+      maxId = Objects.requireNonNull(StreamId.parseOrNull(head.headers().get(MAX_ID).get(), 0));
+    }
+    long end = 0;
+    for (Range range : all()) {
+      if (range.from() < end) {
+        table.remove(key(range.from()), Table.NOBODY);
+      } else {
+        counted(range, 1);
+        end = range.to();
+      }
+    }
+  }
+
+  /** Removes the rows of topics that no longer exist. */
+  static void removeOrphans(Table table, ToIntFunction<String> topicNumber) {
+    String live = null;
+    for (Map.Entry<String, Message> row : table.entries().entrySet()) {
+      String key = row.getKey();
+      if (key.endsWith("/") && key.equals(topicNumber.applyAsInt(row.getValue().text()) + "/")) {
+        live = key;
+      } else if (live == null || !key.startsWith(live)) {
+        table.remove(key, Table.NOBODY);
+      }
+    }
+  }
+
+  StreamId maxId() {
+    return maxId;
+  }
+
+  List<Range> all() {
+    return rows.entrySet().stream().map(this::range).toList();
+  }
+
+  /** The range that has an offset; null if it is not deleted. */
+  @Nullable Range around(long offset) {
+    Range range = atOrBefore(offset);
+    return range != null && offset < range.to() ? range : null;
+  }
+
+  /** The last range that begins at or before an offset. */
+  @Nullable Range atOrBefore(long offset) {
+    Map.Entry<String, Message> row =
+        ranges == 0 || offset < 0 ? null : rows.floorEntry(key(offset));
+    return row == null ? null : range(row);
+  }
+
+  /** How many offsets are deleted from one on. Takes time by the number of ranges before it. */
+  long countFrom(long offset) {
+    long count = offsets;
+    for (Range range = atOrBefore(offset); range != null; range = atOrBefore(range.from() - 1)) {
+      count -= Math.min(offset, range.to()) - range.from();
+    }
+    return count;
+  }
+
+  /**
+   * Hides an offset that is not hidden yet.
+   *
+   * @throws BlipException.QueueFull if there is no room for another range
+   */
+  void add(long offset) {
+    Range before = around(offset - 1);
+    Range after = around(offset + 1);
+    if (before == null && after == null && ranges >= MAX_RANGES) {
+      throw new BlipException.QueueFull(
+          "XDEL has left " + MAX_RANGES + " gaps in stream " + topic + "; trim it with XTRIM");
+    }
+    if (table.get(prefix) == null) {
+      record(maxId, Table.NOBODY);
+    }
+    var joined =
+        new Range(before == null ? offset : before.from(), after == null ? offset + 1 : after.to());
+    table.put(key(joined.from()), Message.of(Long.toString(joined.to())), Table.NOBODY);
+    counted(joined, 1);
+    if (before != null) {
+      counted(before, -1);
+    }
+    if (after != null) {
+      remove(after);
+    }
+  }
+
+  /** Notes a deleted ID; the listener learns when the journal has it, and all changes before it. */
+  void record(StreamId id, MessageLog.AppendListener recorded) {
+    StreamId max = id.isAfter(maxId) ? id : maxId;
+    table.put(prefix, Message.builder(topic).header(MAX_ID, max.toString()).build(), recorded);
+    maxId = max;
+  }
+
+  /** Forgets the ranges that end at or before an offset. */
+  void forgetBefore(long offset) {
+    for (Range range = atOrBefore(offset); range != null; range = atOrBefore(range.from() - 1)) {
+      if (range.to() <= offset) {
+        remove(range);
+      }
+    }
+  }
+
+  /** Removes all rows; the topic is gone. */
+  void clear() {
+    forgetBefore(Long.MAX_VALUE);
+    table.remove(prefix, Table.NOBODY);
+  }
+
+  private void remove(Range range) {
+    table.remove(key(range.from()), Table.NOBODY);
+    counted(range, -1);
+  }
+
+  @SuppressWarnings("NonAtomicVolatileUpdate") // written under the stream's lock
+  private void counted(Range range, int sign) {
+    ranges += sign;
+    offsets += sign * (range.to() - range.from());
+  }
+
+  private String key(long offset) {
+    return prefix + HexFormat.of().toHexDigits(offset);
+  }
+
+  private Range range(Map.Entry<String, Message> row) {
+    String key = row.getKey();
+    return new Range(
+        HexFormat.fromHexDigitsToLong(key, prefix.length(), key.length()),
+        Long.parseLong(row.getValue().text()));
+  }
+}

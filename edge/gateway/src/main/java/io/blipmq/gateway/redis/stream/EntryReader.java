@@ -1,0 +1,206 @@
+package io.blipmq.gateway.redis.stream;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.MessageScan;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.ReadPosition;
+import io.blipmq.gateway.redis.stream.DeletedEntries.Range;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds and reads the entries of a stream without consuming them. Any thread, without a lock. On a
+ * virtual thread it waits for the journal; on any other it throws {@link NotInMemory} instead.
+ */
+record EntryReader(Partition partition, DeletedEntries deleted) {
+  /** The time in the IDs of messages that the topic had before it became a stream. */
+  private static final long UNSTAMPED_MILLIS = 1;
+
+  private static final int MAX_STRETCH = 4_096;
+
+  /** The command has to be run again on a thread that may wait. */
+  static final class NotInMemory extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    NotInMemory() {
+      super(null, null, false, false);
+    }
+  }
+
+  /** The oldest offset that can be read. */
+  long first() {
+    long first = Math.max(partition.first(), partition.retentionFloor());
+    return Math.max(first, partition.purged());
+  }
+
+  long end() {
+    return partition.visible();
+  }
+
+  StreamId id(long offset, Message message) {
+    boolean stamped = offset >= partition.stampedFrom();
+    return new StreamId(stamped ? message.createdMillis() : UNSTAMPED_MILLIS, offset);
+  }
+
+  /**
+   * The ID of the last message before an offset, even if it is gone; 0-0 if there never was one.
+   */
+  StreamId lastIdBefore(long end) {
+    if (end <= partition.topic().created().firstOffset()) {
+      return StreamId.MIN;
+    }
+    StreamId id = firstId(end - 1, end);
+    if (id != null) {
+      return id;
+    }
+    if (end <= partition.stampedFrom()) {
+      return new StreamId(UNSTAMPED_MILLIS, end - 1);
+    }
+    return end == end() ? new StreamId(partition.lastStampMillis(), end - 1) : StreamId.MIN;
+  }
+
+  /** Whether the stream has a message with that ID, deleted or not. */
+  boolean has(StreamId id) {
+    long offset = id.sequence();
+    return offset >= 0 && offset < end() && id.equals(firstId(offset, offset + 1));
+  }
+
+  /** The offset behind all entries with an ID up to that one. */
+  long after(StreamId id) {
+    return atOrAfter(id.next());
+  }
+
+  /** The offset behind all entries with a smaller ID. */
+  long atOrAfter(StreamId id) {
+    long high = end();
+    long low = Math.min(first(), high);
+    long stamped = Math.clamp(partition.stampedFrom(), low, high);
+    if (id.millis() == 0) {
+      return low;
+    }
+    if (id.millis() == UNSTAMPED_MILLIS) {
+      return id.sequence() < 0 ? stamped : Math.clamp(id.sequence(), low, stamped);
+    }
+    if (id.isAfter(new StreamId(partition.lastStampMillis(), Math.max(0, high - 1)))) {
+      return high;
+    }
+    // Nearly every ID is that of an entry, or one more.
+    for (int back = 1; back >= 0; back--) {
+      long offset = id.sequence() - back;
+      if (offset >= stamped && offset < high && has(new StreamId(id.millis(), offset))) {
+        return id.sequence();
+      }
+    }
+    return search(id, stamped, high);
+  }
+
+  private long search(StreamId id, long from, long to) {
+    long low = from;
+    long high = to;
+    // The first probe is at the start, where IDs of trimmed entries end up.
+    for (long probe = low; low < high; probe = (low + high) >>> 1) {
+      StreamId found = firstId(probe, high);
+      if (found != null && id.isAfter(found)) {
+        low = found.sequence() + 1;
+      } else {
+        high = probe;
+      }
+    }
+    return low;
+  }
+
+  private @Nullable StreamId firstId(long from, long to) {
+    List<StreamId> found = new ArrayList<>(1);
+    MessageScan.Visitor first = (offset, message) -> !found.add(id(offset, message));
+    scan(from, from + 1, first);
+    if (found.isEmpty()) {
+      scan(from + 1, to, first);
+    }
+    return found.isEmpty() ? null : found.getFirst();
+  }
+
+  /**
+   * The first entries between two offsets, until the budget is full.
+   *
+   * @param resent whether to include dead letters that were resent to one group
+   */
+  List<Entry> forwards(long from, long to, long count, ReplyBudget budget, boolean resent) {
+    List<Entry> entries = new ArrayList<>();
+    Range hidden = deleted.around(from);
+    if (!budget.isFull()) {
+      scan(
+          hidden == null ? from : hidden.to(),
+          to,
+          (offset, message) -> {
+            if (isShown(offset, message)
+                && (resent || message.headers().getOrNull(Publication.ONLY_FOR) == null)) {
+              entries.add(new Entry(id(offset, message), message));
+              budget.add(message.memoryBytes());
+            }
+            return entries.size() < count && !budget.isFull();
+          });
+    }
+    return entries;
+  }
+
+  /** The last entries between two offsets, newest first; incomplete if the budget is full. */
+  List<Entry> backwards(long from, long to, long count, ReplyBudget budget) {
+    List<Entry> entries = new ArrayList<>();
+    long stretch = Math.min(count, MAX_STRETCH);
+    for (long end = to; end > from && entries.size() < count && !budget.isFull(); ) {
+      Range hidden = deleted.around(end - 1);
+      end = hidden == null ? end : hidden.from();
+      long start = Math.max(from, end - stretch);
+      long wanted = count - entries.size();
+      ArrayDeque<Entry> last = new ArrayDeque<>();
+      scan(
+          start,
+          end,
+          (offset, message) -> {
+            if (isShown(offset, message)) {
+              last.addFirst(new Entry(id(offset, message), message));
+              budget.add(message.memoryBytes());
+              budget.add(last.size() > wanted ? -last.removeLast().memoryBytes() : 0);
+            }
+            // A single entry is always within bounds, so the search for it goes on.
+            return count == 1 || !budget.isFull();
+          });
+      entries.addAll(last);
+      stretch = last.isEmpty() ? 2 * stretch : Math.min(count - entries.size(), MAX_STRETCH);
+      end = start;
+    }
+    return entries;
+  }
+
+  private boolean isShown(long offset, Message message) {
+    return deleted.around(offset) == null
+        && message.referenceOrNull() == null
+        && !partition.topic().isExpired(message);
+  }
+
+  private void scan(long from, long to, MessageScan.Visitor visitor) {
+    if (Thread.currentThread().isVirtual()) {
+      var ignored = MessageScan.run(partition, from, to, visitor);
+      return;
+    }
+    long end = Math.min(to, end());
+    for (long at = from; at < end; ) {
+      ReadPosition place = partition.resume(at);
+      Chunk chunk = place.chunk();
+      at = place.offset();
+      if (chunk == null && at < end) {
+        throw new NotInMemory();
+      }
+      for (; chunk != null && at < Math.min(end, chunk.end()); at++) {
+        Message message = chunk.message(at);
+        if (message != null && !visitor.see(at, message)) {
+          return;
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,156 @@
+package io.blipmq.gateway.redis.stream;
+
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.Broker;
+import io.blipmq.gateway.redis.command.Client;
+import io.blipmq.gateway.redis.command.Key;
+import io.blipmq.gateway.redis.command.PendingReply;
+import io.blipmq.gateway.redis.resp.Arguments;
+import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.gateway.redis.resp.Reply;
+import org.jspecify.annotations.Nullable;
+
+/** XGROUP. On event loops. */
+record GroupCommands(Streams streams) {
+  /** A place in a stream: the first offset behind an ID. */
+  private record Start(StreamId after, long offset) {}
+
+  Reply run(Client client, Arguments args) {
+    String subcommand = args.word(1);
+    boolean fits =
+        switch (subcommand) {
+          case "create", "setid" -> args.size() >= 5;
+          case "destroy" -> args.size() == 4;
+          case "createconsumer", "delconsumer" -> args.size() == 5;
+          default -> throw unknown(args, "CREATE, SETID, DESTROY, CREATECONSUMER and DELCONSUMER");
+        };
+    if (!fits) {
+      throw RedisError.arity("xgroup|" + subcommand);
+    }
+    boolean creates = subcommand.equals("create");
+    boolean makesStream = options(args, creates);
+    Key key = Streams.readable(client, args.bytes(2));
+    Stream stream = streams.find(key);
+    if (stream == null && !makesStream) {
+      throw new RedisError(
+          "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want"
+              + " to use the MKSTREAM option to create an empty stream automatically.");
+    }
+    if (creates || stream == null) {
+      return create(client, key, args);
+    }
+    Group group = stream.group(GroupNames.name(args.bytes(3)));
+    if (subcommand.equals("destroy")) {
+      return group == null ? Reply.integer(0) : destroy(client, key, stream, group);
+    }
+    if (group == null) {
+      throw noGroup(args);
+    }
+    if (subcommand.equals("setid")) {
+      return move(client, stream, group, id(args, true));
+    }
+    String consumer = PendingCommands.consumerName(args, 4);
+    return subcommand.equals("createconsumer")
+        ? Reply.integer(group.createConsumer(consumer) ? 1 : 0)
+        : Reply.integer(group.deleteConsumer(consumer));
+  }
+
+  /** Checks the options; returns whether MKSTREAM is among them. */
+  private static boolean options(Arguments args, boolean creates) {
+    boolean makesStream = false;
+    for (int i = 5; i < args.size(); i++) {
+      if (creates && args.is(i, "mkstream")) {
+        makesStream = true;
+      } else if (!args.is(i, "entriesread") || i + 1 == args.size()) {
+        throw wrongOptions(args);
+      } else if (args.integer(++i) < -1) {
+        // Otherwise it has no effect: it helps Redis to estimate a lag that the engine counts.
+        throw new RedisError("ERR value for ENTRIESREAD must be positive or -1");
+      }
+    }
+    return makesStream;
+  }
+
+  static RedisError unknown(Arguments args, String known) {
+    return new RedisError(
+        "ERR unknown subcommand '%s'. BlipMQ has %s.".formatted(args.shown(1), known));
+  }
+
+  static RedisError wrongOptions(Arguments args) {
+    return new RedisError(
+        "ERR unknown subcommand or wrong number of arguments for '%s'. Try %s HELP."
+            .formatted(args.shown(1), args.is(0, "xinfo") ? "XINFO" : "XGROUP"));
+  }
+
+  /** For a subcommand that the key and the group's name follow. */
+  static RedisError noGroup(Arguments args) {
+    return new RedisError(
+        "NOGROUP No such consumer group '%s' for key name '%s'"
+            .formatted(args.shown(3), args.shown(2)));
+  }
+
+  /** Null for the end of the stream. */
+  private static @Nullable StreamId id(Arguments args, boolean bounds) {
+    if (args.is(4, "$")) {
+      return null;
+    }
+    return bounds && args.is(4, "-") ? StreamId.MIN : StreamId.parse(args, 4);
+  }
+
+  /** A group has a place among the entries that exist, so it cannot wait for a later ID. */
+  private void refuseFuture(@Nullable StreamId id, @Nullable Stream stream) {
+    long now = streams.keys().broker().environment().wall().millis();
+    long latest =
+        stream == null ? now : Math.max(now, stream.reader().partition().lastStampMillis());
+    if (id != null && Long.compareUnsigned(id.millis(), latest) > 0) {
+      throw new RedisError(
+          "ERR a group cannot start at " + id + ", which is in the future; use $ for the end");
+    }
+  }
+
+  private static Start start(EntryReader reader, @Nullable StreamId id) {
+    long end = reader.end();
+    return id == null ? new Start(reader.lastIdBefore(end), end) : new Start(id, reader.after(id));
+  }
+
+  private Reply create(Client client, Key key, Arguments args) {
+    StreamId id = id(args, false);
+    refuseFuture(id, streams.find(key));
+    String name = GroupNames.name(args.bytes(3));
+    // Refuses a name that is too long, before anything is created.
+    var ignored = SubscribeOptions.group(name);
+    streams.keys().services().refuseIfGoingDown();
+    Stream stream = streams.of(streams.create(key));
+    PendingReply reply = client.pending();
+    return streams.answer(
+        client,
+        () -> {
+          Start start = start(stream.reader(), id);
+          stream.createGroup(name, start.after(), start.offset(), reply.whenRecorded(Reply.OK));
+          return reply;
+        });
+  }
+
+  private Reply move(Client client, Stream stream, Group group, @Nullable StreamId id) {
+    refuseFuture(id, stream);
+    PendingReply reply = client.pending();
+    return streams.answer(
+        client,
+        () -> {
+          Start start = start(stream.reader(), id);
+          stream.seek(group, start.after(), start.offset());
+          group.subscription().afterRecorded(reply.whenRecorded(Reply.OK));
+          return reply;
+        });
+  }
+
+  private Reply destroy(Client client, Key key, Stream stream, Group group) {
+    streams.keys().checkDestroy(client.access(), key);
+    Broker broker = streams.keys().broker();
+    String name = group.subscription().name();
+    boolean deleted = stream.deleteGroup(name);
+    PendingReply reply = client.pending();
+    broker.afterRecorded(key.topic(), name, reply.whenRecorded(Reply.integer(deleted ? 1 : 0)));
+    return reply;
+  }
+}

@@ -1,0 +1,83 @@
+package io.blipmq.gateway.redis.stream;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.core.Broker;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.table.Table;
+import io.blipmq.gateway.redis.command.Key;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.regex.Pattern;
+
+/**
+ * The names of groups in the engine, and a table of the groups that Redis clients have created.
+ * Stateless.
+ *
+ * <p>A name that the engine does not take, or that begins with {@code %}, becomes {@code %} and its
+ * bytes, each as {@code %} and two hexadecimal digits unless it is plain ASCII.
+ */
+final class GroupNames {
+  /** Keyed by the group's number; the payload is its topic, and the key of the value its name. */
+  static final String TABLE = "redis/groups";
+
+  private static final char ESCAPE = '%';
+  private static final Pattern PLAIN = Pattern.compile("(?!%)[^/\\p{Cc}\\p{Cs}]+");
+  private static final Pattern ESCAPED = Pattern.compile("%[ -~]*");
+
+  private GroupNames() {}
+
+  static String name(byte[] bytes) {
+    String text = Key.text(bytes);
+    if (PLAIN.matcher(text).matches()) {
+      return text;
+    }
+    StringBuilder escaped = new StringBuilder().append(ESCAPE);
+    for (byte b : bytes) {
+      if (b >= ' ' && b <= '~' && b != '/' && b != ESCAPE) {
+        escaped.append((char) b);
+      } else {
+        HexFormat.of().withUpperCase().toHexDigits(escaped.append(ESCAPE), b);
+      }
+    }
+    return escaped.toString();
+  }
+
+  /** The reverse of {@link #name}. */
+  static byte[] bytes(String name) {
+    if (!ESCAPED.matcher(name).matches()) {
+      return name.getBytes(StandardCharsets.UTF_8);
+    }
+    var bytes = new ByteArrayOutputStream();
+    for (int i = 1; i < name.length(); ) {
+      boolean escaped =
+          name.charAt(i) == ESCAPE
+              && i + 2 < name.length()
+              && HexFormat.isHexDigit(name.charAt(i + 1))
+              && HexFormat.isHexDigit(name.charAt(i + 2));
+      bytes.write(escaped ? HexFormat.fromHexDigits(name, i + 1, i + 3) : name.charAt(i));
+      i += escaped ? 3 : 1;
+    }
+    return bytes.toByteArray();
+  }
+
+  /** Notes that a Redis client has created a group. */
+  static void remember(Broker broker, Subscription group) {
+    Message row = Message.builder(group.pattern()).key(group.name()).build();
+    try {
+      broker.table(TABLE).put(Integer.toString(group.id()), row, Table.NOBODY);
+    } catch (BlipException.QueueFull e) {
+      broker.deleteGroup(group.pattern(), group.name());
+      throw e;
+    }
+  }
+
+  static boolean isRemembered(Broker broker, Subscription group) {
+    return broker.table(TABLE).get(Integer.toString(group.id())) != null;
+  }
+
+  static void forget(Broker broker, Subscription group) {
+    broker.table(TABLE).remove(Integer.toString(group.id()), Table.NOBODY);
+  }
+}

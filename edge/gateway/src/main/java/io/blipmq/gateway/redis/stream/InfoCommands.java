@@ -1,0 +1,112 @@
+package io.blipmq.gateway.redis.stream;
+
+import io.blipmq.gateway.redis.command.Client;
+import io.blipmq.gateway.redis.resp.Arguments;
+import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.gateway.redis.resp.Reply;
+import io.blipmq.gateway.redis.stream.PendingEntries.Consumer;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+
+/** XINFO. On event loops. */
+record InfoCommands(Streams streams) {
+  Reply run(Client client, Arguments args) {
+    String subcommand = args.word(1);
+    boolean fits =
+        switch (subcommand) {
+          case "stream" -> args.size() >= 3;
+          case "groups" -> args.size() == 3;
+          case "consumers" -> args.size() == 4;
+          default -> throw GroupCommands.unknown(args, "STREAM, GROUPS and CONSUMERS");
+        };
+    if (!fits) {
+      throw RedisError.arity("xinfo|" + subcommand);
+    }
+    Stream stream = streams.find(Streams.readable(client, args.bytes(2)));
+    if (stream == null) {
+      throw new RedisError("ERR no such key");
+    }
+    if (subcommand.equals("consumers")) {
+      return consumers(stream, args);
+    }
+    if (args.size() > 3) {
+      throw args.is(3, "full")
+          ? new RedisError(
+              "ERR BlipMQ's XINFO STREAM has no FULL; use XRANGE, XINFO GROUPS and XPENDING")
+          : GroupCommands.wrongOptions(args);
+    }
+    return streams.answer(
+        client, () -> subcommand.equals("stream") ? stream(stream) : groups(stream));
+  }
+
+  private Reply stream(Stream stream) {
+    EntryReader reader = stream.reader();
+    long end = reader.end();
+    long length = stream.length();
+    List<Entry> first = reader.forwards(reader.first(), end, 1, streams.replyBudget(), true);
+    List<Entry> last = reader.backwards(reader.first(), end, 1, streams.replyBudget());
+    StreamId lastId = reader.lastIdBefore(end);
+    StreamId firstId = first.isEmpty() ? StreamId.MIN : first.getFirst().id();
+    StreamId maxDeleted = reader.deleted().maxId();
+    int groups = stream.groups().size();
+    return out -> {
+      out.map(10).bulk("length").integer(length);
+      out.bulk("radix-tree-keys").integer(0).bulk("radix-tree-nodes").integer(0);
+      out.bulk("last-generated-id").bulk(lastId.toString());
+      out.bulk("max-deleted-entry-id").bulk(maxDeleted.toString());
+      out.bulk("entries-added").integer(end - stream.topic().created().firstOffset());
+      out.bulk("recorded-first-entry-id").bulk(firstId.toString());
+      out.bulk("groups").integer(groups);
+      (first.isEmpty() ? Reply.NULL : first.getFirst()).write(out.bulk("first-entry"));
+      (last.isEmpty() ? Reply.NULL : last.getFirst()).write(out.bulk("last-entry"));
+    };
+  }
+
+  private static Reply groups(Stream stream) {
+    return PendingCommands.array(
+        stream.groups().stream()
+            .sorted(Comparator.comparing(InfoCommands::name, Arrays::compareUnsigned))
+            .map(group -> group(stream, group))
+            .toList());
+  }
+
+  private static byte[] name(Group group) {
+    return GroupNames.bytes(group.subscription().name());
+  }
+
+  private static Reply group(Stream stream, Group group) {
+    StreamId lastDelivered = group.lastDelivered();
+    int consumers = group.inspect(all -> all.consumers().size());
+    int pending = group.inspect(all -> all.all().size());
+    long lag = group.lag();
+    long read = Math.max(0, group.end() - stream.topic().created().firstOffset() - lag);
+    return out -> {
+      out.map(6).bulk("name").bulk(name(group));
+      out.bulk("consumers").integer(consumers).bulk("pending").integer(pending);
+      out.bulk("last-delivered-id").bulk(lastDelivered.toString());
+      out.bulk("entries-read").integer(read).bulk("lag").integer(lag);
+    };
+  }
+
+  private static Reply consumers(Stream stream, Arguments args) {
+    Group group = stream.group(GroupNames.name(args.bytes(3)));
+    if (group == null) {
+      throw GroupCommands.noGroup(args);
+    }
+    return PendingCommands.array(
+        group.inspect(
+            all -> all.consumers().stream().map(one -> consumer(one, group.nowMillis())).toList()));
+  }
+
+  private static Reply consumer(Consumer consumer, long nowMillis) {
+    int pending = consumer.pending.size();
+    long idle = nowMillis - consumer.seenMillis;
+    long inactive = consumer.activeMillis < 0 ? -1 : nowMillis - consumer.activeMillis;
+    return out -> {
+      out.map(4).bulk("name").bulk(PendingCommands.bytes(consumer));
+      out.bulk("pending").integer(pending).bulk("idle").integer(idle);
+      out.bulk("inactive").integer(inactive);
+    };
+  }
+}

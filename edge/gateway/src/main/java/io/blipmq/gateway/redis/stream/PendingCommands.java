@@ -1,0 +1,218 @@
+package io.blipmq.gateway.redis.stream;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.blipmq.gateway.redis.command.Client;
+import io.blipmq.gateway.redis.command.PendingReply;
+import io.blipmq.gateway.redis.resp.Arguments;
+import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.gateway.redis.resp.Reply;
+import io.blipmq.gateway.redis.stream.PendingEntries.Consumer;
+import io.blipmq.gateway.redis.stream.PendingEntries.Pending;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** XACK, XPENDING, XCLAIM and XAUTOCLAIM. On event loops. */
+record PendingCommands(Streams streams) {
+  private static final long MAX_AUTOCLAIM_COUNT = Long.MAX_VALUE / 16;
+
+  /** The extended form of XPENDING. */
+  private record Selection(
+      long minIdleMillis, StreamId start, StreamId end, long count, @Nullable String consumer) {}
+
+  static String consumerName(Arguments args, int index) {
+    return new String(args.bytes(index), ISO_8859_1);
+  }
+
+  static byte[] bytes(Consumer consumer) {
+    return consumer.name.getBytes(ISO_8859_1);
+  }
+
+  static Reply array(List<Reply> elements) {
+    return out -> {
+      out.array(elements.size());
+      elements.forEach(element -> element.write(out));
+    };
+  }
+
+  private static Reply ids(List<StreamId> ids) {
+    return array(ids.stream().<Reply>map(id -> out -> out.bulk(id.toString())).toList());
+  }
+
+  private Group group(Client client, Arguments args) {
+    Group group = streams.findGroup(Streams.readable(client, args.bytes(1)), args.bytes(2));
+    if (group == null) {
+      throw new RedisError(
+          "NOGROUP No such key '%s' or consumer group '%s'"
+              .formatted(args.shown(1), args.shown(2)));
+    }
+    return group;
+  }
+
+  Reply acknowledge(Client client, Arguments args) {
+    Stream stream = streams.find(Streams.readable(client, args.bytes(1)));
+    Group group = stream == null ? null : stream.group(GroupNames.name(args.bytes(2)));
+    if (stream == null || group == null) {
+      return Reply.integer(0);
+    }
+    List<StreamId> ids =
+        IntStream.range(3, args.size()).mapToObj(i -> StreamId.parse(args, i)).toList();
+    PendingReply reply = client.pending();
+    return streams.answer(
+        client,
+        () -> {
+          List<StreamId> late = group.notPending(ids);
+          late.removeIf(id -> !group.awaitsLateAck(id) || !stream.reader().has(id));
+          long count = group.acknowledge(ids, late);
+          group.subscription().afterRecorded(reply.whenRecorded(Reply.integer(count)));
+          return reply;
+        });
+  }
+
+  Reply list(Client client, Arguments args) {
+    if (args.size() == 3) {
+      return group(client, args).inspect(PendingCommands::summary);
+    }
+    boolean idle = args.is(3, "idle");
+    if (args.size() < 6 || args.size() > 9) {
+      throw RedisError.syntax();
+    }
+    long minIdleMillis = idle ? args.integer(4) : 0;
+    int at = idle ? 5 : 3;
+    long count = args.integer(at + 2);
+    var selection =
+        new Selection(
+            minIdleMillis,
+            StreamId.parseStart(args, at),
+            StreamId.parseEnd(args, at + 1),
+            count,
+            at + 3 < args.size() ? consumerName(args, at + 3) : null);
+    Group group = group(client, args);
+    return group.inspect(pending -> rows(pending, selection, group.nowMillis()));
+  }
+
+  private static Reply summary(PendingEntries pending) {
+    int size = pending.all().size();
+    if (size == 0) {
+      return out -> out.array(4).integer(0).nullBulk().nullBulk().nullArray();
+    }
+    String first = pending.all().firstKey().toString();
+    String last = pending.all().lastKey().toString();
+    List<Reply> owners = new ArrayList<>();
+    for (Consumer consumer : pending.consumers()) {
+      int count = consumer.pending.size();
+      if (count > 0) {
+        owners.add(out -> out.array(2).bulk(bytes(consumer)).bulk(Integer.toString(count)));
+      }
+    }
+    return out -> array(owners).write(out.array(4).integer(size).bulk(first).bulk(last));
+  }
+
+  private Reply rows(PendingEntries pending, Selection selection, long nowMillis) {
+    NavigableMap<StreamId, Pending> entries = pending.all();
+    if (selection.consumer() != null) {
+      Consumer consumer = pending.findConsumer(selection.consumer());
+      if (consumer == null) {
+        return Reply.EMPTY_ARRAY;
+      }
+      entries = consumer.pending;
+    }
+    List<Reply> rows = new ArrayList<>();
+    ReplyBudget budget = streams.replyBudget();
+    for (Pending entry : entries.tailMap(selection.start(), true).values()) {
+      if (rows.size() >= selection.count() || entry.id.isAfter(selection.end())) {
+        break;
+      }
+      long idle = nowMillis - entry.deliveredMillis;
+      if (idle >= selection.minIdleMillis()) {
+        if (budget.isFull()) {
+          throw streams.replyTooLarge();
+        }
+        Consumer owner = entry.owner;
+        long deliveries = entry.deliveries;
+        budget.add(PendingEntries.ENTRY_BYTES / 2 + owner.name.length());
+        rows.add(out ->
+            out.array(4)
+                .bulk(entry.id.toString())
+                .bulk(bytes(owner))
+                .integer(idle)
+                .integer(deliveries));
+      }
+    }
+    return array(rows);
+  }
+
+  Reply claim(Client client, Arguments args) {
+    Group group = group(client, args);
+    long minIdleMillis = args.integer(4, "ERR Invalid min-idle-time argument for XCLAIM");
+    List<StreamId> ids = new ArrayList<>();
+    for (int i = 5; i < args.size(); i++) {
+      StreamId id = StreamId.parseOrNull(args.shown(i), 0);
+      if (id == null) {
+        break;
+      }
+      ids.add(id);
+    }
+    Group.Claim claim = claimOptions(args, 5 + ids.size(), minIdleMillis);
+    return claimed(group.claim(claim, ids, streams.replyBudget()), claim);
+  }
+
+  private Group.Claim claimOptions(Arguments args, int first, long minIdleMillis) {
+    long now = streams.keys().broker().environment().wall().millis();
+    long idleMillis = 0;
+    long deliveries = -1;
+    boolean justId = false;
+    for (int i = first; i < args.size(); i++) {
+      boolean more = i + 1 < args.size();
+      if (args.is(i, "justid")) {
+        justId = true;
+      } else if (more && args.is(i, "idle")) {
+        idleMillis = args.integer(++i, "ERR Invalid IDLE option argument for XCLAIM");
+      } else if (more && args.is(i, "time")) {
+        idleMillis = now - args.integer(++i, "ERR Invalid TIME option argument for XCLAIM");
+      } else if (more && args.is(i, "retrycount")) {
+        deliveries = args.integer(++i, "ERR Invalid RETRYCOUNT option argument for XCLAIM");
+      } else if (args.is(i, "force") || args.is(i, "lastid")) {
+        throw new RedisError(
+            "ERR BlipMQ's XCLAIM has no FORCE and no LASTID; it claims only pending entries");
+      } else {
+        throw new RedisError("ERR Unrecognized XCLAIM option '" + args.shown(i) + "'");
+      }
+    }
+    idleMillis = idleMillis < 0 || idleMillis > now ? 0 : idleMillis;
+    return new Group.Claim(consumerName(args, 3), minIdleMillis, idleMillis, deliveries, !justId);
+  }
+
+  private static Reply claimed(List<Entry> entries, Group.Claim claim) {
+    return claim.counts() ? Entry.array(entries) : ids(entries.stream().map(Entry::id).toList());
+  }
+
+  Reply autoClaim(Client client, Arguments args) {
+    long minIdleMillis = args.integer(4, "ERR Invalid min-idle-time argument for XAUTOCLAIM");
+    StreamId start = StreamId.parseStart(args, 5);
+    long count = 100;
+    boolean justId = false;
+    for (int i = 6; i < args.size(); i++) {
+      if (args.is(i, "count") && i + 1 < args.size()) {
+        count = args.integer(++i, "ERR COUNT must be > 0");
+        if (count < 1 || count > MAX_AUTOCLAIM_COUNT) {
+          throw new RedisError("ERR COUNT must be > 0");
+        }
+      } else if (args.is(i, "justid")) {
+        justId = true;
+      } else {
+        throw RedisError.syntax();
+      }
+    }
+    var claim = new Group.Claim(consumerName(args, 3), minIdleMillis, 0, -1, !justId);
+    Group.Claimed done = group(client, args).claimFrom(claim, start, count, streams.replyBudget());
+    return out -> {
+      out.array(3).bulk(done.next().toString());
+      claimed(done.entries(), claim).write(out);
+      ids(done.deleted()).write(out);
+    };
+  }
+}

@@ -1,0 +1,191 @@
+package io.blipmq.gateway.redis.stream;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.gateway.redis.command.Client;
+import io.blipmq.gateway.redis.command.Key;
+import io.blipmq.gateway.redis.command.Wait;
+import io.blipmq.gateway.redis.resp.Arguments;
+import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.gateway.redis.resp.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One XREAD. On its connection's event loop, which leaves the sources alone while a virtual thread
+ * reads them from the journal.
+ */
+final class TailRead extends Wait {
+  private final Streams streams;
+  private final Client client;
+  private final long count;
+  private final List<Source> sources = new ArrayList<>();
+  private final List<Runnable> watches = new ArrayList<>();
+  private boolean loading;
+
+  /** What the virtual thread has found; null until it has ended. */
+  private volatile @Nullable Loaded loaded;
+
+  private record Loaded(Optional<Reply> reply) {}
+
+  /** A key and where its reading begins. */
+  private static final class Source {
+    final Key key;
+
+    /** Null for {@code $} and {@code +}, which begin at {@link #end}. */
+    @Nullable StreamId after;
+
+    /** Whether the last entry is wanted, if there is one at the start. */
+    boolean last;
+
+    @Nullable Stream stream;
+
+    /** Where the stream ended when it was last found to have nothing. */
+    long end;
+
+    Source(Key key, @Nullable Stream stream) {
+      this.key = key;
+      this.stream = stream;
+      this.end = stream == null ? 0 : stream.reader().end();
+    }
+  }
+
+  private TailRead(Streams streams, Client client, long count) {
+    this.streams = streams;
+    this.client = client;
+    this.count = count;
+  }
+
+  static Reply run(Streams streams, Client client, Arguments args) {
+    ReadOptions options = ReadOptions.parse(args, false);
+    TailRead read = new TailRead(streams, client, options.count());
+    for (int i = 0; i < options.keys(); i++) {
+      Key key = Streams.readable(client, args.bytes(options.firstKey() + i));
+      Source source = new Source(key, streams.find(key));
+      int id = options.idIndex(i);
+      if (args.is(id, ">")) {
+        throw new RedisError(
+            "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group>"
+                + " <consumer> option.");
+      }
+      source.last = args.is(id, "+");
+      source.after = source.last || args.is(id, "$") ? null : StreamId.parse(args, id);
+      read.sources.add(source);
+    }
+    return client.block(read, options.blockMillis());
+  }
+
+  @Override
+  public @Nullable Reply attempt(boolean expired) {
+    Optional<Reply> reply;
+    if (loading) {
+      Loaded done = loaded;
+      if (done == null) {
+        return null;
+      }
+      loading = false;
+      reply = done.reply();
+    } else {
+      try {
+        reply = read();
+      } catch (EntryReader.NotInMemory e) {
+        load();
+        return null;
+      }
+    }
+    if (reply.isEmpty() && !expired) {
+      watch();
+      return null;
+    }
+    return reply.orElse(Reply.NULL_ARRAY);
+  }
+
+  private void load() {
+    loading = true;
+    loaded = null;
+    var ignored =
+        streams
+            .keys()
+            .offload(
+                client,
+                () -> {
+                  Optional<Reply> reply =
+                      Optional.of(new RedisError("ERR the broker has failed; see its log"));
+                  try {
+                    reply = read();
+                  } catch (RedisError e) {
+                    reply = Optional.of(e);
+                  } catch (BlipException e) {
+                    reply = Optional.of(RedisError.of(e));
+                  } finally {
+                    loaded = new Loaded(reply);
+                    wake();
+                  }
+                  return Reply.OK;
+                });
+  }
+
+  private Optional<Reply> read() {
+    ReplyBudget budget = streams.replyBudget();
+    List<Entry.OfKey> found = new ArrayList<>();
+    for (Source source : sources) {
+      List<Entry> entries = read(source, budget);
+      if (!entries.isEmpty()) {
+        found.add(new Entry.OfKey(source.key, entries));
+      }
+    }
+    return found.isEmpty() ? Optional.empty() : Optional.of(Entry.byKey(found));
+  }
+
+  private List<Entry> read(Source source, ReplyBudget budget) {
+    Stream stream = streams.find(source.key);
+    Stream before = source.stream;
+    if (stream == null || before == null || stream.topic().id() != before.topic().id()) {
+      source.end = 0;
+      source.last = false;
+    }
+    source.stream = stream;
+    if (stream == null) {
+      return List.of();
+    }
+    EntryReader reader = stream.reader();
+    long end = reader.end();
+    List<Entry> entries =
+        source.last ? reader.backwards(reader.first(), end, 1, budget) : List.of();
+    if (entries.isEmpty()) {
+      long from =
+          source.after != null ? reader.after(source.after) : Math.max(source.end, reader.first());
+      entries = reader.forwards(from, end, count, budget, false);
+    }
+    if (entries.isEmpty()) {
+      source.end = end;
+      source.last = false;
+    } else {
+      reader.partition().markRead(entries.getFirst().offset(), entries.getLast().offset() + 1);
+    }
+    return entries;
+  }
+
+  private void watch() {
+    ended();
+    for (Source source : sources) {
+      Stream stream = source.stream;
+      if (stream != null) {
+        watches.add(() -> stream.stopWaiting(this));
+        stream.await(this, source.end);
+      } else {
+        watches.add(streams.keys().watch(source.key, this::wake));
+        if (streams.find(source.key) != null) {
+          wake();
+        }
+      }
+    }
+  }
+
+  @Override
+  public void ended() {
+    watches.forEach(Runnable::run);
+    watches.clear();
+  }
+}

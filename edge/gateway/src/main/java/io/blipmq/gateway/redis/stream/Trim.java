@@ -1,0 +1,122 @@
+package io.blipmq.gateway.redis.stream;
+
+import io.blipmq.gateway.redis.resp.Arguments;
+import io.blipmq.gateway.redis.resp.RedisError;
+import org.jspecify.annotations.Nullable;
+
+/** The options of XADD and XTRIM. One thread at a time. */
+final class Trim {
+  /**
+   * With {@code MAXLEN ~}, XADD trims when a stream has so many entries too many, as Redis does.
+   */
+  private static final int SLACK = 100;
+
+  private long maxLength = -1;
+  private @Nullable StreamId minId;
+  private boolean approximate;
+  private long limit = -1;
+  private boolean creates = true;
+  private int end = 2;
+
+  private Trim() {}
+
+  /** Reads the options behind the key; for XADD, up to the ID. */
+  static Trim parse(Arguments args, boolean add) {
+    Trim trim = new Trim();
+    while (trim.end < args.size() && !(add && isStar(args.bytes(trim.end)))) {
+      if (!trim.option(args, add)) {
+        break;
+      }
+    }
+    if (trim.limit > 0 && !trim.isSet()) {
+      throw new RedisError(
+          "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
+    }
+    if (!add && !trim.isSet()) {
+      throw new RedisError("ERR syntax error, XTRIM must be called with a trimming strategy");
+    }
+    if (trim.limit >= 0 && !trim.approximate) {
+      throw new RedisError("ERR syntax error, LIMIT cannot be used without the special ~ option");
+    }
+    return trim;
+  }
+
+  static boolean isStar(byte[] argument) {
+    return argument.length == 1 && argument[0] == '*';
+  }
+
+  /** Returns false at the ID of XADD. */
+  private boolean option(Arguments args, boolean add) {
+    boolean more = end + 1 < args.size();
+    if (more && (args.is(end, "maxlen") || args.is(end, "minid"))) {
+      threshold(args);
+    } else if (more && args.is(end, "limit")) {
+      limit = args.integer(++end);
+      if (limit < 0) {
+        throw new RedisError("ERR The LIMIT argument must be >= 0.");
+      }
+    } else if (add && args.is(end, "nomkstream")) {
+      creates = false;
+    } else if (add) {
+      if (!args.shown(end).matches("[0-9]+-\\*")) {
+        var ignored = StreamId.parse(args, end);
+      }
+      return false;
+    } else {
+      throw RedisError.syntax();
+    }
+    end++;
+    return true;
+  }
+
+  private void threshold(Arguments args) {
+    if (isSet()) {
+      throw new RedisError(
+          "ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
+    }
+    boolean byLength = args.is(end++, "maxlen");
+    if (end + 1 < args.size() && (args.is(end, "~") || args.is(end, "="))) {
+      approximate = args.is(end++, "~");
+    }
+    if (byLength) {
+      maxLength = args.integer(end);
+      if (maxLength < 0) {
+        throw new RedisError("ERR The MAXLEN argument must be >= 0.");
+      }
+    } else {
+      minId = StreamId.parse(args, end);
+    }
+  }
+
+  /** The index of the first argument behind the options. */
+  int end() {
+    return end;
+  }
+
+  boolean isSet() {
+    return maxLength >= 0 || minId != null;
+  }
+
+  /** False with NOMKSTREAM. */
+  boolean creates() {
+    return creates;
+  }
+
+  /** Whether XADD trims this time: with {@code ~} it does so only now and then. */
+  boolean isDue(Stream stream) {
+    if (!approximate) {
+      return true;
+    }
+    return minId == null ? stream.length() - SLACK >= maxLength : stream.isTrimDue();
+  }
+
+  /** The offset to trim up to, for a stream that ends at another. May read from the journal. */
+  long offset(Stream stream, long streamEnd) {
+    EntryReader reader = stream.reader();
+    long offset =
+        minId == null ? stream.offsetOfLast(maxLength, streamEnd) : reader.atOrAfter(minId);
+    long first = reader.first();
+    long count = Math.min(offset, streamEnd) - Math.min(first, offset);
+    return first + (limit > 0 ? Math.min(limit, count) : count);
+  }
+}
