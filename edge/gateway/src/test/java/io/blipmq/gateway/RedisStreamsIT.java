@@ -1,0 +1,217 @@
+package io.blipmq.gateway;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.blipmq.api.Durability;
+import io.blipmq.api.ErrorCode;
+import io.blipmq.api.Message;
+import io.blipmq.core.topic.MessageScan;
+import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.PublishListener;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What streams do that Valkey cannot referee. The clock stands, so the first IDs are 2-0, 2-1. */
+final class RedisStreamsIT {
+  private static final String READ = "XREADGROUP GROUP g %s STREAMS s >";
+
+  @Test
+  void deliversADeadConsumersEntryToAnotherAndInTheEndMakesADeadLetter() throws IOException {
+    try (var running = RunningGateway.start();
+        var client = new Client(running)) {
+      client.call("XGROUP CREATE s g 0 MKSTREAM");
+      client.call("XADD s * job deadly");
+      for (String consumer : List.of("ann", "bob", "cy", "di")) {
+        assertThat(client.call(READ.formatted(consumer)))
+            .isEqualTo("[[s, [[2-0, [job, deadly]]]]]");
+        running.advance(Duration.ofMinutes(59));
+        assertThat(client.call("XPENDING s g")).isEqualTo("[1, 2-0, 2-0, [[" + consumer + ", 1]]]");
+        running.advance(Duration.ofMinutes(2));
+        running.advance(Duration.ofSeconds(10));
+      }
+      assertThat(client.call(READ.formatted("ed"))).isEqualTo("null");
+      assertThat(payloads(running, "$dlq/s/g")).containsExactly("deadly");
+    }
+  }
+
+  @Test
+  void aClaimExtendsTheDeadlineAndALateAcknowledgementCounts() throws IOException {
+    try (var running = RunningGateway.start();
+        var client = new Client(running)) {
+      client.call("XGROUP CREATE s g 0 MKSTREAM");
+      client.call("XADD s * n 1");
+      client.call(READ.formatted("ann"));
+      running.advance(Duration.ofMinutes(50));
+      assertThat(client.call("XCLAIM s g bob 60000 2-0 JUSTID")).isEqualTo("[2-0]");
+      running.advance(Duration.ofMinutes(50));
+      assertThat(client.call("XPENDING s g - + 9")).isEqualTo("[[2-0, bob, 3000000, 1]]");
+      running.advance(Duration.ofMinutes(11));
+      assertThat(client.call("XPENDING s g - + 9")).isEqualTo("[]");
+      assertThat(client.call("XACK s g 3-0")).isEqualTo("0");
+      assertThat(client.call("XACK s g 2-0")).isEqualTo("1");
+      running.advance(Duration.ofMinutes(1));
+      assertThat(client.call(READ.formatted("cy"))).isEqualTo("null");
+    }
+  }
+
+  @Test
+  void aDeletedConsumersEntriesComeAgain() throws IOException {
+    try (var running = RunningGateway.start();
+        var client = new Client(running)) {
+      client.call("XGROUP CREATE s g 0 MKSTREAM");
+      client.call("XADD s * n 1");
+      client.call(READ.formatted("ann"));
+      assertThat(client.call("XGROUP DELCONSUMER s g ann")).isEqualTo("1");
+      assertThat(client.call(READ.formatted("bob"))).isEqualTo("[[s, [[2-0, [n, 1]]]]]");
+    }
+  }
+
+  @Test
+  void sharesEntriesWithOtherProtocols() throws IOException {
+    try (var running = RunningGateway.start();
+        var client = new Client(running)) {
+      publish(running, Message.builder("old").key("k").header("h", "v").build());
+      client.call("XADD s * a 1 b \"");
+      client.call("XADD s * a 1 a 2");
+      publish(
+          running, Message.builder("{").header("redis-fields", "json").createdMillis(1).build());
+      assertThat(client.call("XRANGE s - +"))
+          .isEqualTo(
+              "[[1-0, [payload, old, blip-key, k, h, v]], [2-1, [a, 1, b, \"]],"
+                  + " [2-2, [a, 1, a, 2]], [2-3, [payload, {, redis-fields, json]]]");
+      assertThat(payloads(running, "s")).contains("{\"a\":\"1\",\"b\":\"\\\"\"}");
+    }
+  }
+
+  @Test
+  void findsEntriesByTimeAndTrimsApproximately() throws IOException {
+    try (var running = RunningGateway.start();
+        var client = new Client(running)) {
+      for (int i = 0; i < 250; i++) {
+        running.advance(Duration.ofMillis(10));
+        client.call("XADD s MAXLEN ~ 100 * n " + i);
+      }
+      assertThat(client.call("XLEN s")).isEqualTo("150");
+      assertThat(client.call("XRANGE s 1995 2010"))
+          .isEqualTo("[[2000-199, [n, 199]], [2010-200, [n, 200]]]");
+      assertThat(client.call("XTRIM s MINID 2485")).isEqualTo("148");
+      assertThat(client.call("XADD s 9999-0 n 1")).startsWith("ERR BlipMQ assigns the IDs");
+    }
+  }
+
+  @Test
+  void refusesToDeliverWhilePendingEntriesFillTheirShareOfMemory() throws IOException {
+    try (var running = RunningGateway.start();
+        var client = new Client(running)) {
+      client.call("XGROUP CREATE s g 0 MKSTREAM");
+      client.call("XADD s * n " + "x".repeat(100_000));
+      client.call("XADD s * n 2");
+      var budget = running.broker().budget();
+      long others = budget.limitBytes() / 4 * 5 - budget.usedBytes() - 200_000;
+      budget.take(others);
+      assertThat(client.call(READ.formatted("ann"))).contains("2-0").doesNotContain("2-1");
+      assertThat(client.call(READ.formatted("ann"))).startsWith("OOM ").contains("pending entries");
+      client.call("XACK s g 2-0");
+      assertThat(client.call(READ.formatted("ann"))).contains("2-1");
+      budget.release(others);
+      client.call("DEL s");
+      await().until(() -> budget.stateBytes() < 4_096);
+    }
+  }
+
+  @Test
+  void aKeyThatMayOnlyPublishAddsButDoesNotTrim() throws IOException {
+    var keys = new KeyRing().with("writer", List.of("s"), List.of());
+    try (var running = RunningGateway.with(keys, config -> config);
+        var client = new Client(running)) {
+      client.call("AUTH writer");
+      client.call("XADD s * n 1");
+      assertThat(client.call("XADD s MAXLEN 1 * n 2")).isEqualTo("2-1");
+      for (String refused : List.of("XTRIM s MAXLEN 0", "XDEL s 2-0", "XRANGE s - +")) {
+        assertThat(client.call(refused)).startsWith("NOPERM");
+      }
+      assertThat(payloads(running, "s")).containsExactly("1", "2");
+    }
+  }
+
+  private static void publish(RunningGateway running, Message message) {
+    running
+        .broker()
+        .topic("s")
+        .publish(
+            Publication.of(List.of(message)),
+            new PublishListener() {
+              @Override
+              public void confirmed(int partition, long first, int count, Durability durability) {}
+
+              @Override
+              public void refused(ErrorCode code, String text) {
+                throw new AssertionError(text);
+              }
+            });
+  }
+
+  private static List<String> payloads(RunningGateway running, String topic) {
+    List<String> payloads = new ArrayList<>();
+    var partition = running.broker().findTopic(topic).orElseThrow().partitions().getFirst();
+    var _ = MessageScan.run(partition, 0, Long.MAX_VALUE, (_, one) -> payloads.add(one.text()));
+    return payloads;
+  }
+
+  /** Sends words, and shows replies without their types. */
+  private static final class Client implements AutoCloseable {
+    private final Socket socket;
+    private final InputStream in;
+
+    Client(RunningGateway running) throws IOException {
+      socket = new Socket(InetAddress.getLoopbackAddress(), running.port());
+      in = new BufferedInputStream(socket.getInputStream());
+    }
+
+    String call(String command) throws IOException {
+      List<String> words = List.of(command.split(" "));
+      StringBuilder request = new StringBuilder("*" + words.size() + "\r\n");
+      words.forEach(word -> request.append("$" + word.length() + "\r\n" + word + "\r\n"));
+      socket.getOutputStream().write(request.toString().getBytes(UTF_8));
+      return read();
+    }
+
+    private String read() throws IOException {
+      int type = in.read();
+      String line = line();
+      if (line.equals("-1") || (type != '$' && type != '*')) {
+        return line.equals("-1") ? "null" : line;
+      }
+      if (type == '$') {
+        return new String(in.readNBytes(Integer.parseInt(line)), UTF_8) + line();
+      }
+      List<String> items = new ArrayList<>();
+      while (items.size() < Integer.parseInt(line)) {
+        items.add(read());
+      }
+      return items.toString();
+    }
+
+    private String line() throws IOException {
+      StringBuilder line = new StringBuilder();
+      for (int b = in.read(); b != '\n' && b >= 0; b = in.read()) {
+        line.append((char) b);
+      }
+      return line.toString().strip();
+    }
+
+    @Override
+    public void close() throws IOException {
+      socket.close();
+    }
+  }
+}

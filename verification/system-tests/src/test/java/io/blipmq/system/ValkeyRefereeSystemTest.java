@@ -1,0 +1,70 @@
+package io.blipmq.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Seeded conversations get the same replies from BlipMQ and from Valkey: 200 of them, and 10,000 in
+ * a campaign. {@code -Dblipmq.seed=17} runs only that one.
+ */
+@Tag("slow")
+final class ValkeyRefereeSystemTest {
+  private static final int AT_ONCE = 8;
+
+  private static final String COMMANDS =
+      """
+      HELLO SELECT PING ECHO CLIENT MULTI EXEC DISCARD DEL UNLINK EXISTS TYPE SCAN
+      LPUSH RPUSH LPOP RPOP BLPOP BRPOP LLEN LRANGE LINDEX LMOVE BLMOVE RPOPLPUSH BRPOPLPUSH LREM
+      XADD XLEN XRANGE XREVRANGE XREAD XREADGROUP XACK XPENDING XCLAIM XAUTOCLAIM XTRIM XDEL XGROUP
+      XINFO PUBLISH SUBSCRIBE UNSUBSCRIBE PSUBSCRIBE PUNSUBSCRIBE SPUBLISH SSUBSCRIBE SUNSUBSCRIBE
+      PUBSUB\
+      """;
+
+  @TempDir Path folder;
+
+  @Test
+  @Timeout(1_800)
+  void bothServersGiveTheSameReplies() throws Exception {
+    Long only = Long.getLong("blipmq.seed");
+    int count = only != null ? 1 : Boolean.getBoolean("blipmq.campaign") ? 10_000 : 200;
+    try (Valkey referee = Valkey.start(folder);
+        Daemon daemon = Daemon.in(folder).with("FSYNC_POLICY", "none").start();
+        ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE)) {
+      Set<String> used = new TreeSet<>(compare(referee, daemon, only != null ? only : 0, true));
+      List<Future<Set<String>>> others = new ArrayList<>();
+      for (int i = 1; i < count; i++) {
+        long seed = i;
+        others.add(threads.submit(() -> compare(referee, daemon, seed, false)));
+      }
+      try {
+        for (Future<Set<String>> each : others) {
+          used.addAll(each.get());
+        }
+      } finally {
+        others.forEach(each -> each.cancel(false));
+      }
+      if (only == null) {
+        assertThat(used).as("commands that were compared").contains(COMMANDS.split("\\s+"));
+      }
+      assertThat(daemon.errors()).isEmpty();
+    }
+  }
+
+  private static Set<String> compare(Valkey referee, Daemon daemon, long seed, boolean alone) {
+    try (var conversation = new ValkeyConversation(referee.port(), daemon.port(), seed)) {
+      return conversation.have(alone);
+    }
+  }
+}
