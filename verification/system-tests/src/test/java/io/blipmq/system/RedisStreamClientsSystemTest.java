@@ -175,7 +175,7 @@ final class RedisStreamClientsSystemTest {
           assertThat(read(worker, "deadly", name, 1).getFirst().getID()).isEqualTo(id);
         }
       }
-      URI letters = URI.create("http://" + HOST + ":" + daemon.httpPort() + "/api/v1/dead-letters");
+      URI letters = URI.create("http://" + HOST + ":" + daemon.port() + "/api/v1/dead-letters");
       await()
           .atMost(LONG)
           .untilAsserted(() -> {

@@ -1,5 +1,8 @@
 package io.blipmq.system;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blipmq.system.ValkeySocket.Value;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -66,6 +69,8 @@ final class ValkeySide implements AutoCloseable {
     if (reply.type() == '-') {
       // BlipMQ adds a hint to these, and errors may quote an ID.
       String text = reply.text().replaceFirst("(?s)^(ERR unknown (sub)?command ').*", "$1");
+      // BlipMQ's errors are UTF-8, also where they quote a name that is not.
+      text = new String(text.getBytes(ISO_8859_1), UTF_8);
       return new Value('-', text.replaceAll("\\d{13}-\\d+", "<id>"), List.of());
     }
     return switch (name) {

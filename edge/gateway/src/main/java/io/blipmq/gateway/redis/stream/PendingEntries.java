@@ -117,7 +117,12 @@ final class PendingEntries {
   Consumer consumer(String name, long nowMillis) {
     Consumer consumer = consumers.get(name);
     if (consumer == null) {
-      budget.checkState(bytes(name), "another consumer of a stream");
+      if (consumers.isEmpty()) {
+        // The first one comes in although state is full: reading is what frees memory.
+        budget.checkConsumer(bytes(name));
+      } else {
+        budget.checkState(bytes(name), "another consumer of a stream");
+      }
       budget.takeState(bytes(name));
       consumer = new Consumer(name);
       consumers.put(name, consumer);
