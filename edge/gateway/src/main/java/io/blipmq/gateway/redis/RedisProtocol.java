@@ -5,6 +5,7 @@ import io.blipmq.gateway.connection.Protocol;
 import io.blipmq.gateway.redis.channel.Channels;
 import io.blipmq.gateway.redis.command.Keyspace;
 import io.blipmq.gateway.redis.list.Lists;
+import io.blipmq.gateway.redis.stream.Streams;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import java.time.Duration;
@@ -69,6 +70,7 @@ public final class RedisProtocol implements Protocol {
     Keyspace keys = new Keyspace(services, ackDeadline);
     Lists lists = new Lists(keys);
     keys.add(lists);
+    keys.add(new Streams(keys));
     Channels channels = new Channels(services.broker());
     CommandTable commands = new CommandTable(channels, Optional::empty);
     keys.types().forEach(type -> commands.add(type.commands()));
