@@ -94,6 +94,11 @@ final class ValkeyCommands {
     return random.nextInt(40) == 0 ? pick(lists) : streams.get(random.nextInt(4) / 3);
   }
 
+  /** An emptied list stays one while its values are in flight, so no stream takes its key. */
+  private String creatable(String key) {
+    return lists.contains(key) ? streams.getFirst() : key;
+  }
+
   private String list() {
     return random.nextInt(40) == 0 ? pick(streams) : pick(lists);
   }
@@ -166,6 +171,10 @@ final class ValkeyCommands {
     return words("XADD", key, "*", texts(2 + 2 * random.nextInt(3)));
   }
 
+  private List<String> addWithOptions(String key) {
+    return words("XADD", key, rarely("NOMKSTREAM"), maybe(threshold(key)), "*", texts(2));
+  }
+
   private List<String> threshold(String key) {
     return random.nextBoolean()
         ? words("MAXLEN", maybe("="), random.nextInt(9))
@@ -175,8 +184,8 @@ final class ValkeyCommands {
   List<String> forStream() {
     String key = stream();
     return switch (random.nextInt(16)) {
-      case 0, 1, 2, 3, 4, 5 -> add(key);
-      case 6 -> words("XADD", key, rarely("NOMKSTREAM"), maybe(threshold(key)), "*", texts(2));
+      case 0, 1, 2, 3, 4, 5 -> add(creatable(key));
+      case 6 -> addWithOptions(creatable(key));
       case 7 -> words("XLEN", key);
       case 8, 9 -> words("XRANGE", key, start(key), end(key), count());
       case 10 -> words("XREVRANGE", key, end(key), start(key), count());
@@ -203,7 +212,7 @@ final class ValkeyCommands {
     // Entries are idle for no time to speak of, or for hours.
     String idle = pick("0", "0", "5000000");
     return switch (random.nextInt(20)) {
-      case 0, 1 -> createGroup(key);
+      case 0, 1 -> createGroup(creatable(key));
       case 2, 3, 4, 5 -> words(read, rarely("NOACK"), rarely("BLOCK", 1), "STREAMS", key, ">");
       case 6 -> words(read, "STREAMS", streams, ">", pick(">", "0"));
       case 7 -> words(read, "STREAMS", key, pick("0", id(key)));

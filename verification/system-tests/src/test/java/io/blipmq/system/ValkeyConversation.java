@@ -51,6 +51,9 @@ final class ValkeyConversation implements AutoCloseable {
     exchange(side -> side.worker, greeting);
     exchange(side -> side.subscriber, greeting);
     call("XGROUP", "CREATE", draw.streams.getFirst(), "g", "0", "MKSTREAM");
+    String list = draw.lists.get(1);
+    // The push has made a list, although it is not answered yet.
+    exchange(side -> side.main, List.of(words(draw.push(), list, "first"), draw.add(list)));
     int emphasis = random.nextInt(4);
     for (int i = 0; i < STEPS; i++) {
       step(emphasis);
