@@ -36,9 +36,6 @@ final class TailRead extends Wait {
     /** Null for {@code $} and {@code +}, which begin at {@link #end}. */
     @Nullable StreamId after;
 
-    /** Whether the last entry is wanted, if there is one at the start. */
-    boolean last;
-
     @Nullable Stream stream;
 
     /** Where the stream ended when it was last found to have nothing. */
@@ -69,8 +66,9 @@ final class TailRead extends Wait {
             "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group>"
                 + " <consumer> option.");
       }
-      source.last = args.is(id, "+");
-      source.after = source.last || args.is(id, "$") ? null : StreamId.parse(args, id);
+      boolean last = args.is(id, "+");
+      source.end -= last ? 1 : 0;
+      source.after = last || args.is(id, "$") ? null : StreamId.parse(args, id);
       read.sources.add(source);
     }
     return client.block(read, options.blockMillis());
@@ -143,7 +141,6 @@ final class TailRead extends Wait {
     Stream before = source.stream;
     if (stream == null || before == null || stream.topic().id() != before.topic().id()) {
       source.end = 0;
-      source.last = false;
     }
     source.stream = stream;
     if (stream == null) {
@@ -151,16 +148,11 @@ final class TailRead extends Wait {
     }
     EntryReader reader = stream.reader();
     long end = reader.end();
-    List<Entry> entries =
-        source.last ? reader.backwards(reader.first(), end, 1, budget) : List.of();
-    if (entries.isEmpty()) {
-      long from =
-          source.after != null ? reader.after(source.after) : Math.max(source.end, reader.first());
-      entries = reader.forwards(from, end, count, budget, false);
-    }
+    long from =
+        source.after != null ? reader.after(source.after) : Math.max(source.end, reader.first());
+    List<Entry> entries = reader.forwards(from, end, count, budget, false);
     if (entries.isEmpty()) {
       source.end = end;
-      source.last = false;
     } else {
       reader.partition().markRead(entries.getFirst().offset(), entries.getLast().offset() + 1);
     }
