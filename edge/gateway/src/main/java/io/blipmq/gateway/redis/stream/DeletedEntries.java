@@ -45,7 +45,8 @@ final class DeletedEntries {
     this.rows = table.entries().subMap(prefix, false, prefix + Character.MAX_VALUE, false);
     Message head = table.get(prefix);
     if (head != null) {
-      maxId = Objects.requireNonNull(StreamId.parseOrNull(head.headers().get(MAX_ID).get(), 0));
+      maxId =
+          Objects.requireNonNull(StreamId.parseOrNull(head.headers().get(MAX_ID).orElseThrow(), 0));
     }
     long end = 0;
     for (Range range : all()) {
