@@ -9,6 +9,21 @@ module io.blipmq.journal {
       io.blipmq.cluster,
       io.blipmq.ratis,
       io.blipmq.server;
+  exports io.blipmq.journal.format to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.journal.recovery to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.ratis,
+      io.blipmq.server;
+  exports io.blipmq.journal.segment to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.ratis,
+      io.blipmq.server;
   exports io.blipmq.journal.tool to
       io.blipmq.cli,
       io.blipmq.cluster,

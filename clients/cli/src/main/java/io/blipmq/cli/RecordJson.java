@@ -2,8 +2,8 @@ package io.blipmq.cli;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicOptions;
-import io.blipmq.journal.FoundRecord;
-import io.blipmq.journal.OfflineFolder;
+import io.blipmq.journal.tool.FoundRecord;
+import io.blipmq.journal.tool.OfflineFolder;
 import io.blipmq.journal.tool.RecordDescription;
 import io.blipmq.wire.JsonWriter;
 import java.nio.charset.StandardCharsets;

@@ -2,7 +2,7 @@ package io.blipmq.cli;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.internal.Printable;
-import io.blipmq.journal.FoundRecord;
+import io.blipmq.journal.tool.FoundRecord;
 import io.blipmq.journal.tool.RecordDescription;
 import io.blipmq.wire.JsonWriter;
 import java.util.Locale;

@@ -1,7 +1,7 @@
 package io.blipmq.cli;
 
-import io.blipmq.journal.OfflineFolder;
 import io.blipmq.journal.tool.Finding;
+import io.blipmq.journal.tool.OfflineFolder;
 import io.blipmq.journal.tool.RepairStep;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;

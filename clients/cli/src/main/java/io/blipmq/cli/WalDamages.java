@@ -1,8 +1,8 @@
 package io.blipmq.cli;
 
 import io.blipmq.api.internal.ShellCommand;
-import io.blipmq.journal.DamagedStretch;
-import io.blipmq.journal.OfflineFolder;
+import io.blipmq.journal.tool.DamagedStretch;
+import io.blipmq.journal.tool.OfflineFolder;
 import java.nio.file.Path;
 import java.util.Locale;
 

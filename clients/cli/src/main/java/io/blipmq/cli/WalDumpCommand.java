@@ -1,7 +1,7 @@
 package io.blipmq.cli;
 
-import io.blipmq.journal.DamagedStretch;
-import io.blipmq.journal.FoundRecord;
+import io.blipmq.journal.tool.DamagedStretch;
+import io.blipmq.journal.tool.FoundRecord;
 import io.blipmq.journal.tool.Names;
 import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;

@@ -2,7 +2,7 @@ package io.blipmq.cli;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
-import io.blipmq.journal.DamagedStretch;
+import io.blipmq.journal.tool.DamagedStretch;
 import io.blipmq.journal.tool.MessageVisitor;
 import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;

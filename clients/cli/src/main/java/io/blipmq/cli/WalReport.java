@@ -1,11 +1,11 @@
 package io.blipmq.cli;
 
 import io.blipmq.api.internal.Printable;
-import io.blipmq.journal.Damage;
-import io.blipmq.journal.IndexState;
-import io.blipmq.journal.OfflineFolder;
+import io.blipmq.journal.recovery.Damage;
 import io.blipmq.journal.tool.Finding;
+import io.blipmq.journal.tool.IndexState;
 import io.blipmq.journal.tool.Inspection;
+import io.blipmq.journal.tool.OfflineFolder;
 import io.blipmq.journal.tool.SegmentSummary;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import io.blipmq.core.explain.Amounts;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
 import io.blipmq.journal.Journal;
-import io.blipmq.journal.StoredSegment;
+import io.blipmq.journal.segment.StoredSegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

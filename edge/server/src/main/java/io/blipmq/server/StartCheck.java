@@ -13,7 +13,7 @@ import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.Listener;
 import io.blipmq.journal.JournalConfig;
-import io.blipmq.journal.RecoveryPolicy;
+import io.blipmq.journal.recovery.RecoveryPolicy;
 import io.blipmq.journal.tool.Finding;
 import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;

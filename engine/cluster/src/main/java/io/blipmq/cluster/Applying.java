@@ -1,8 +1,8 @@
 package io.blipmq.cluster;
 
 import io.blipmq.api.spi.Logger;
-import io.blipmq.journal.MalformedRecordException;
-import io.blipmq.journal.NewerRecordException;
+import io.blipmq.journal.format.MalformedRecordException;
+import io.blipmq.journal.format.NewerRecordException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,9 +1,9 @@
 package io.blipmq.cluster;
 
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.journal.MalformedRecordException;
-import io.blipmq.journal.NewerRecordException;
-import io.blipmq.journal.RecordCodec;
+import io.blipmq.journal.format.MalformedRecordException;
+import io.blipmq.journal.format.NewerRecordException;
+import io.blipmq.journal.format.RecordCodec;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;

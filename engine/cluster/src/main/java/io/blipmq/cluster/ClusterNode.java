@@ -8,7 +8,7 @@ import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
-import io.blipmq.journal.RecoveryPolicy;
+import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;

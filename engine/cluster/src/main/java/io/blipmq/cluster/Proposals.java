@@ -4,7 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog.AppendListener;
-import io.blipmq.journal.RecordCodec;
+import io.blipmq.journal.format.RecordCodec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.journal.MalformedRecordException;
-import io.blipmq.journal.NewerRecordException;
-import io.blipmq.journal.RecordCodec;
+import io.blipmq.journal.format.MalformedRecordException;
+import io.blipmq.journal.format.NewerRecordException;
+import io.blipmq.journal.format.RecordCodec;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -13,7 +13,7 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
-import io.blipmq.journal.RecordCodec;
+import io.blipmq.journal.format.RecordCodec;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,6 +5,7 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.table.Tables;
+import io.blipmq.journal.format.RecordDescriptor;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

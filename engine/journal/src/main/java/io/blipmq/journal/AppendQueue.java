@@ -3,6 +3,7 @@ package io.blipmq.journal;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.journal.format.RecordEncoder;
 import java.util.List;
 import java.util.Optional;
 

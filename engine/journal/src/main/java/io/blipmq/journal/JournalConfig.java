@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.FsyncPolicy;
+import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

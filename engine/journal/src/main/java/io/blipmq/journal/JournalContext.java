@@ -1,5 +1,10 @@
 package io.blipmq.journal;
 
+import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.recovery.JournalHealth;
+import io.blipmq.journal.recovery.TopicNames;
+import io.blipmq.journal.segment.Checkpoints;
+import io.blipmq.journal.segment.LogSegments;
 import java.util.Optional;
 
 // style: the parts of a journal, each once; to nest them would only add names

@@ -1,6 +1,7 @@
 package io.blipmq.journal;
 
 import io.blipmq.core.port.LogStats;
+import io.blipmq.journal.segment.LogSegments;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A journal's counters: written by its threads, read by any. */

@@ -3,6 +3,17 @@ package io.blipmq.journal;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.ReadRequest;
+import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.disk.SegmentFile;
+import io.blipmq.journal.format.IndexDescriptor;
+import io.blipmq.journal.format.MalformedRecordException;
+import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.format.StoredMessageDecoder;
+import io.blipmq.journal.segment.IndexEntries;
+import io.blipmq.journal.segment.LogSegments;
+import io.blipmq.journal.segment.RecordView;
+import io.blipmq.journal.segment.SegmentIndexes;
+import io.blipmq.journal.segment.SegmentReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

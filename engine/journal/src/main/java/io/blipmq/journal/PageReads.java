@@ -5,6 +5,11 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
+import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.disk.DiskFailures;
+import io.blipmq.journal.recovery.JournalHealth;
+import io.blipmq.journal.recovery.Salvage;
+import io.blipmq.journal.segment.SegmentIndexes;
 import java.io.IOException;
 
 /** Takes requests for pages, and has the reading thread answer them. Any thread. */

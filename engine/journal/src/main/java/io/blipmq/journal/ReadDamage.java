@@ -2,6 +2,13 @@ package io.blipmq.journal;
 
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.ReadRequest;
+import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.recovery.Damage;
+import io.blipmq.journal.recovery.JournalHealth;
+import io.blipmq.journal.recovery.Salvage;
+import io.blipmq.journal.recovery.TopicNames;
+import io.blipmq.journal.segment.LogSegments;
+import io.blipmq.journal.segment.SegmentReader;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -2,6 +2,11 @@ package io.blipmq.journal;
 
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.segment.IndexWriter;
+import io.blipmq.journal.segment.LogSegments;
+import io.blipmq.journal.segment.Reclaimed;
+import io.blipmq.journal.segment.SegmentIndexes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

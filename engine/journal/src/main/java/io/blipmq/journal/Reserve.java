@@ -1,6 +1,9 @@
 package io.blipmq.journal;
 
 import io.blipmq.api.spi.Logger;
+import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.disk.SegmentFile;
+import io.blipmq.journal.segment.Checkpoints;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

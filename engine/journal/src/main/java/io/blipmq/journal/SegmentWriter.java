@@ -1,6 +1,19 @@
 package io.blipmq.journal;
 
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.disk.SegmentFile;
+import io.blipmq.journal.format.RecordDescriptor;
+import io.blipmq.journal.format.RecordEncoder;
+import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.recovery.TopicNames;
+import io.blipmq.journal.segment.Checkpoints;
+import io.blipmq.journal.segment.IndexBuilder;
+import io.blipmq.journal.segment.IndexWriter;
+import io.blipmq.journal.segment.LogEnd;
+import io.blipmq.journal.segment.LogSegments;
+import io.blipmq.journal.segment.Segment;
+import io.blipmq.journal.segment.SegmentList;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

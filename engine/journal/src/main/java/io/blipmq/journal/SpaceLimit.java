@@ -3,6 +3,9 @@ package io.blipmq.journal;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog.Health;
+import io.blipmq.journal.format.RecordDescriptor;
+import io.blipmq.journal.segment.Checkpoints;
+import io.blipmq.journal.segment.LogSegments;
 import java.util.Optional;
 
 /**

@@ -1,5 +1,10 @@
 package io.blipmq.journal;
 
+import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.disk.SegmentFile;
+import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.segment.LogEnd;
+import io.blipmq.journal.segment.Segment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

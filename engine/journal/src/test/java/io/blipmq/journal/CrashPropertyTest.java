@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Durability;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

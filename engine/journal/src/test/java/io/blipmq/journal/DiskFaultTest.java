@@ -10,6 +10,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.ReadRequest;
+import io.blipmq.journal.disk.FileDisk;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;

@@ -7,6 +7,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.core.port.EventLoopThread;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.journal.disk.DiskFullException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

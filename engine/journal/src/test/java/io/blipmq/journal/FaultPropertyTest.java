@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.disk.DiskFullException;
+import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

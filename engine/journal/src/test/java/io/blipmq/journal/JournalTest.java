@@ -9,6 +9,8 @@ import io.blipmq.api.FsyncPolicy;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.MessageLogProvider;
+import io.blipmq.journal.format.RecordDescriptor;
+import io.blipmq.journal.format.SegmentDescriptor;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -8,6 +8,8 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.journal.BrokerOnDisk.Got;
+import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.segment.SegmentIndexes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,8 @@
 package io.blipmq.journal;
 
+import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.disk.DiskFullException;
+import io.blipmq.journal.disk.SegmentFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -11,6 +11,7 @@ import io.blipmq.api.internal.IncomingJournal;
 import io.blipmq.api.internal.JournalFiles;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogSnapshot;
+import io.blipmq.journal.disk.FileDisk;
 import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;
 import io.blipmq.journal.tool.Repair;

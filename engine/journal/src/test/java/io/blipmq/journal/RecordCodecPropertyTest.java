@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.TopicSettings;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.format.MalformedRecordException;
+import io.blipmq.journal.format.NewerRecordException;
+import io.blipmq.journal.format.RecordCodec;
+import io.blipmq.journal.format.RecordDecoder;
+import io.blipmq.journal.format.RecordTail;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;

@@ -8,6 +8,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.format.RecordEncoder;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;

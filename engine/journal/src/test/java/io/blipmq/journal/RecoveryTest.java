@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.recovery.Damage;
+import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

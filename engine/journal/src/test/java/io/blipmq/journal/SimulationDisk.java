@@ -1,6 +1,9 @@
 package io.blipmq.journal;
 
 import io.blipmq.core.port.LogSnapshot;
+import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.disk.DiskFullException;
+import io.blipmq.journal.disk.SegmentFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package io.blipmq.journal;
 import io.blipmq.api.Durability;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;

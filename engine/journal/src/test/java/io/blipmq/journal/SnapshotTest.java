@@ -10,6 +10,8 @@ import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.LogSnapshot.StoredFile;
+import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;

@@ -23,7 +23,7 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.gateway.connection.AddressRange;
 import io.blipmq.journal.JournalConfig;
-import io.blipmq.journal.RecoveryPolicy;
+import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -7,7 +7,7 @@ import io.blipmq.cluster.Standing;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.http.Response;
-import io.blipmq.journal.Damage;
+import io.blipmq.journal.recovery.Damage;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,5 @@
 package io.blipmq.journal.tool;
 
-import io.blipmq.journal.IndexState;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,9 +2,6 @@ package io.blipmq.journal.tool;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.journal.DamagedStretch;
-import io.blipmq.journal.FoundRecord;
-import io.blipmq.journal.ScanVisitor;
 import java.util.List;
 
 /** Shows the messages in records. One thread. */

@@ -1,10 +1,6 @@
 package io.blipmq.journal.tool;
 
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.journal.DamagedStretch;
-import io.blipmq.journal.FoundRecord;
-import io.blipmq.journal.OfflineFolder;
-import io.blipmq.journal.ScanVisitor;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

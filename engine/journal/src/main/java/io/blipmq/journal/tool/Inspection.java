@@ -1,6 +1,6 @@
 package io.blipmq.journal.tool;
 
-import io.blipmq.journal.Damage;
+import io.blipmq.journal.recovery.Damage;
 import java.util.List;
 
 /**

@@ -1,14 +1,8 @@
 package io.blipmq.journal.tool;
 
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.journal.DamagedStretch;
-import io.blipmq.journal.FoundRecord;
-import io.blipmq.journal.IndexState;
-import io.blipmq.journal.ListedSegment;
-import io.blipmq.journal.LostOffsets;
-import io.blipmq.journal.OfflineFolder;
-import io.blipmq.journal.ScanEnd;
-import io.blipmq.journal.ScanVisitor;
+import io.blipmq.journal.recovery.ListedSegment;
+import io.blipmq.journal.recovery.LostOffsets;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

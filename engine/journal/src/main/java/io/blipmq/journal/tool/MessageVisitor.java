@@ -1,7 +1,6 @@
 package io.blipmq.journal.tool;
 
 import io.blipmq.api.Message;
-import io.blipmq.journal.DamagedStretch;
 
 /** Sees messages, in the order of the log. */
 public interface MessageVisitor {

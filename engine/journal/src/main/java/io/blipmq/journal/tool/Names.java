@@ -1,7 +1,6 @@
 package io.blipmq.journal.tool;
 
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.journal.FoundRecord;
 
 /** The names behind the numbers in records, and what a record says. */
 public final class Names {

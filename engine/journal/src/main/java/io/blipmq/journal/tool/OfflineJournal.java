@@ -2,10 +2,6 @@ package io.blipmq.journal.tool;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.journal.DamagedStretch;
-import io.blipmq.journal.FoundRecord;
-import io.blipmq.journal.OfflineFolder;
-import io.blipmq.journal.ScanVisitor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -4,7 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.journal.FoundRecord.Content;
+import io.blipmq.journal.tool.FoundRecord.Content;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;

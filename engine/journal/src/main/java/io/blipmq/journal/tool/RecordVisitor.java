@@ -1,8 +1,5 @@
 package io.blipmq.journal.tool;
 
-import io.blipmq.journal.DamagedStretch;
-import io.blipmq.journal.FoundRecord;
-
 /** Sees records, in order. */
 public interface RecordVisitor {
   /** A record; false ends the reading. */

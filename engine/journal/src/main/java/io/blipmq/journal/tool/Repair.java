@@ -1,8 +1,6 @@
 package io.blipmq.journal.tool;
 
-import io.blipmq.journal.Damage;
-import io.blipmq.journal.OfflineFolder;
-import io.blipmq.journal.SegmentRepairer;
+import io.blipmq.journal.recovery.Damage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

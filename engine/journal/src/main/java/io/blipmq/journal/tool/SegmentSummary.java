@@ -1,7 +1,5 @@
 package io.blipmq.journal.tool;
 
-import io.blipmq.journal.IndexState;
-
 /**
  * What is in a segment.
  *

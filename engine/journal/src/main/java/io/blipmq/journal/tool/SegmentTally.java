@@ -2,8 +2,6 @@ package io.blipmq.journal.tool;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.journal.FoundRecord;
-import io.blipmq.journal.IndexState;
 import java.util.List;
 
 /** Counts what is in one segment. One thread. */

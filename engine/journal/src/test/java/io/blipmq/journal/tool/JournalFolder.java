@@ -9,7 +9,6 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
-import io.blipmq.journal.OfflineFolder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

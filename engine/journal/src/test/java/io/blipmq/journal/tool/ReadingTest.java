@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.journal.DamagedStretch;
-import io.blipmq.journal.FoundRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

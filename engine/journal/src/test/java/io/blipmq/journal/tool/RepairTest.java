@@ -3,7 +3,7 @@ package io.blipmq.journal.tool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.journal.JournalConfig;
-import io.blipmq.journal.RecoveryPolicy;
+import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,0 +1,154 @@
+package io.blipmq.journal.format;
+
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32;
+
+/**
+ * Byte layout of a record in a segment. Little-endian; ids rise by one, across segments too.
+ *
+ * <pre>
+ *   0                   8           12          16     17        18
+ *   +-------------------+-----------+-----------+------+---------+------------------------+
+ *   |        id         |  length   |  CRC-32   | type | version | body                   |
+ *   +-------------------+-----------+-----------+------+---------+------------------------+
+ *                                               |◀────────── payload, length bytes ──────▶|
+ * </pre>
+ *
+ * <p>The CRC covers id, length and payload. Id 0 does not exist: where one would be, nothing has
+ * been written.
+ */
+public final class RecordDescriptor {
+  public static final int HEADER_BYTES = 16;
+  public static final int LENGTH_OFFSET = 8;
+  public static final int CRC_OFFSET = 12;
+
+  /** The bytes of type and version, with which every payload begins. */
+  public static final int PREFIX_BYTES = 2;
+
+  /** The smallest record. */
+  public static final int MIN_BYTES = HEADER_BYTES + PREFIX_BYTES;
+
+  /** The largest payload that can be appended. */
+  public static final int MAX_PAYLOAD_BYTES = 1 << 30;
+
+  public static final byte PUBLISH = 1;
+  static final byte DELAY = 2;
+  public static final byte RELEASE = 3;
+  static final byte SETTLE = 4;
+  static final byte TOPIC_CREATED = 5;
+  static final byte TOPIC_ALTERED = 6;
+  static final byte TOPIC_DELETED = 7;
+  static final byte SUBSCRIPTION_OPENED = 8;
+  static final byte SUBSCRIPTION_CLOSED = 9;
+
+  /** Says through which record the log was synced when it was appended. */
+  public static final byte SYNCED = 13;
+
+  /** Stands where damage was: the records from its id to the one before the next are lost. */
+  public static final byte GAP = 14;
+
+  public static final byte CHECKPOINT_BEGIN = 15;
+  public static final byte CHECKPOINT_END = 16;
+  static final byte PARTITION_STATE = 17;
+  static final byte PRODUCER_STATE = 18;
+  static final byte FILTER_ADDED = 19;
+  static final byte FILTER_REMOVED = 20;
+  static final byte TABLE_PUT = 21;
+  static final byte TABLE_REMOVED = 22;
+
+  /** A {@link #SETTLE} that says only what has been settled since the last one. */
+  static final byte SETTLE_MORE = 23;
+
+  /** Follows the beginning of a checkpoint: the list of the segments before it. */
+  public static final byte SEGMENTS = 24;
+
+  static final byte HISTORY = 25;
+  static final byte TOPIC_PURGED = 26;
+  static final byte SUBSCRIPTION_PAUSED = 27;
+  static final byte DELAY_CANCELLED = 28;
+  static final byte APPLIED = 29;
+  static final byte DEDUP_IDS = 30;
+  static final byte SUBSCRIPTION_ALTERED = 31;
+  static final byte STAMPED = 32;
+
+  /** The largest number of a type. */
+  public static final byte NEWEST_TYPE = STAMPED;
+
+  /** The newest version that any type's body has. */
+  public static final byte NEWEST_BODY = 4;
+
+  /** A record of type {@link #SYNCED}, with its header. */
+  public static final int SYNC_MARK_BYTES = MIN_BYTES + Long.BYTES;
+
+  /** Where in a record the type is. */
+  public static final int TYPE_OFFSET = HEADER_BYTES;
+
+  /** Where in a record the body begins. */
+  public static final int BODY_OFFSET = MIN_BYTES;
+
+  private RecordDescriptor() {}
+
+  /** Whether the record at the buffer's position stands where damage was. */
+  public static boolean isGap(ByteBuffer record) {
+    return record.get(record.position() + TYPE_OFFSET) == GAP;
+  }
+
+  /** The newest version of a type's body; those before it are read too. */
+  public static byte version(byte type) {
+    return switch (type) {
+      case PUBLISH -> 4;
+      case TOPIC_CREATED -> 3;
+      case DELAY, TOPIC_ALTERED, TOPIC_DELETED -> 2;
+      default -> 1;
+    };
+  }
+
+  /** The version of a publish: 1, plus 1 if it has a deduplication time, plus 2 for an arrival. */
+  static byte publishVersion(boolean timed, boolean numbered) {
+    return (byte) (1 + (timed ? 1 : 0) + (numbered ? 2 : 0));
+  }
+
+  static boolean hasDedupTime(byte publishVersion) {
+    return publishVersion % 2 == 0;
+  }
+
+  public static boolean hasArrival(byte publishVersion) {
+    return publishVersion > 2;
+  }
+
+  /**
+   * Completes a record: its payload is in the buffer from {@code start + HEADER_BYTES} to the
+   * position. The position stays.
+   *
+   * <p>Id and length stand side by side with the payload for a moment, in the place of the CRC, so
+   * that one call sees all three: half of what a checksum of a small record costs is the call.
+   */
+  public static void finish(ByteBuffer buffer, int start, long id, CRC32 crc) {
+    int end = buffer.position();
+    int length = end - start - HEADER_BYTES;
+    int covered = start + Integer.BYTES;
+    buffer.putLong(covered, id);
+    buffer.putInt(covered + LENGTH_OFFSET, length);
+    crc.reset();
+    int limit = buffer.limit();
+    buffer.limit(end).position(covered);
+    crc.update(buffer);
+    buffer.limit(limit);
+    buffer.putLong(start, id);
+    buffer.putInt(start + LENGTH_OFFSET, length);
+    buffer.putInt(start + CRC_OFFSET, (int) crc.getValue());
+  }
+
+  /** The CRC of the record in the buffer between two indexes; position and limit stay. */
+  public static int checksum(ByteBuffer buffer, int start, int end, CRC32 crc) {
+    int position = buffer.position();
+    int limit = buffer.limit();
+    crc.reset();
+    buffer.limit(start + CRC_OFFSET).position(start);
+    crc.update(buffer);
+    buffer.limit(end).position(start + HEADER_BYTES);
+    crc.update(buffer);
+    buffer.limit(limit).position(position);
+    return (int) crc.getValue();
+  }
+}

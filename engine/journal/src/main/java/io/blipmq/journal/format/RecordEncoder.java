@@ -1,0 +1,301 @@
+package io.blipmq.journal.format;
+
+import io.blipmq.api.Message;
+import io.blipmq.api.Retention;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.core.port.LogRecord;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Payloads of records: type, version, body. Makes no garbage; one thread, but {@link #bytes} may be
+ * called by any. Numbers of topics, partitions and subscriptions are u32, everything that counts
+ * further is u64, lists and texts begin with their length as u32.
+ */
+public final class RecordEncoder {
+  private static final int DURATION_BYTES = Long.BYTES + Integer.BYTES;
+  private static final int PUBLISH_BYTES = 2 * Integer.BYTES + 3 * Long.BYTES + Integer.BYTES;
+
+  private final StoredMessageEncoder messages = new StoredMessageEncoder();
+
+  /** What {@link #encode} writes, in bytes. */
+  public static long bytes(LogRecord record) {
+    return RecordDescriptor.PREFIX_BYTES
+        + switch (record) {
+          case LogRecord.Publish publish ->
+              publishBytes(publish.messages())
+                  + (publish.dedupMillis() == 0 ? 0 : Long.BYTES)
+                  + (publish.arrival() == 0 ? 0 : Long.BYTES);
+          case LogRecord.Delay delay ->
+              2 * Integer.BYTES + 4 * Long.BYTES + StoredMessageEncoder.bytes(delay.message());
+          case LogRecord.Release release ->
+              2 * Integer.BYTES + 2 * Long.BYTES + StoredMessageEncoder.bytes(release.message());
+          case LogRecord.Settle settle ->
+              3 * Integer.BYTES + Long.BYTES + listBytes(settle.ranges());
+          case LogRecord.TopicCreated created ->
+              Integer.BYTES
+                  + TextEncoder.bytes(created.name())
+                  + optionBytes(created.options())
+                  + 1
+                  + 2 * Long.BYTES
+                  + RecordTail.bytes(created.settings().toMap());
+          case LogRecord.TopicAltered altered ->
+              Integer.BYTES
+                  + optionBytes(altered.options())
+                  + RecordTail.bytes(altered.settings().toMap());
+          case LogRecord.TopicDeleted ignored -> Integer.BYTES + Long.BYTES;
+          case LogRecord.TopicPurged purged -> Integer.BYTES + listBytes(purged.before());
+          case LogRecord.SubscriptionPaused ignored -> Integer.BYTES + 1;
+          case LogRecord.SubscriptionAltered altered ->
+              Integer.BYTES + RecordTail.bytes(altered.settings());
+          case LogRecord.DelayCancelled ignored -> Long.BYTES;
+          case LogRecord.SubscriptionOpened opened ->
+              Integer.BYTES
+                  + TextEncoder.bytes(opened.pattern())
+                  + TextEncoder.bytes(opened.name())
+                  + TextEncoder.bytes(opened.filter());
+          case LogRecord.SubscriptionClosed ignored -> Integer.BYTES;
+          case LogRecord.FilterAdded added -> Integer.BYTES + TextEncoder.bytes(added.filter());
+          case LogRecord.FilterRemoved gone -> Integer.BYTES + TextEncoder.bytes(gone.filter());
+          case LogRecord.TablePut put ->
+              TextEncoder.bytes(put.table())
+                  + TextEncoder.bytes(put.key())
+                  + StoredMessageEncoder.bytes(put.value());
+          case LogRecord.TableRemoved gone ->
+              TextEncoder.bytes(gone.table()) + TextEncoder.bytes(gone.key());
+          case LogRecord.CheckpointBegin ignored -> 2 * Integer.BYTES + 2 * Long.BYTES;
+          case LogRecord.CheckpointEnd ignored -> Long.BYTES;
+          case LogRecord.Applied ignored -> 2 * Long.BYTES + Integer.BYTES;
+          case LogRecord.PartitionState state ->
+              2 * Integer.BYTES + 3 * Long.BYTES + listBytes(state.landmarks());
+          case LogRecord.History history ->
+              2 * Integer.BYTES + Long.BYTES + listBytes(history.read());
+          case LogRecord.ProducerState state -> 2 * Long.BYTES + listBytes(state.stored());
+          case LogRecord.Stamped ignored -> 2 * Integer.BYTES + 2 * Long.BYTES;
+          case LogRecord.DedupIds known -> listBytes(known.ids());
+        };
+  }
+
+  private static long publishBytes(List<Message> messages) {
+    long bytes = PUBLISH_BYTES;
+    for (int i = 0; i < messages.size(); i++) {
+      bytes += StoredMessageEncoder.bytes(messages.get(i));
+    }
+    return bytes;
+  }
+
+  private static long listBytes(List<Long> numbers) {
+    return Integer.BYTES + (long) Long.BYTES * numbers.size();
+  }
+
+  private static int optionBytes(TopicOptions options) {
+    return Integer.BYTES
+        + 1
+        + (options.retention().isPresent() ? 2 * Long.BYTES + DURATION_BYTES : 0)
+        + DURATION_BYTES
+        + 1
+        + Integer.BYTES
+        + 1;
+  }
+
+  public void encode(LogRecord record, ByteBuffer target) {
+    switch (record) {
+      case LogRecord.Publish publish -> encode(publish, target);
+      case LogRecord.Delay delay -> encode(delay, target);
+      case LogRecord.Release release -> encode(release, target);
+      case LogRecord.Settle settle -> encode(settle, target);
+      case LogRecord.TopicCreated created -> {
+        begin(RecordDescriptor.TOPIC_CREATED, target).putInt(created.topic());
+        TextEncoder.encode(created.name(), target);
+        encode(created.options(), target);
+        target
+            .put(OptionCodes.of(created.origin()))
+            .putLong(created.firstOffset())
+            .putLong(created.dedupMillis());
+        RecordTail.encode(created.settings().toMap(), target);
+      }
+      case LogRecord.TopicAltered altered -> {
+        begin(RecordDescriptor.TOPIC_ALTERED, target).putInt(altered.topic());
+        encode(altered.options(), target);
+        RecordTail.encode(altered.settings().toMap(), target);
+      }
+      case LogRecord.TopicDeleted deleted ->
+          begin(RecordDescriptor.TOPIC_DELETED, target)
+              .putInt(deleted.topic())
+              .putLong(deleted.nextOffset());
+      case LogRecord.TopicPurged purged -> {
+        begin(RecordDescriptor.TOPIC_PURGED, target).putInt(purged.topic());
+        encode(purged.before(), target);
+      }
+      case LogRecord.SubscriptionAltered altered ->
+          RecordTail.encode(
+              altered.settings(),
+              begin(RecordDescriptor.SUBSCRIPTION_ALTERED, target).putInt(altered.subscription()));
+      case LogRecord.SubscriptionPaused paused ->
+          begin(RecordDescriptor.SUBSCRIPTION_PAUSED, target)
+              .putInt(paused.subscription())
+              .put((byte) (paused.paused() ? 1 : 0));
+      case LogRecord.DelayCancelled cancelled ->
+          begin(RecordDescriptor.DELAY_CANCELLED, target).putLong(cancelled.delayed());
+      case LogRecord.SubscriptionOpened opened -> {
+        begin(RecordDescriptor.SUBSCRIPTION_OPENED, target).putInt(opened.subscription());
+        TextEncoder.encode(opened.pattern(), target);
+        TextEncoder.encode(opened.name(), target);
+        TextEncoder.encode(opened.filter(), target);
+      }
+      case LogRecord.SubscriptionClosed closed ->
+          begin(RecordDescriptor.SUBSCRIPTION_CLOSED, target).putInt(closed.subscription());
+      case LogRecord.FilterAdded added -> {
+        begin(RecordDescriptor.FILTER_ADDED, target).putInt(added.subscription());
+        TextEncoder.encode(added.filter(), target);
+      }
+      case LogRecord.FilterRemoved removed -> {
+        begin(RecordDescriptor.FILTER_REMOVED, target).putInt(removed.subscription());
+        TextEncoder.encode(removed.filter(), target);
+      }
+      case LogRecord.TablePut put -> encode(put, target);
+      case LogRecord.TableRemoved removed -> encode(removed, target);
+      case LogRecord.CheckpointBegin checkpoint ->
+          begin(RecordDescriptor.CHECKPOINT_BEGIN, target)
+              .putLong(checkpoint.number())
+              .putInt(checkpoint.lastTopic())
+              .putInt(checkpoint.lastSubscription())
+              .putLong(checkpoint.lastDelayed());
+      case LogRecord.CheckpointEnd checkpoint ->
+          begin(RecordDescriptor.CHECKPOINT_END, target).putLong(checkpoint.number());
+      case LogRecord.Applied applied ->
+          begin(RecordDescriptor.APPLIED, target)
+              .putLong(applied.term())
+              .putLong(applied.index())
+              .putInt(applied.count());
+      case LogRecord.PartitionState state -> encode(state, target);
+      case LogRecord.History history -> {
+        begin(RecordDescriptor.HISTORY, target)
+            .putInt(history.topic())
+            .putInt(history.partition())
+            .putLong(history.first());
+        encode(history.read(), target);
+      }
+      case LogRecord.Stamped stamped ->
+          begin(RecordDescriptor.STAMPED, target)
+              .putInt(stamped.topic())
+              .putInt(stamped.partition())
+              .putLong(stamped.fromOffset())
+              .putLong(stamped.lastMillis());
+      case LogRecord.DedupIds known ->
+          encode(known.ids(), begin(RecordDescriptor.DEDUP_IDS, target));
+      case LogRecord.ProducerState state -> {
+        begin(RecordDescriptor.PRODUCER_STATE, target)
+            .putLong(state.producer())
+            .putLong(state.allBelow());
+        encode(state.stored(), target);
+      }
+    }
+  }
+
+  private void encode(LogRecord.TablePut put, ByteBuffer target) {
+    begin(RecordDescriptor.TABLE_PUT, target);
+    TextEncoder.encode(put.table(), target);
+    TextEncoder.encode(put.key(), target);
+    messages.encode(put.value(), target);
+  }
+
+  private static void encode(LogRecord.TableRemoved removed, ByteBuffer target) {
+    begin(RecordDescriptor.TABLE_REMOVED, target);
+    TextEncoder.encode(removed.table(), target);
+    TextEncoder.encode(removed.key(), target);
+  }
+
+  /** In the lowest version that has room for its fields. */
+  private void encode(LogRecord.Publish publish, ByteBuffer target) {
+    boolean timed = publish.dedupMillis() != 0;
+    boolean numbered = publish.arrival() != 0;
+    target
+        .put(RecordDescriptor.PUBLISH)
+        .put(RecordDescriptor.publishVersion(timed, numbered))
+        .putInt(publish.topic())
+        .putInt(publish.partition())
+        .putLong(publish.firstOffset())
+        .putLong(publish.producer())
+        .putLong(publish.sequence())
+        .putInt(publish.messages().size());
+    for (int i = 0; i < publish.messages().size(); i++) {
+      messages.encode(publish.messages().get(i), target);
+    }
+    if (timed) {
+      target.putLong(publish.dedupMillis());
+    }
+    if (numbered) {
+      target.putLong(publish.arrival());
+    }
+  }
+
+  private void encode(LogRecord.Delay delay, ByteBuffer target) {
+    begin(RecordDescriptor.DELAY, target)
+        .putInt(delay.topic())
+        .putInt(delay.partition())
+        .putLong(delay.delayed())
+        .putLong(delay.dueMillis())
+        .putLong(delay.producer())
+        .putLong(delay.sequence());
+    messages.encode(delay.message(), target);
+  }
+
+  private static void encode(LogRecord.Settle settle, ByteBuffer target) {
+    begin(settle.whole() ? RecordDescriptor.SETTLE : RecordDescriptor.SETTLE_MORE, target)
+        .putInt(settle.subscription())
+        .putInt(settle.topic())
+        .putInt(settle.partition())
+        .putLong(settle.floor());
+    encode(settle.ranges(), target);
+  }
+
+  private void encode(LogRecord.Release release, ByteBuffer target) {
+    begin(RecordDescriptor.RELEASE, target)
+        .putInt(release.topic())
+        .putInt(release.partition())
+        .putLong(release.offset())
+        .putLong(release.delayed());
+    messages.encode(release.message(), target);
+  }
+
+  private static void encode(LogRecord.PartitionState state, ByteBuffer target) {
+    begin(RecordDescriptor.PARTITION_STATE, target)
+        .putInt(state.topic())
+        .putInt(state.partition())
+        .putLong(state.nextOffset())
+        .putLong(state.firstKept())
+        .putLong(state.bytes());
+    encode(state.landmarks(), target);
+  }
+
+  private static void encode(List<Long> numbers, ByteBuffer target) {
+    target.putInt(numbers.size());
+    for (int i = 0; i < numbers.size(); i++) {
+      target.putLong(numbers.get(i));
+    }
+  }
+
+  private static void encode(TopicOptions options, ByteBuffer target) {
+    target.putInt(options.partitions()).put((byte) (options.retention().isPresent() ? 1 : 0));
+    if (options.retention().isPresent()) {
+      Retention retention = options.retention().get();
+      target.putLong(retention.messages()).putLong(retention.bytes());
+      encode(retention.age(), target);
+    }
+    encode(options.defaultTtl(), target);
+    target
+        .put(OptionCodes.of(options.whenFull()))
+        .putInt(options.capacity())
+        .put(OptionCodes.of(options.overflow()));
+  }
+
+  private static void encode(Duration duration, ByteBuffer target) {
+    target.putLong(duration.getSeconds()).putInt(duration.getNano());
+  }
+
+  private static ByteBuffer begin(byte type, ByteBuffer target) {
+    return target.put(type).put(RecordDescriptor.version(type));
+  }
+}

@@ -1,0 +1,136 @@
+package io.blipmq.journal.recovery;
+
+import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.disk.SegmentFile;
+import io.blipmq.journal.format.MalformedRecordException;
+import io.blipmq.journal.format.RecordDescriptor;
+import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.segment.Reclaimed;
+import io.blipmq.journal.segment.SegmentList;
+import io.blipmq.journal.segment.SegmentReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Compares the segments that a checkpoint lists with those that are there. Looks at the beginning
+ * and the size of each; into one only if something is not as it was. Changes nothing. One thread.
+ */
+public final class ListedSegments {
+  private final Disk disk;
+  private final SegmentReader reading = new SegmentReader();
+
+  public ListedSegments(Disk disk) {
+    this.disk = disk;
+  }
+
+  /** What the checkpoint lists that begins a segment; nothing if an older BlipMQ wrote it. */
+  public SegmentList of(long checkpoint) throws IOException {
+    try (SegmentFile file = disk.open(SegmentDescriptor.name(checkpoint))) {
+      SegmentReader segment = reading.on(file);
+      long at = SegmentDescriptor.HEADER_BYTES;
+      at += segment.record(at, checkpoint, checkpoint);
+      int bytes = segment.record(at, checkpoint + 1, checkpoint + 1);
+      if (bytes == 0) {
+        return SegmentList.NONE;
+      }
+      ByteBuffer record = segment.bytes(at, bytes);
+      int type = record.get(record.position() + RecordDescriptor.TYPE_OFFSET);
+      return type == RecordDescriptor.SEGMENTS
+          ? SegmentList.decode(record.position(record.position() + RecordDescriptor.BODY_OFFSET))
+          : SegmentList.NONE;
+    } catch (MalformedRecordException e) {
+      return SegmentList.NONE;
+    }
+  }
+
+  /** What is lost of them, in order. */
+  List<SegmentLoss> losses(SegmentList list) throws IOException {
+    Set<String> names = new HashSet<>(disk.names());
+    List<SegmentLoss> losses = new ArrayList<>();
+    for (SegmentList.Entry listed : list.segments()) {
+      if (names.contains(SegmentDescriptor.name(listed.firstId()))) {
+        lossIn(listed).ifPresent(losses::add);
+      } else if (!names.contains(Reclaimed.name(listed.firstId()))) {
+        losses.add(loss(SegmentLoss.Kind.MISSING, listed, 0, listed.firstId()));
+      }
+    }
+    return losses;
+  }
+
+  /** Each of them that nobody gave back, as far as it was synced through an id. */
+  public List<ListedSegment> states(SegmentList list, long syncedId) throws IOException {
+    List<ListedSegment> states = new ArrayList<>();
+    for (SegmentList.Entry listed : list.segments()) {
+      long id = listed.firstId();
+      if (id <= syncedId && !disk.holds(Reclaimed.name(id))) {
+        states.add(new ListedSegment(id, Math.min(listed.nextId(), syncedId + 1), stateOf(listed)));
+      }
+    }
+    return states;
+  }
+
+  private ListedSegment.State stateOf(SegmentList.Entry listed) throws IOException {
+    if (!disk.holds(SegmentDescriptor.name(listed.firstId()))) {
+      return ListedSegment.State.MISSING;
+    }
+    return lossIn(listed).filter(loss -> loss.kind() == SegmentLoss.Kind.REPLACED).isPresent()
+        ? ListedSegment.State.REPLACED
+        : ListedSegment.State.THERE;
+  }
+
+  private Optional<SegmentLoss> lossIn(SegmentList.Entry listed) throws IOException {
+    try (SegmentFile file = disk.open(SegmentDescriptor.name(listed.firstId()))) {
+      SegmentReader segment = reading.on(file);
+      long at = SegmentDescriptor.HEADER_BYTES;
+      boolean begins =
+          segment.size() >= at + RecordDescriptor.HEADER_BYTES
+              && segment.id(at) == listed.firstId()
+              && checksum(segment, at) == listed.checksum();
+      if (begins && segment.size() == listed.bytes()) {
+        return Optional.empty();
+      }
+      if (!begins && segment.record(at, 1, Long.MAX_VALUE) > 0 && !isGap(segment, at)) {
+        return Optional.of(loss(SegmentLoss.Kind.REPLACED, listed, 0, listed.firstId()));
+      }
+      return lossBehindRecords(listed, segment);
+    }
+  }
+
+  /** Whether the segment's records go on to the one before the next segment's first. */
+  private static Optional<SegmentLoss> lossBehindRecords(
+      SegmentList.Entry listed, SegmentReader segment) throws IOException {
+    long nextId = listed.firstId();
+    long end = SegmentDescriptor.HEADER_BYTES;
+    boolean afterGap = false;
+    for (long at = segment.find(end, nextId); at >= 0; at = segment.find(end, nextId)) {
+      afterGap = isGap(segment, at);
+      nextId = segment.id(at) + 1;
+      end = at + segment.record(at, nextId - 1, nextId - 1);
+    }
+    if (afterGap || nextId >= listed.nextId()) {
+      return Optional.empty();
+    }
+    long from = nextId == listed.firstId() ? 0 : end;
+    return Optional.of(loss(SegmentLoss.Kind.SHORTENED, listed, from, nextId));
+  }
+
+  private static int checksum(SegmentReader segment, long at) throws IOException {
+    ByteBuffer header = segment.bytes(at, RecordDescriptor.HEADER_BYTES);
+    return header.getInt(header.position() + RecordDescriptor.CRC_OFFSET);
+  }
+
+  private static boolean isGap(SegmentReader segment, long at) throws IOException {
+    return RecordDescriptor.isGap(segment.bytes(at, RecordDescriptor.MIN_BYTES));
+  }
+
+  private static SegmentLoss loss(
+      SegmentLoss.Kind kind, SegmentList.Entry listed, long end, long firstLostId) {
+    return new SegmentLoss(
+        kind, listed.firstId(), listed.bytes(), end, firstLostId, listed.nextId() - firstLostId);
+  }
+}

@@ -1,0 +1,89 @@
+package io.blipmq.journal.segment;
+
+import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.format.MalformedRecordException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The segments before a checkpoint, as they were when it began. A start compares them with those
+ * that are there. The second record of the checkpoint:
+ *
+ * <pre>
+ *   | count, u32 | count × | first id, u64 | next id, u64 | bytes, u64 | checksum, u32 |
+ * </pre>
+ *
+ * <p>The next id is the one behind the segment's last record, the checksum that of its first.
+ * Immutable.
+ */
+public record SegmentList(List<Entry> segments) {
+  public static final SegmentList NONE = new SegmentList(List.of());
+
+  private static final int ENTRY_BYTES = 3 * Long.BYTES + Integer.BYTES;
+
+  /**
+   * A segment.
+   *
+   * @param firstId the first record's id
+   * @param nextId the id behind the last one's
+   * @param bytes the size of the file
+   * @param checksum of the first record, to tell the segment from another one of that name
+   */
+  public record Entry(long firstId, long nextId, long bytes, int checksum) {}
+
+  /** The list of a checkpoint that begins now; what this one has of a segment is not looked up. */
+  public SegmentList next(Disk disk, LogSegments log, long checkpoint) throws IOException {
+    Map<Long, Entry> known = new HashMap<>();
+    segments.forEach(one -> known.put(one.firstId(), one));
+    List<Long> ids = log.sealed();
+    List<Entry> next = new ArrayList<>(ids.size());
+    for (int i = 0; i < ids.size(); i++) {
+      long id = ids.get(i);
+      LogSegments.View view = log.view(id);
+      if (view != null) {
+        Entry old = known.get(id);
+        if (old == null || old.bytes() != view.end()) {
+          long following = i + 1 < ids.size() ? ids.get(i + 1) : checkpoint;
+          long nextId = old == null ? following : old.nextId();
+          old = new Entry(id, nextId, view.end(), SegmentHeaders.checksum(disk, id));
+        }
+        next.add(old);
+      }
+    }
+    return new SegmentList(next);
+  }
+
+  /** What the record's body takes. */
+  public int bytes() {
+    return Integer.BYTES + segments.size() * ENTRY_BYTES;
+  }
+
+  public void encode(ByteBuffer target) {
+    target.putInt(segments.size());
+    for (Entry one : segments) {
+      target
+          .putLong(one.firstId())
+          .putLong(one.nextId())
+          .putLong(one.bytes())
+          .putInt(one.checksum());
+    }
+  }
+
+  /** Reads a body that begins at the buffer's position and ends at its limit. */
+  public static SegmentList decode(ByteBuffer source) throws MalformedRecordException {
+    int count = source.remaining() < Integer.BYTES ? -1 : source.getInt();
+    if (count < 0 || source.remaining() != (long) count * ENTRY_BYTES) {
+      throw new MalformedRecordException("a list of segments that is not as long as it says");
+    }
+    List<Entry> segments = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      segments.add(
+          new Entry(source.getLong(), source.getLong(), source.getLong(), source.getInt()));
+    }
+    return new SegmentList(segments);
+  }
+}
