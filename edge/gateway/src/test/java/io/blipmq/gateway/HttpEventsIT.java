@@ -51,6 +51,13 @@ final class HttpEventsIT {
   }
 
   @Test
+  void aBrowserIsToldToReconnectSoon() {
+    try (RawHttp events = follow("User-Agent: Mozilla/5.0\r\n")) {
+      assertThat(events.until("\n\n")).isEqualTo("retry: 500\n\n");
+    }
+  }
+
+  @Test
   void aStreamThatBreaksBeforeItsFirstEventResumesWithoutAGap() {
     for (int offset = 0; offset < 2; offset++) {
       try (RawHttp events = follow("")) {

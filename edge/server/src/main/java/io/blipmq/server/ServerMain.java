@@ -5,6 +5,7 @@ import io.blipmq.server.config.LogFormat;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.log.LogSetup;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
@@ -75,6 +76,9 @@ public final class ServerMain {
       PrintStream err) {
     try {
       Optional<Path> file = configFile.or(() -> named(environment));
+      if (file.isEmpty()) {
+        unreadFile(Path.of("")).ifPresent(warning -> err.println("blipmq: warning: " + warning));
+      }
       return Optional.of(ServerConfig.load(file, environment, options));
     } catch (ConfigException e) {
       e.problems().forEach(problem -> err.println("blipmq: " + problem));
@@ -82,6 +86,14 @@ public final class ServerMain {
       err.println("blipmq: environment CONFIG: not a path; give the path of a TOML or YAML file");
     }
     return Optional.empty();
+  }
+
+  /** Returns a warning if a folder has a file that looks as if it were the configuration. */
+  static Optional<String> unreadFile(Path folder) {
+    return Stream.of("blipmq.toml", "blipmq.yaml", "blipmq.yml")
+        .filter(name -> Files.isRegularFile(folder.resolve(name)))
+        .findFirst()
+        .map(name -> name + " in this folder is not read; to use it, add --config " + name);
   }
 
   private static Optional<Path> named(Map<String, String> environment) {

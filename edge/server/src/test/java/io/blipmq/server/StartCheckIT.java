@@ -102,4 +102,11 @@ final class StartCheckIT {
           .contains("a broker is running");
     }
   }
+
+  @Test
+  void warnsOfAConfigurationFileThatNobodyHasNamed() throws Exception {
+    assertThat(ServerMain.unreadFile(folder)).isEmpty();
+    Files.writeString(folder.resolve("blipmq.toml"), "");
+    assertThat(ServerMain.unreadFile(folder).orElseThrow()).endsWith("add --config blipmq.toml");
+  }
 }

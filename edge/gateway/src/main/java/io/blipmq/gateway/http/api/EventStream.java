@@ -39,6 +39,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   private static final String LAST_EVENT_ID = "Last-Event-ID";
   private static final byte[] HEARTBEAT = ":\n\n".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] ID = "id: ".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] RETRY = "retry: 500\n\n".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] LINE_END = {'\n'};
   private static final byte[] DATA = "data: ".getBytes(StandardCharsets.US_ASCII);
 
@@ -97,6 +98,11 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     consumer = attached;
     exchange.hold(this);
     exchange.stream(TYPE);
+    if (exchange.request().header("User-Agent").orElse("").startsWith("Mozilla/")) {
+      // A browser would wait 3 seconds before it reconnects, much longer than an election takes.
+      part.raw(RETRY);
+      flush();
+    }
     if (numbered) {
       sendFirstId(options.start().orElseGet(StartPosition.Latest::new));
     }
