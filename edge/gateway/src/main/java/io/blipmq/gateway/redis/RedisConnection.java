@@ -237,7 +237,12 @@ final class RedisConnection extends StreamConnection implements Client {
       return;
     }
     List<Written> flushed = unwritten.subList(0, buffered);
-    List<Written> due = List.copyOf(flushed);
+    List<Written> due = new ArrayList<>(1);
+    for (Written next : flushed) {
+      if (due.isEmpty() || !due.getLast().absorb(next)) {
+        due.add(next);
+      }
+    }
     flushed.clear();
     buffered = 0;
     outbound().flush();

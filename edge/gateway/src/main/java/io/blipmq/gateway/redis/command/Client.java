@@ -56,5 +56,10 @@ public interface Client {
   interface Written {
     /** If not written, the connection has ended. */
     void done(boolean written);
+
+    /** Takes over the next listener's work, if both can be done as one; returns whether it has. */
+    default boolean absorb(Written next) {
+      return false;
+    }
   }
 }

@@ -25,8 +25,7 @@ final class Pop extends ListWait {
 
   @Override
   Reply took(Key key, List<Element> elements) {
-    client.afterWritten(
-        written -> elements.forEach(written ? Element::acknowledge : Element::giveBack));
+    client.afterWritten(new Popped(elements));
     return out -> {
       switch (shape) {
         case VALUE -> {}
