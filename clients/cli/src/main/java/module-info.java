@@ -16,6 +16,18 @@ module io.blipmq.cli {
 
   opens io.blipmq.cli to
       info.picocli;
+  opens io.blipmq.cli.admin to
+      info.picocli;
+  opens io.blipmq.cli.cluster to
+      info.picocli;
+  opens io.blipmq.cli.command to
+      info.picocli;
+  opens io.blipmq.cli.messages to
+      info.picocli;
+  opens io.blipmq.cli.storage to
+      info.picocli;
+  opens io.blipmq.cli.top to
+      info.picocli;
 
   provides ch.qos.logback.classic.spi.Configurator with
       io.blipmq.cli.LogConfigurator;

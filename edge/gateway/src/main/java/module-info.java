@@ -24,6 +24,16 @@ module io.blipmq.gateway {
       io.blipmq.console,
       io.blipmq.junit,
       io.blipmq.server;
+  exports io.blipmq.gateway.connection.auth to
+      io.blipmq.cli,
+      io.blipmq.console,
+      io.blipmq.junit,
+      io.blipmq.server;
+  exports io.blipmq.gateway.connection.config to
+      io.blipmq.cli,
+      io.blipmq.console,
+      io.blipmq.junit,
+      io.blipmq.server;
   exports io.blipmq.gateway.http to
       io.blipmq.cli,
       io.blipmq.console,

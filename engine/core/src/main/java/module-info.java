@@ -13,6 +13,15 @@ module io.blipmq.core {
       io.blipmq.junit,
       io.blipmq.ratis,
       io.blipmq.server;
+  exports io.blipmq.core.embedded to
+      io.blipmq.cli,
+      io.blipmq.cluster,
+      io.blipmq.console,
+      io.blipmq.gateway,
+      io.blipmq.journal,
+      io.blipmq.junit,
+      io.blipmq.ratis,
+      io.blipmq.server;
   exports io.blipmq.core.admin to
       io.blipmq.cli,
       io.blipmq.cluster,
@@ -107,5 +116,5 @@ module io.blipmq.core {
   uses io.blipmq.core.port.MessageLogProvider;
 
   provides io.blipmq.api.spi.BrokerProvider with
-      io.blipmq.core.EmbeddedProvider;
+      io.blipmq.core.embedded.EmbeddedProvider;
 }

@@ -5,7 +5,7 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
-import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,5 +1,7 @@
 package io.blipmq.cli;
 
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.shell.ExitCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;

@@ -1,6 +1,9 @@
 package io.blipmq.cli;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.cli.shell.Failure;
+import io.blipmq.cli.shell.Shell;
 import io.blipmq.server.ServerMain;
 import java.io.IOException;
 import java.nio.file.Files;

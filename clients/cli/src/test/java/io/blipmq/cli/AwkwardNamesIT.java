@@ -9,6 +9,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.ShellCommand;
+import io.blipmq.cli.command.TextTable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

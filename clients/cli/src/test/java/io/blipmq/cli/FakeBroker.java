@@ -36,30 +36,30 @@ import java.util.function.Predicate;
  * A broker that does what a test tells it: one list of published messages, one queue of deliveries,
  * and settlements to look at. What it answers to a publish and to a settlement is a function.
  */
-final class FakeBroker implements BlipMQ {
-  final List<Message> published = new ArrayList<>();
-  final LinkedBlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
-  final List<Delivery> acknowledged = new ArrayList<>();
-  final List<TopicStats> topicStats = new ArrayList<>();
-  final List<String> calls = new ArrayList<>();
-  final List<SubscribeOptions> subscribed = new ArrayList<>();
-  final List<PublishOptions> publishOptions = new ArrayList<>();
-  final List<TopicOptions> topicOptions = new ArrayList<>();
-  boolean closed;
+public final class FakeBroker implements BlipMQ {
+  public final List<Message> published = new ArrayList<>();
+  public final LinkedBlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
+  public final List<Delivery> acknowledged = new ArrayList<>();
+  public final List<TopicStats> topicStats = new ArrayList<>();
+  public final List<String> calls = new ArrayList<>();
+  public final List<SubscribeOptions> subscribed = new ArrayList<>();
+  public final List<PublishOptions> publishOptions = new ArrayList<>();
+  public final List<TopicOptions> topicOptions = new ArrayList<>();
+  public boolean closed;
 
   /** Gets the index of the message, from 0. */
-  Function<Integer, CompletableFuture<Confirmation>> publishAnswer =
+  public Function<Integer, CompletableFuture<Confirmation>> publishAnswer =
       index -> CompletableFuture.completedFuture(confirmation(index));
 
-  Function<Settlement, CompletableFuture<Void>> settleAnswer =
+  public Function<Settlement, CompletableFuture<Void>> settleAnswer =
       _ -> CompletableFuture.completedFuture(null);
 
-  static Confirmation confirmation(long offset) {
+  public static Confirmation confirmation(long offset) {
     return new Confirmation(0, offset, 1, Durability.SYNCED);
   }
 
   /** Puts a message where the next receiver finds it. */
-  void deliver(Message message) {
+  public void deliver(Message message) {
     Message stored = message.toBuilder().createdMillis(1_700_000_000_000L).build();
     deliveries.add(new Delivery("demo", 0, deliveries.size(), 1, stored));
   }

@@ -8,6 +8,8 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
+import io.blipmq.cli.shell.Interruption;
+import io.blipmq.cli.shell.Pipe;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;

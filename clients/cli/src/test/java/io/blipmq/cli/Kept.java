@@ -9,7 +9,7 @@ import io.blipmq.api.Topic;
 import io.blipmq.api.Topics;
 
 /** A broker that several commands use one after the other: none of them closes it. */
-record Kept(BlipMQ broker) implements BlipMQ {
+public record Kept(BlipMQ broker) implements BlipMQ {
   @Override
   public Topic topic(String name, PublishOptions options) {
     return broker.topic(name, options);

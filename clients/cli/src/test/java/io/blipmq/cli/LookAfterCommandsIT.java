@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.cli.shell.ExitCode;
 import io.blipmq.server.BlipServer;
 import io.blipmq.server.config.ServerConfig;
 import java.nio.file.Path;

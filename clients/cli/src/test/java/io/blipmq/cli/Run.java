@@ -2,6 +2,9 @@ package io.blipmq.cli;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.cli.shell.Interruption;
+import io.blipmq.cli.shell.Shell;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -14,15 +17,15 @@ import java.util.function.Function;
 import picocli.CommandLine;
 
 /** One run of the command in memory: what it gets, and what came of it. */
-final class Run {
-  final Map<String, String> environment = new HashMap<>();
-  final ByteArrayOutputStream out = new ByteArrayOutputStream();
+public final class Run {
+  public final Map<String, String> environment = new HashMap<>();
+  public final ByteArrayOutputStream out = new ByteArrayOutputStream();
   final ByteArrayOutputStream err = new ByteArrayOutputStream();
-  final Interruption interruption = Interruption.byHand(Thread.currentThread());
-  InputStream in = InputStream.nullInputStream();
-  OutputStream stdout = out;
+  public final Interruption interruption = Interruption.byHand(Thread.currentThread());
+  public InputStream in = InputStream.nullInputStream();
+  public OutputStream stdout = out;
   boolean terminal;
-  boolean interactive;
+  public boolean interactive;
   Daemon daemon = (_, _, _) -> ExitCode.OK;
 
   private final Function<ConnectOptions, BlipMQ> connector;
@@ -31,20 +34,20 @@ final class Run {
     this.connector = connector;
   }
 
-  static Run with(BlipMQ broker) {
+  public static Run with(BlipMQ broker) {
     return new Run(_ -> broker);
   }
 
-  static Run connecting(Function<ConnectOptions, BlipMQ> connector) {
+  public static Run connecting(Function<ConnectOptions, BlipMQ> connector) {
     return new Run(connector);
   }
 
-  Run input(String text) {
+  public Run input(String text) {
     in = new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
     return this;
   }
 
-  int exit(String... arguments) {
+  public int exit(String... arguments) {
     return commandLine().execute(arguments);
   }
 
@@ -61,11 +64,11 @@ final class Run {
     return CommandLines.of(shell, connector, daemon);
   }
 
-  String outText() {
+  public String outText() {
     return out.toString(StandardCharsets.UTF_8);
   }
 
-  String errText() {
+  public String errText() {
     return err.toString(StandardCharsets.UTF_8);
   }
 }

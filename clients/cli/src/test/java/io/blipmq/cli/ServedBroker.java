@@ -6,7 +6,7 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
-import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -14,12 +14,12 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /** A broker with a gateway on a free port, in this process, and runs of the command against it. */
-final class ServedBroker implements AutoCloseable {
+public final class ServedBroker implements AutoCloseable {
   private final Broker broker =
       Broker.open(BrokerConfig.defaults(64 << 20), Optional.empty(), Environment.system());
   private final Gateway gateway;
 
-  ServedBroker() {
+  public ServedBroker() {
     var anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try {
       gateway = Gateway.start(GatewayConfig.on(anyPort), broker, Authenticator.OPEN);
@@ -32,12 +32,12 @@ final class ServedBroker implements AutoCloseable {
     return "127.0.0.1:" + gateway.port();
   }
 
-  BlipMQ connect() {
+  public BlipMQ connect() {
     return BlipMQ.connect(address());
   }
 
   /** A run of the command that talks to this broker. */
-  Run run() {
+  public Run run() {
     Run run = Run.connecting(BlipMQ::connect);
     run.environment.put("BLIPMQ_ADDR", address());
     return run;

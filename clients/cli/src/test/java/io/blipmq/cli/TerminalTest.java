@@ -9,6 +9,8 @@ import io.blipmq.api.ConnectionEvent.Connected;
 import io.blipmq.api.ConnectionEvent.Disconnected;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.cli.shell.Interruption;
 import io.blipmq.server.BlipServer;
 import io.blipmq.server.config.ServerConfig;
 import java.nio.file.Path;

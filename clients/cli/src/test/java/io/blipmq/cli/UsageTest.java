@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.cli.shell.ExitCode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.TlsConfig;
-import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.journal.JournalProvider;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -24,7 +24,7 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
-import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import io.opentelemetry.api.trace.SpanKind;
 import io.opentelemetry.api.trace.StatusCode;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;

@@ -1,8 +1,8 @@
 package io.blipmq.console;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.gateway.connection.Authenticator;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.LoginCookie;

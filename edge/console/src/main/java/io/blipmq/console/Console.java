@@ -1,7 +1,7 @@
 package io.blipmq.console;
 
-import io.blipmq.gateway.connection.Authenticator;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.gateway.http.Routes.Route;

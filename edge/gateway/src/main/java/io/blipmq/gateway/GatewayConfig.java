@@ -1,9 +1,9 @@
 package io.blipmq.gateway;
 
-import io.blipmq.gateway.connection.AddressRange;
-import io.blipmq.gateway.connection.HttpConfig;
-import io.blipmq.gateway.connection.Limits;
-import io.blipmq.gateway.connection.MqttConfig;
+import io.blipmq.gateway.connection.config.AddressRange;
+import io.blipmq.gateway.connection.config.HttpConfig;
+import io.blipmq.gateway.connection.config.Limits;
+import io.blipmq.gateway.connection.config.MqttConfig;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;

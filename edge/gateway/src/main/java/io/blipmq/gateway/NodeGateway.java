@@ -1,8 +1,8 @@
 package io.blipmq.gateway;
 
 import io.blipmq.core.Broker;
-import io.blipmq.gateway.connection.Authenticator;
 import io.blipmq.gateway.connection.Protocol;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.gateway.relay.Relays;
 import io.netty.channel.Channel;

@@ -1,9 +1,9 @@
 package io.blipmq.gateway;
 
 import io.blipmq.gateway.connection.GatewayServices;
-import io.blipmq.gateway.connection.HttpConfig;
-import io.blipmq.gateway.connection.MqttConfig;
 import io.blipmq.gateway.connection.Protocol;
+import io.blipmq.gateway.connection.config.HttpConfig;
+import io.blipmq.gateway.connection.config.MqttConfig;
 import io.blipmq.gateway.flatbuffers.FlatBuffersProtocol;
 import io.blipmq.gateway.frame.FrameProtocol;
 import io.blipmq.gateway.http.HttpProtocol;

@@ -7,7 +7,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
-import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.wire.ClientFrame;

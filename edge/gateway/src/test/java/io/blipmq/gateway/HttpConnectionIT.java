@@ -159,7 +159,7 @@ final class HttpConnectionIT {
       assertThat(raw.status()).isEqualTo(200);
       raw.request("PUT /api/v1/topics/größe");
       assertThat(raw.status()).isEqualTo(200);
-      assertThat(server.broker().admin().list().stream().map(topic -> topic.name()))
+      assertThat(server.broker().awakeTopics().stream().map(topic -> topic.name()))
           .containsExactly("a/b ü%", "größe");
     }
   }

@@ -3,8 +3,8 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.blipmq.gateway.connection.Authenticator;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.Principal;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -175,7 +175,7 @@ final class HttpMessagesIT {
             "\n\n")) {
       http.post(T + "/messages", wrong, "Content-Type", LINES).problem(400, 400);
     }
-    assertThat(server.broker().admin().list())
+    assertThat(server.broker().awakeTopics())
         .allSatisfy(
             topic -> assertThat(topic.name().startsWith("$") ? 0 : topic.published()).isZero());
   }

@@ -2,11 +2,11 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.gateway.connection.HttpConfig;
 import io.blipmq.gateway.connection.MqttAdministration;
-import io.blipmq.gateway.connection.MqttConfig;
-import io.blipmq.gateway.connection.Permissions;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.config.HttpConfig;
+import io.blipmq.gateway.connection.config.MqttConfig;
 import io.blipmq.gateway.http.Routes;
 import io.blipmq.gateway.http.api.Api;
 import io.blipmq.gateway.mqtt.MqttProtocol;
@@ -61,7 +61,7 @@ final class HttpPermissionsIT {
     String[] batch = {"Authorization", "Bearer some", "Content-Type", "application/x-ndjson"};
     refused("POST", T + "out%2Fa/messages", "{\"payload\":\"x\"}\n{\"payload\":\"y\"}", batch);
     assertThat(server.gateway().stats().notPermitted()).isEqualTo(2);
-    assertThat(server.broker().admin().list()).hasSize(1);
+    assertThat(server.broker().awakeTopics()).hasSize(1);
   }
 
   @Test

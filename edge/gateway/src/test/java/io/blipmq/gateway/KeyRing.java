@@ -1,8 +1,8 @@
 package io.blipmq.gateway;
 
-import io.blipmq.gateway.connection.Authenticator;
-import io.blipmq.gateway.connection.Permissions;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.gateway.connection.auth.Principal;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

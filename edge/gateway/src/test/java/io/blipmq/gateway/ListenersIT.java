@@ -39,7 +39,7 @@ final class ListenersIT {
         Lines page = Lines.connect(second(server))) {
       page.send("POST / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n" + Lines.sendAll("t", "forged"))
           .expectClosed();
-      assertThat(server.broker().admin().list()).isEmpty();
+      assertThat(server.broker().awakeTopics()).isEmpty();
     }
   }
 

@@ -2,7 +2,7 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.gateway.connection.MqttConfig;
+import io.blipmq.gateway.connection.config.MqttConfig;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

@@ -2,9 +2,9 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.gateway.connection.Authenticator;
-import io.blipmq.gateway.connection.Permissions;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.gateway.connection.auth.Principal;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -3,7 +3,7 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.gateway.MqttPeer.Packet;
-import io.blipmq.gateway.connection.MqttConfig;
+import io.blipmq.gateway.connection.config.MqttConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.gateway.connection.GatewayStats;
-import io.blipmq.gateway.connection.MqttConfig;
+import io.blipmq.gateway.connection.config.MqttConfig;
 import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.DisplayName;

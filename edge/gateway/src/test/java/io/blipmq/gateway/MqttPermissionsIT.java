@@ -74,7 +74,7 @@ final class MqttPermissionsIT {
       reader.message(0x30, "in/a", 0, "x").nothing();
     }
     counted(6, 0);
-    assertThat(gateway.broker().admin().list()).hasSize(1);
+    assertThat(gateway.broker().awakeTopics()).hasSize(1);
   }
 
   @Test

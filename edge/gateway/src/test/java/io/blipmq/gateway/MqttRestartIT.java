@@ -2,8 +2,8 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.gateway.connection.Authenticator;
-import io.blipmq.gateway.connection.MqttConfig;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.config.MqttConfig;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;

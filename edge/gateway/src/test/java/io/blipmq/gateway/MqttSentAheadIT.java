@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
-import io.blipmq.gateway.connection.Permissions;
-import io.blipmq.gateway.connection.Principal;
-import io.blipmq.gateway.connection.Users;
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.Users;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -60,7 +60,7 @@ final class PermissionsIT {
   }
 
   private Set<String> topics() {
-    return Set.copyOf(server.broker().admin().list().stream().map(TopicStats::name).toList());
+    return Set.copyOf(server.broker().awakeTopics().stream().map(TopicStats::name).toList());
   }
 
   // ---- native

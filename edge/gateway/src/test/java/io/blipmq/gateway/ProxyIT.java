@@ -3,8 +3,8 @@ package io.blipmq.gateway;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.gateway.connection.AddressRange;
-import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.config.AddressRange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HexFormat;

@@ -83,6 +83,6 @@ final class PublishersIT {
   }
 
   private long counted() {
-    return server.broker().admin().list().stream().mapToLong(TopicStats::publishers).sum();
+    return server.broker().awakeTopics().stream().mapToLong(TopicStats::publishers).sum();
   }
 }

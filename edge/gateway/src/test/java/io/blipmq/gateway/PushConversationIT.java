@@ -353,7 +353,7 @@ final class PushConversationIT {
     assertThat(peer.expect(6, StatsReply.class).broker().published()).isEqualTo(5);
     peer.send(7, new ClientFrame.Stats(ClientFrame.Stats.What.TOPICS, ""));
     List<TopicStats> topics = peer.expect(7, StatsReply.class).topics();
-    assertThat(topics).isEqualTo(server.broker().admin().list());
+    assertThat(topics).isEqualTo(server.broker().awakeTopics());
     assertThat(topics.getFirst().subscriptions().getFirst().lag()).isEqualTo(5);
   }
 

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.internal.PemFiles;
-import io.blipmq.gateway.connection.AddressRange;
-import io.blipmq.gateway.connection.Authenticator;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.config.AddressRange;
 import io.blipmq.testkit.tls.CertificateFiles;
 import io.blipmq.wire.ClientFrame;
 import io.netty.handler.ssl.JdkSslContext;

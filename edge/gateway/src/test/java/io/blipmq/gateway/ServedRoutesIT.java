@@ -4,8 +4,8 @@ import static io.blipmq.gateway.http.Endpoint.managing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blipmq.gateway.connection.Authenticator;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.gateway.http.Routes;
 import io.blipmq.gateway.http.Routes.Route;

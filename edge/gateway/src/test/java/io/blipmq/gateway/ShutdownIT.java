@@ -7,7 +7,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
-import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.PollFrameCodec;
 import io.blipmq.wire.ServerFrame;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
-import io.blipmq.gateway.connection.Permissions;
+import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;

@@ -10,7 +10,7 @@ import io.blipmq.connectors.bridge.BridgeStats;
 import io.blipmq.connectors.webhook.Webhook;
 import io.blipmq.connectors.webhook.WebhookStats;
 import io.blipmq.core.Broker;
-import io.blipmq.core.EmbeddedBroker;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.explain.Check;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;

@@ -6,7 +6,7 @@ import io.blipmq.api.BrokerSettings;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.spi.BrokerProvider;
 import io.blipmq.api.spi.Logger;
-import io.blipmq.core.EmbeddedBroker;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.gateway.CannotListenException;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.EmbeddedConfig;

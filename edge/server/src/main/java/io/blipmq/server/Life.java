@@ -10,7 +10,7 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.Listener;
-import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.journal.Journal;
 import io.blipmq.server.config.ServerConfig;

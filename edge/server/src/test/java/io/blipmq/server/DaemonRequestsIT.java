@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
 import io.blipmq.connectors.webhook.SigningKey;
-import io.blipmq.gateway.connection.Users;
+import io.blipmq.gateway.connection.auth.Users;
 import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.operations.DaemonRequests;

@@ -11,7 +11,7 @@ import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
-import io.blipmq.core.EmbeddedProvider;
+import io.blipmq.core.embedded.EmbeddedProvider;
 import io.blipmq.server.config.EmbeddedConfig;
 import io.blipmq.server.config.ServerConfig;
 import java.io.IOException;

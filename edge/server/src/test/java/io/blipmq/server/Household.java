@@ -15,7 +15,7 @@ import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
-import io.blipmq.gateway.connection.Authenticator;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
 import java.io.IOException;

@@ -255,7 +255,7 @@ final class ClusterSimulation implements SimulationWorld {
   }
 
   private boolean hasTopic(String topic) {
-    return broker().admin().list().stream().anyMatch(one -> one.name().equals(topic));
+    return broker().awakeTopics().stream().anyMatch(one -> one.name().equals(topic));
   }
 
   private void deleteTopic(String topic) {

@@ -10,11 +10,11 @@
  *     ├──────▶ schedule.Scheduler: recurring jobs
  *     └──────▶ explain.Explainer: why something does not work
  *
- *   imports run: core ──▶ admin, recovery ──▶ registry, explain
+ *   imports run: embedded ──▶ core ──▶ admin, recovery ──▶ registry, explain
  *                ──▶ subscription ──▶ topic ──▶ timer, port
  * </pre>
  *
- * <p>This package assembles, and has the embedded API; its sub-packages do not know it.
+ * <p>This package assembles; of its sub-packages only {@code embedded} knows it.
  */
 @NullMarked
 package io.blipmq.core;

@@ -12,6 +12,7 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogRecord;
 import java.time.Duration;

@@ -58,7 +58,7 @@ class CheckpointTest extends BacklogFixture {
     assertThat(drain(engine.reader("a/+", SubscribeOptions.group("p").withPrefetch(5))))
         .containsExactly(7);
     assertThat(engine.broker.admin().describe("parts").partitions()).hasSize(3);
-    assertThat(engine.broker.admin().list()).noneMatch(topic -> topic.name().equals("gone"));
+    assertThat(engine.broker.awakeTopics()).noneMatch(topic -> topic.name().equals("gone"));
     engine.advance(Duration.ofMinutes(2));
     assertThat(drain(again)).containsExactly(500);
     assertThat(engine.publish("t", text(1)).confirmed().offset()).isEqualTo(121);

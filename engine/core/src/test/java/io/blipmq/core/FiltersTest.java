@@ -35,7 +35,7 @@ class FiltersTest {
   @Test
   void aFilterMakesNoTopic() {
     engine.setReader("", "none/there");
-    assertThat(engine.broker.admin().list()).isEmpty();
+    assertThat(engine.broker.awakeTopics()).isEmpty();
   }
 
   @Test

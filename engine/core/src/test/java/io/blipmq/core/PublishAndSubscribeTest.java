@@ -172,7 +172,7 @@ class PublishAndSubscribeTest {
     engine.publish("ordres", "a");
     assertThat(reader.texts()).containsExactly("a");
     engine.reader("sales", SubscribeOptions.unnamed()).close();
-    assertThat(engine.broker.admin().list()).extracting(TopicStats::name).containsExactly("ordres");
+    assertThat(engine.broker.awakeTopics()).extracting(TopicStats::name).containsExactly("ordres");
   }
 
   @Test

@@ -178,7 +178,7 @@ class RedeliveryTest {
     var stats = discarding.broker.admin().describe("t").subscriptions().get(0);
     assertThat(stats.deadLettered()).isEqualTo(1);
     assertThat(stats.lag()).isZero();
-    assertThat(discarding.broker.admin().list()).hasSize(1);
+    assertThat(discarding.broker.awakeTopics()).hasSize(1);
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.BrokerTables;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

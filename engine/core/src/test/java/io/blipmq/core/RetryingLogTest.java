@@ -11,6 +11,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
 import java.time.Duration;
@@ -79,7 +80,7 @@ class RetryingLogTest {
     engine.advance(Duration.ofSeconds(2));
     engine.publish("after", "x");
     engine = engine.restart();
-    assertThat(engine.broker.admin().list()).extracting(TopicStats::name).containsExactly("after");
+    assertThat(engine.broker.awakeTopics()).extracting(TopicStats::name).containsExactly("after");
   }
 
   @Test
@@ -97,7 +98,7 @@ class RetryingLogTest {
     full(false);
     engine.advance(Duration.ofSeconds(2));
     engine = engine.restart();
-    assertThat(engine.broker.admin().list()).isEmpty();
+    assertThat(engine.broker.awakeTopics()).isEmpty();
   }
 
   @Test
@@ -179,6 +180,6 @@ class RetryingLogTest {
           .isInstanceOf(IllegalStateException.class)
           .hasMessageContaining("a callback must not wait");
     }
-    assertThat(engine.broker.admin().list()).extracting(TopicStats::name).containsExactly("t");
+    assertThat(engine.broker.awakeTopics()).extracting(TopicStats::name).containsExactly("t");
   }
 }

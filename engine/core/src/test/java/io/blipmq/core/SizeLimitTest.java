@@ -9,6 +9,7 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -17,6 +17,7 @@ import io.blipmq.api.Topic;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogNeeds;
@@ -187,7 +188,7 @@ class TopicExpiryTest {
     crowd();
     pass(Duration.ofDays(30));
 
-    assertThat(engine.broker.admin().list()).extracting(TopicStats::name).containsExactly("jobs");
+    assertThat(engine.broker.awakeTopics()).extracting(TopicStats::name).containsExactly("jobs");
   }
 
   @Test

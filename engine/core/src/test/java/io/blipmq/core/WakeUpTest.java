@@ -7,6 +7,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.MemoryPressure;

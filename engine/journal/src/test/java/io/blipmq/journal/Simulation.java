@@ -214,7 +214,7 @@ final class Simulation implements SimulationWorld {
   }
 
   private boolean hasTopic(String topic) {
-    return broker.admin().list().stream().anyMatch(one -> one.name().equals(topic));
+    return broker.awakeTopics().stream().anyMatch(one -> one.name().equals(topic));
   }
 
   private void makeTopic(String topic) {

@@ -110,9 +110,9 @@ final class Commands {
             variables,
             interruption.getClass(),
             interruption);
-    Constructor<?> shell = Class.forName(PACKAGE + "Shell").getDeclaredConstructors()[0];
+    Constructor<?> shell = part("Shell").getDeclaredConstructors()[0];
     shell.setAccessible(true);
-    Class<?> daemon = Class.forName(PACKAGE + "Daemon");
+    Class<?> daemon = part("Daemon");
     Function<ConnectOptions, BlipMQ> connector = BlipMQ::connect;
     return (CommandLine)
         method("CommandLines", "of")
@@ -140,9 +140,18 @@ final class Commands {
     }
   }
 
+  /** Earlier releases have all of the command's classes in one package. */
+  private static Class<?> part(String name) throws ClassNotFoundException {
+    try {
+      return Class.forName(PACKAGE + "shell." + name);
+    } catch (ClassNotFoundException elsewhere) {
+      return Class.forName(PACKAGE + name);
+    }
+  }
+
   private static Method method(String type, String name) throws ReflectiveOperationException {
     Method method =
-        Stream.of(Class.forName(PACKAGE + type).getDeclaredMethods())
+        Stream.of(part(type).getDeclaredMethods())
             .filter(each -> each.getName().equals(name))
             .findFirst()
             .orElseThrow(() -> new NoSuchMethodException(type + "." + name));

@@ -2,6 +2,7 @@ package io.blipmq.gateway.connection;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
+import io.blipmq.gateway.connection.auth.Principal;
 import java.util.Map;
 
 /**

@@ -1,6 +1,7 @@
 package io.blipmq.gateway.connection;
 
 import io.blipmq.api.spi.Logger;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.util.AttributeKey;

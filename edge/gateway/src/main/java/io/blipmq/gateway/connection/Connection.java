@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.Optional;

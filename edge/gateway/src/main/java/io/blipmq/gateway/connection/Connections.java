@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;

@@ -2,6 +2,10 @@ package io.blipmq.gateway.connection;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.Broker;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.Login;
+import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.config.Limits;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -79,7 +83,7 @@ public record GatewayServices(
 
   /**
    * Who logs in: the owner of an API key, a user, or an anonymous client. Empty if the login is
-   * refused. The result is complete at once, unless {@link Users#check} has to hash a password.
+   * refused. The result is complete at once, unless {@code Users.check} has to hash a password.
    */
   public CompletableFuture<Optional<Principal>> login(Login login) {
     String key = login.key();

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.gateway.connection.config.AddressRange;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import io.netty.util.NetUtil;

@@ -8,6 +8,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.gateway.connection.config.Limits;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 

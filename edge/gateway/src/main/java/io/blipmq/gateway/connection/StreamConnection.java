@@ -9,6 +9,8 @@ import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
+import io.blipmq.gateway.connection.auth.Login;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;

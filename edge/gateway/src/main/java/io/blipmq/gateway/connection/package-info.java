@@ -15,6 +15,8 @@
  * {@code Connection} has the life cycle and the keys of every protocol. {@code StreamConnection}
  * adds buffers, back pressure and limits for all protocols but HTTP, whose codec is Netty's.
  *
+ * <p>Keys and permissions are in the package {@code auth}, settings in {@code config}.
+ *
  * <p>{@code PendingInput} keeps a connection open until what its peer has sent is handled. A
  * protocol gives the reason for each close, refusal and drop to {@code ClientConnection}, and
  * {@code Incidents} counts and logs it.

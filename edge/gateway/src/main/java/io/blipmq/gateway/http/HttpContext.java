@@ -1,7 +1,7 @@
 package io.blipmq.gateway.http;
 
 import io.blipmq.gateway.connection.GatewayServices;
-import io.blipmq.gateway.connection.HttpConfig;
+import io.blipmq.gateway.connection.config.HttpConfig;
 import java.util.concurrent.Semaphore;
 
 /**

@@ -1,8 +1,8 @@
 package io.blipmq.gateway.http;
 
 import io.blipmq.gateway.connection.GatewayServices;
-import io.blipmq.gateway.connection.HttpConfig;
 import io.blipmq.gateway.connection.Protocol;
+import io.blipmq.gateway.connection.config.HttpConfig;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;

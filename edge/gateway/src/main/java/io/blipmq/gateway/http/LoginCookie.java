@@ -1,7 +1,7 @@
 package io.blipmq.gateway.http;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;

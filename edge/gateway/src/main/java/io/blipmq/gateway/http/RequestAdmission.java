@@ -2,7 +2,7 @@ package io.blipmq.gateway.http;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.GatewayServices;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;

@@ -1,6 +1,6 @@
 package io.blipmq.gateway.mqtt;
 
-import io.blipmq.core.FilterShapes;
+import io.blipmq.core.registry.FilterShapes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;

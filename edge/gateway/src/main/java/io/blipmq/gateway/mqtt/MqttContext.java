@@ -1,7 +1,7 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.gateway.connection.GatewayServices;
-import io.blipmq.gateway.connection.MqttConfig;
+import io.blipmq.gateway.connection.config.MqttConfig;
 
 /** What all MQTT connections of a gateway share. Any thread. */
 record MqttContext(

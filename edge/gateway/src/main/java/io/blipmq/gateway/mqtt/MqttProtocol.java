@@ -2,8 +2,8 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.MqttAdministration;
-import io.blipmq.gateway.connection.MqttConfig;
 import io.blipmq.gateway.connection.Protocol;
+import io.blipmq.gateway.connection.config.MqttConfig;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import io.blipmq.gateway.mqtt.packet.PacketEncoder;
 import io.netty.buffer.ByteBuf;

@@ -64,7 +64,7 @@ final class QueueLimit extends Timeout {
 
   private void look() {
     Map<Queue, Long> waiting = new HashMap<>();
-    for (TopicStats topic : broker.admin().list()) {
+    for (TopicStats topic : broker.awakeTopics()) {
       for (SubscriptionStats each : topic.subscriptions()) {
         waiting.merge(new Queue(each.pattern(), each.name()), each.lag(), Long::sum);
       }

@@ -2,7 +2,7 @@ package io.blipmq.gateway.redis;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
-import io.blipmq.gateway.connection.Login;
+import io.blipmq.gateway.connection.auth.Login;
 import io.blipmq.gateway.redis.channel.Kind;
 import io.blipmq.gateway.redis.command.Command;
 import io.blipmq.gateway.redis.command.Key;

@@ -131,7 +131,7 @@ final class KeyCommands {
     var permissions = access.principal().permissions();
     List<Key> found =
         Stream.concat(
-                keys.broker().admin().list().stream().map(TopicStats::name), lists.views().stream())
+                keys.broker().awakeTopics().stream().map(TopicStats::name), lists.views().stream())
             .filter(topic -> permissions.mayRead(topic) || permissions.mayPublish(topic))
             .filter(topic -> !topic.equals(Channels.TOPIC))
             .distinct()

@@ -3,8 +3,8 @@ package io.blipmq.gateway.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.gateway.connection.GatewayServices;
-import io.blipmq.gateway.connection.HttpConfig;
 import io.blipmq.gateway.connection.Protocol;
+import io.blipmq.gateway.connection.config.HttpConfig;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpRequest;

@@ -1,8 +1,8 @@
 package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.gateway.connection.Permissions;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.gateway.connection.auth.Principal;
 import java.util.regex.Pattern;
 
 /**

@@ -2,7 +2,7 @@ package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.FsyncPolicy;
-import io.blipmq.gateway.connection.AddressRange;
+import io.blipmq.gateway.connection.config.AddressRange;
 import java.math.BigInteger;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

@@ -53,7 +53,7 @@ public final class StatusPages {
     Figures figures() {
       return new Figures(
           broker.stats(),
-          broker.admin().list(),
+          broker.awakeTopics(),
           connections,
           new JournalFigures(
               broker.logStats(),

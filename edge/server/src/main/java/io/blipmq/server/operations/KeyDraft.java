@@ -2,7 +2,7 @@ package io.blipmq.server.operations;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
-import io.blipmq.gateway.connection.Permissions;
+import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.wire.JsonWriter;
 import java.util.ArrayList;

@@ -7,8 +7,8 @@ import static io.blipmq.gateway.http.Routes.Route.without;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
-import io.blipmq.gateway.connection.Permissions;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;

@@ -1,9 +1,9 @@
 package io.blipmq.server.operations;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.gateway.connection.Permissions;
-import io.blipmq.gateway.connection.Principal;
-import io.blipmq.gateway.connection.Users;
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.Users;
 import io.blipmq.server.config.ApiKeys;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.User;

@@ -2,8 +2,8 @@ package io.blipmq.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.gateway.connection.Permissions;
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.gateway.connection.auth.Principal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

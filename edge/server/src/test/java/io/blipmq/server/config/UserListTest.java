@@ -3,7 +3,7 @@ package io.blipmq.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blipmq.gateway.connection.Permissions;
+import io.blipmq.gateway.connection.auth.Permissions;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;

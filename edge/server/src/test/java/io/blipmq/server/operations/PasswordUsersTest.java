@@ -3,7 +3,7 @@ package io.blipmq.server.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blipmq.gateway.connection.Principal;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.Passwords;
 import io.blipmq.server.config.UserList;

@@ -185,9 +185,7 @@ public final class Administration implements Admin {
   @Override
   public List<TopicStats> list() {
     caller.checkWatch();
-    TopicListing topics = new TopicListing(registry);
-    // The broker itself looks for subscriptions, which dormant topics do not have.
-    return caller == LocalCaller.BROKER ? topics.awake() : topics.page("", "", Integer.MAX_VALUE);
+    return new TopicListing(registry).page("", "", Integer.MAX_VALUE);
   }
 
   @Override

@@ -20,7 +20,7 @@ final class FilterIndex {
   private final MemoryBudget budget;
   private final Map<Subscription, Set<String>> filters = new ConcurrentHashMap<>();
   private final Map<String, Set<Subscription>> readers = new ConcurrentHashMap<>();
-  private final FilterTable shapes = new FilterTable();
+  private final FilterShapes shapes = new FilterShapes();
 
   FilterIndex(MemoryBudget budget) {
     this.budget = budget;

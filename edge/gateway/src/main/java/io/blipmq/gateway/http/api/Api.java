@@ -8,9 +8,9 @@ import static io.blipmq.gateway.http.Routes.Route.without;
 
 import io.blipmq.api.Admin;
 import io.blipmq.core.admin.Administration;
-import io.blipmq.gateway.connection.HttpConfig;
 import io.blipmq.gateway.connection.MqttAdministration;
 import io.blipmq.gateway.connection.RemoteCaller;
+import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;

@@ -1,6 +1,6 @@
 package io.blipmq.gateway.http.api;
 
-import io.blipmq.gateway.connection.HttpConfig;
+import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.http.ApiKey;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Request;

@@ -1,0 +1,71 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.HttpApi;
+import io.blipmq.cli.command.Listing;
+import io.blipmq.cli.shell.ExitCode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** {@code blipmq audit}: who has changed what. */
+@Command(
+    sortOptions = false,
+    name = "audit",
+    description = "Shows who has changed what, by any protocol.",
+    footer = {
+      "",
+      "The events are messages of the broker's topic $SYS/audit, which keeps them as",
+      "long as the history of any topic; your API key must permit reading it.",
+      "",
+      "Examples:",
+      "  blipmq audit",
+      "  blipmq sub '$SYS/audit'    (to follow it)"
+    })
+public final class AuditCommand implements Callable<Integer> {
+  private static final String TOPIC = "$SYS/audit";
+
+  private final Blipmq blipmq;
+
+  public AuditCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    List<JsonNode> events = events(blipmq.api());
+    var listing = new Listing(blipmq, "at", "who", "from", "action", "target", "detail");
+    for (JsonNode each : events) {
+      listing.add(
+          each,
+          each.path("at").asString(),
+          each.path("principal").asString(),
+          each.path("peer").asString(),
+          each.path("action").asString(),
+          each.path("target").asString(),
+          each.path("detail").isEmpty() ? "" : each.path("detail").toString());
+    }
+    listing.finish("nothing has been changed yet");
+    return ExitCode.OK;
+  }
+
+  private static List<JsonNode> events(HttpApi api) throws IOException {
+    String path = HttpApi.path("topics", TOPIC, "messages");
+    List<JsonNode> events = new ArrayList<>();
+    String from = "earliest";
+    JsonNode page;
+    do {
+      page = api.get(HttpApi.query(path, Map.of("from", from, "max", "1000"))).path("messages");
+      for (JsonNode message : page) {
+        events.add(JsonMapper.shared().readTree(message.path("payload").asString()));
+        from = "offset:" + (message.path("offset").asLong() + 1);
+      }
+    } while (!page.isEmpty());
+    return events;
+  }
+}

@@ -1,0 +1,87 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.HttpApi;
+import io.blipmq.cli.command.Listing;
+import io.blipmq.cli.command.TextTable;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.wire.JsonWriter;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+/** {@code blipmq connections}: lists the connections of clients, and closes one. */
+@Command(
+    sortOptions = false,
+    name = "connections",
+    synopsisSubcommandLabel = "[list|close]",
+    description = "Lists the connections of clients, and closes them.",
+    footer = {
+      "",
+      "Buffered is what the client has not taken yet; the last column says why a",
+      "connection is slow.",
+      "",
+      "Examples:",
+      "  blipmq connections",
+      "  blipmq connections close 17"
+    })
+public final class ConnectionsCommand implements Callable<Integer> {
+  private static final String CONNECTIONS = "connections";
+
+  private final Blipmq blipmq;
+
+  public ConnectionsCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var listing =
+        new Listing(
+            blipmq,
+            "id",
+            "peer",
+            "protocol",
+            "key",
+            "client",
+            "received",
+            "sent",
+            "buffered",
+            "waits for");
+    for (JsonNode each : blipmq.api().list(CONNECTIONS, HttpApi.path(CONNECTIONS))) {
+      listing.add(
+          each,
+          each.path("id").asString(),
+          each.path("peer").asString(),
+          each.path("protocol").asString(),
+          each.path("principal").asString(),
+          each.path("client").asString(""),
+          TextTable.bytes(each.path("received_bytes").asLong()),
+          TextTable.bytes(each.path("sent_bytes").asLong()),
+          TextTable.bytes(each.path("buffered_bytes").asLong()),
+          each.path("waiting").asString(""));
+    }
+    listing.finish("no connections");
+    return ExitCode.OK;
+  }
+
+  @Command(
+      name = "close",
+      description = "Closes a connection. Its client may connect again.",
+      footer = {"", "Example:", "  blipmq connections close 17"})
+  Integer close(
+      @Parameters(
+              index = "0",
+              paramLabel = "<id>",
+              description = "Its id, as `blipmq connections` has it.")
+          long id)
+      throws IOException {
+    blipmq.api().send("DELETE", HttpApi.path(CONNECTIONS, Long.toString(id)));
+    blipmq.done(
+        new JsonWriter().beginObject().name("id").value(id).name("closed").value(true),
+        "connection " + id + " is closed");
+    return ExitCode.OK;
+  }
+}

@@ -1,0 +1,109 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.FindingsText;
+import io.blipmq.cli.command.HttpApi;
+import io.blipmq.cli.shell.ExitCode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+import tools.jackson.databind.JsonNode;
+
+/** {@code blipmq explain}: what is wrong, and what to do about it. */
+@Command(
+    sortOptions = false,
+    name = "explain",
+    description = "Says what is wrong with the broker, and what to do about it.",
+    footer = {
+      "",
+      "With a topic, it says how its groups get on; with a group, why that one moves on",
+      "or does not; with an offset, what has become of that message.",
+      "",
+      "The exit code is 1 if there is an error, and 0 if there is none.",
+      "",
+      "Examples:",
+      "  blipmq explain",
+      "  blipmq explain orders billing",
+      "  blipmq explain orders billing --offset 4711",
+      "  blipmq explain --memory"
+    })
+public final class ExplainCommand implements Callable<Integer> {
+  private final Blipmq blipmq;
+
+  @Parameters(index = "0", arity = "0..1", paramLabel = "<topic>", description = "A topic.")
+  private @Nullable String topic;
+
+  @Parameters(index = "1", arity = "0..1", paramLabel = "<group>", description = "A group of it.")
+  private @Nullable String group;
+
+  @Option(names = "--offset", paramLabel = "N", description = "A message of the topic.")
+  private @Nullable Long offset;
+
+  @Option(
+      names = "--partition",
+      paramLabel = "N",
+      description = "The partition of that message. Default: 0.")
+  private @Nullable Integer partition;
+
+  @Option(
+      names = "--segment",
+      paramLabel = "FILE",
+      description = "A file of the journal: say why it is still there.")
+  private @Nullable String segment;
+
+  @Option(names = "--memory", description = "Say who uses the memory.")
+  private boolean memory;
+
+  @Spec
+  @SuppressWarnings("NullAway.Init") // picocli sets it before it calls call
+  private CommandSpec spec;
+
+  public ExplainCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    Map<String, String> question = question();
+    JsonNode report = blipmq.api().get(HttpApi.query(HttpApi.path("explain"), question));
+    String text = blipmq.json() ? report + "\n" : FindingsText.of(report, question.isEmpty());
+    blipmq.shell().out().write(text.getBytes(StandardCharsets.UTF_8));
+    return FindingsText.hasError(report) ? ExitCode.FAILED : ExitCode.OK;
+  }
+
+  private Map<String, String> question() {
+    Map<String, String> question = new LinkedHashMap<>();
+    put(question, "topic", topic);
+    put(question, "group", group);
+    put(question, "partition", partition);
+    put(question, "offset", offset);
+    if (offset == null && partition != null) {
+      throw new ParameterException(spec.commandLine(), "--partition needs --offset");
+    }
+    if (topic == null && offset != null) {
+      throw new ParameterException(spec.commandLine(), "--offset needs a topic");
+    }
+    put(question, "segment", segment);
+    put(question, "memory", memory ? "true" : null);
+    if ((memory || segment != null) && question.size() > 1) {
+      throw new ParameterException(
+          spec.commandLine(), (memory ? "--memory" : "--segment") + " is a question by itself");
+    }
+    return question;
+  }
+
+  private static void put(Map<String, String> question, String name, @Nullable Object value) {
+    if (value != null) {
+      question.put(name, value.toString());
+    }
+  }
+}

@@ -1,0 +1,117 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.api.Units;
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.GroupOptions;
+import io.blipmq.cli.command.HttpApi;
+import io.blipmq.cli.command.Listing;
+import io.blipmq.cli.shell.ExitCode;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import tools.jackson.databind.JsonNode;
+
+/** {@code blipmq groups}: lists the groups of all topics. */
+@Command(
+    sortOptions = false,
+    name = "groups",
+    synopsisSubcommandLabel = "[list|settings|pause|resume]",
+    description =
+        "Lists consumer groups, those that are furthest behind first; changes and pauses them.",
+    footer = {
+      "",
+      "Deadline, retries and backoff are the group's settings: how long an attempt may",
+      "take, how often a message comes again, and the wait before the first retry.",
+      "",
+      "Examples:",
+      "  blipmq groups",
+      "  blipmq groups settings orders --group billing --ack-deadline 5m",
+      "  blipmq groups pause orders --group billing"
+    })
+public final class GroupsCommand implements Callable<Integer> {
+  private final Blipmq blipmq;
+
+  public GroupsCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    List<JsonNode> groups = new ArrayList<>();
+    blipmq.api().list("groups", HttpApi.path("groups")).forEach(groups::add);
+    if (!blipmq.json()) {
+      groups.sort(Comparator.comparingLong((JsonNode group) -> -group.path("lag").asLong()));
+    }
+    var listing =
+        new Listing(
+            blipmq,
+            "topic",
+            "group",
+            "consumers",
+            "lag",
+            "in flight",
+            "oldest",
+            "deadline",
+            "retries",
+            "backoff",
+            "");
+    for (JsonNode group : groups) {
+      Duration oldest = Duration.ofMillis(group.path("oldest_unsettled_ms").asLong());
+      listing.add(
+          group,
+          group.path("topic").asString(),
+          group.path("group").asString(),
+          group.path("consumers").asLong(),
+          "%,d".formatted(group.path("lag").asLong()),
+          "%,d".formatted(group.path("in_flight").asLong()),
+          oldest.isZero() ? "-" : Units.text(oldest.truncatedTo(ChronoUnit.SECONDS)),
+          duration(group.path("ack_deadline_ms")),
+          group.path("max_retries").asString("-"),
+          duration(group.path("retry_backoff_ms")),
+          group.path("paused").asBoolean() ? "paused" : "");
+    }
+    listing.finish("no groups yet; sub --group makes one");
+    return ExitCode.OK;
+  }
+
+  /** An older broker does not send a group's settings. */
+  private static String duration(JsonNode millis) {
+    return millis.isNumber() ? Units.text(Duration.ofMillis(millis.asLong())) : "-";
+  }
+
+  @Command(
+      name = "pause",
+      description = "Has a group deliver nothing until it is resumed, also after a restart.",
+      footer = {
+        "",
+        "Its consumers stay connected, and messages wait. If the group's overflow policy",
+        "is block or fail, publishers are held back once it is full.",
+        "",
+        "Example:",
+        "  blipmq groups pause orders --group billing"
+      })
+  Integer pause(@Mixin GroupOptions group) throws IOException {
+    return send(group, "pause", true, "is paused");
+  }
+
+  @Command(
+      name = "resume",
+      description = "Has a paused group go on where it was.",
+      footer = {"", "Example:", "  blipmq groups resume orders --group billing"})
+  Integer resume(@Mixin GroupOptions group) throws IOException {
+    return send(group, "resume", false, "goes on");
+  }
+
+  private Integer send(GroupOptions group, String action, boolean paused, String done)
+      throws IOException {
+    blipmq.api().send("POST", group.path(action));
+    blipmq.done(group.json().name("paused").value(paused), group + " " + done);
+    return ExitCode.OK;
+  }
+}

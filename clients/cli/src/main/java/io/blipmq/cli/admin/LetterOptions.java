@@ -1,0 +1,53 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.GroupOptions;
+import io.blipmq.cli.command.HttpApi;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Which dead letters of a group a command is about, and whether it only looks. */
+final class LetterOptions {
+  @Mixin private GroupOptions group = new GroupOptions();
+
+  @Option(
+      names = "--letter",
+      paramLabel = "PARTITION:OFFSET",
+      description = "One letter, by its place in the dead-letter topic; repeatable.")
+  private List<String> letters = new ArrayList<>();
+
+  @Option(
+      names = "--filter",
+      paramLabel = "FILTER",
+      description = "Only those that match, for example header.kind == 'a'.")
+  private String filter = "";
+
+  @Option(names = "--dry-run", description = "Only say how many it would be.")
+  private boolean dryRun;
+
+  /** Resends or discards them, and says how many. */
+  void deal(Blipmq blipmq, String how, String done) throws IOException {
+    ObjectNode body = JsonNodeFactory.instance.objectNode();
+    if (!letters.isEmpty()) {
+      letters.forEach(body.putArray("letters")::add);
+    }
+    if (!filter.isEmpty()) {
+      body.put("filter", filter);
+    }
+    Map<String, String> parameters = dryRun ? Map.of("dry_run", "true") : Map.of();
+    JsonNode answer =
+        blipmq.api().post(HttpApi.query(group.path("dead-letters", how), parameters), body);
+    blipmq.found(
+        answer,
+        dryRun,
+        "%,d dead letters of %s %s%s"
+            .formatted(answer.path("count").asLong(), group, dryRun ? "would be " : "are ", done));
+  }
+}

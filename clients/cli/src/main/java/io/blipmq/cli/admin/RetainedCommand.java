@@ -1,0 +1,86 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.HttpApi;
+import io.blipmq.cli.command.Listing;
+import io.blipmq.cli.command.TextTable;
+import io.blipmq.cli.shell.ExitCode;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+/** {@code blipmq retained}: lists retained messages of MQTT, and clears them. */
+@Command(
+    sortOptions = false,
+    name = "retained",
+    synopsisSubcommandLabel = "[list|clear]",
+    description = "Lists the retained messages of MQTT, and clears them.",
+    footer = {
+      "",
+      "--json has the payloads, too.",
+      "",
+      "Examples:",
+      "  blipmq retained",
+      "  blipmq retained clear 'sensors/#' --dry-run"
+    })
+public final class RetainedCommand implements Callable<Integer> {
+  private static final String RETAINED = "retained";
+
+  private final Blipmq blipmq;
+
+  public RetainedCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var listing = new Listing(blipmq, "topic", "bytes", "since", "expires");
+    for (JsonNode each : blipmq.api().list(RETAINED, HttpApi.path(RETAINED))) {
+      listing.add(
+          each,
+          each.path("topic").asString(),
+          TextTable.bytes(each.path("bytes").asLong()),
+          each.path("created").asString(),
+          each.path("expires").asString("-"));
+    }
+    listing.finish("no retained messages");
+    return ExitCode.OK;
+  }
+
+  @Command(
+      name = "clear",
+      description = "Clears the retained messages of topics.",
+      footer = {
+        "",
+        "Examples:",
+        "  blipmq retained clear sensors/7/temperature",
+        "  blipmq retained clear 'sensors/#' --dry-run"
+      })
+  Integer clear(
+      @Parameters(
+              index = "0",
+              paramLabel = "<filter>",
+              description = "A topic, or a pattern as sensors/#.")
+          String filter,
+      @Option(names = "--dry-run", description = "Only say how many there are.") boolean dryRun)
+      throws IOException {
+    JsonNode cleared =
+        blipmq
+            .api()
+            .send(
+                "DELETE",
+                HttpApi.query(
+                    HttpApi.path(RETAINED),
+                    Map.of("filter", filter, "dry_run", Boolean.toString(dryRun))));
+    blipmq.found(
+        cleared,
+        dryRun,
+        "%,d retained messages %s"
+            .formatted(cleared.path("messages").asLong(), dryRun ? "would go" : "are cleared"));
+    return ExitCode.OK;
+  }
+}

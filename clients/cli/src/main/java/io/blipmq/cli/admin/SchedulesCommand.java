@@ -1,0 +1,81 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.HttpApi;
+import io.blipmq.cli.command.Listing;
+import io.blipmq.cli.command.TextTable;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.wire.JsonWriter;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+/** {@code blipmq schedules}: lists recurring jobs, and deletes one. */
+@Command(
+    sortOptions = false,
+    name = "schedules",
+    synopsisSubcommandLabel = "[list|declare|delete]",
+    description = "Lists, declares and deletes recurring jobs.",
+    footer = {
+      "",
+      "The next due time is shown in the schedule's own time zone. The last column says",
+      "why a message that is due is being refused. --json also has the messages.",
+      "",
+      "Examples:",
+      "  blipmq schedules",
+      "  blipmq schedules declare cleanup --cron @hourly --topic jobs clean",
+      "  blipmq schedules delete cleanup"
+    })
+public final class SchedulesCommand implements Callable<Integer> {
+  static final String SCHEDULES = "schedules";
+
+  private final Blipmq blipmq;
+
+  public SchedulesCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var table = new TextTable("name", "cron", "zone", "topic", "next", "").endingInText();
+    var listing = new Listing(blipmq, table);
+    for (JsonNode each : blipmq.api().list(SCHEDULES, HttpApi.path(SCHEDULES))) {
+      listing.add(
+          each,
+          each.path("name").asString(),
+          each.path("cron").asString(),
+          each.path("zone").asString(),
+          each.path("topic").asString(),
+          nextDue(each),
+          each.path("problem").asString(""));
+    }
+    listing.finish("no schedules");
+    return ExitCode.OK;
+  }
+
+  /** When a schedule is due next, in its own zone. */
+  static String nextDue(JsonNode schedule) {
+    return Instant.parse(schedule.path("next_due").asString())
+        .atZone(ZoneId.of(schedule.path("zone").asString()))
+        .toOffsetDateTime()
+        .toString();
+  }
+
+  @Command(
+      name = "delete",
+      description = "Deletes a schedule. The messages that it has published stay.",
+      footer = {"", "Example:", "  blipmq schedules delete cleanup"})
+  Integer delete(
+      @Parameters(index = "0", paramLabel = "<name>", description = "Its name.") String name)
+      throws IOException {
+    blipmq.api().send("DELETE", HttpApi.path(SCHEDULES, name));
+    blipmq.done(
+        new JsonWriter().beginObject().name("name").value(name).name("deleted").value(true),
+        "schedule " + name + " is deleted");
+    return ExitCode.OK;
+  }
+}

@@ -1,0 +1,67 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.HttpApi;
+import io.blipmq.cli.command.Listing;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.wire.JsonWriter;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+/** {@code blipmq sessions}: lists the sessions of MQTT clients, and ends one. */
+@Command(
+    sortOptions = false,
+    name = "sessions",
+    synopsisSubcommandLabel = "[list|delete]",
+    description = "Lists MQTT sessions that outlive their connection, and deletes them.",
+    footer = {"", "Examples:", "  blipmq sessions", "  blipmq sessions delete sensor-7"})
+public final class SessionsCommand implements Callable<Integer> {
+  private static final String SESSIONS = "sessions";
+
+  private final Blipmq blipmq;
+
+  public SessionsCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var listing =
+        new Listing(blipmq, "client", "queued", "subscriptions", "offline since", "expires");
+    for (JsonNode each : blipmq.api().list(SESSIONS, HttpApi.path(SESSIONS))) {
+      listing.add(
+          each,
+          each.path("client").asString(),
+          "%,d".formatted(each.path("queued").asLong()),
+          each.path("subscriptions").size() + each.path("more_subscriptions").asInt(0),
+          each.path("since").asString("connected"),
+          each.path("expires").asString("-"));
+    }
+    listing.finish("no sessions");
+    return ExitCode.OK;
+  }
+
+  @Command(
+      name = "delete",
+      description = "Ends a session with all that waits in it.",
+      footer = {
+        "",
+        "If its client is connected, it is disconnected first.",
+        "",
+        "Example:",
+        "  blipmq sessions delete sensor-7"
+      })
+  Integer delete(
+      @Parameters(index = "0", paramLabel = "<client>", description = "The client's identifier.")
+          String client)
+      throws IOException {
+    blipmq.api().send("DELETE", HttpApi.path(SESSIONS, client));
+    blipmq.done(
+        new JsonWriter().beginObject().name("client").value(client).name("deleted").value(true),
+        "the session of " + client + " is deleted");
+    return ExitCode.OK;
+  }
+}

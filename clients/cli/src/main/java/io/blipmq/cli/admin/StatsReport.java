@@ -1,0 +1,192 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.api.BrokerStats;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.PartitionStats;
+import io.blipmq.api.SubscriptionStats;
+import io.blipmq.api.TopicStats;
+import io.blipmq.api.Units;
+import io.blipmq.api.internal.Printable;
+import io.blipmq.cli.command.TextTable;
+import io.blipmq.cli.shell.Shell;
+import io.blipmq.wire.JsonWriter;
+import io.blipmq.wire.StatsFields;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Figures as tables for people or as JSON for programs, with the same names in both. One thread.
+ */
+final class StatsReport {
+  /** The broker's own group that tracks which dead letters have been resent. */
+  private static final String RESENDING = "blip-resend";
+
+  private static final GroupSettings NONE = GroupSettings.unchanged();
+
+  private final OutputStream out;
+  private final boolean terminal;
+
+  StatsReport(Shell shell) {
+    this.out = shell.out();
+    this.terminal = shell.terminal();
+  }
+
+  void broker(BrokerStats stats, boolean json) throws IOException {
+    if (!json) {
+      write(lines(StatsFields.of(stats)));
+      return;
+    }
+    new JsonWriter().beginObject().fields(StatsFields.of(stats)).endObject().writeLineTo(out);
+  }
+
+  /** Prints a topic, with the settings of those of its groups that are in the map. */
+  void topic(TopicStats stats, Map<SubscriptionStats, GroupSettings> settings, boolean json)
+      throws IOException {
+    if (json) {
+      topicsAsJson(List.of(stats), settings);
+      return;
+    }
+    Map<String, Long> figures = StatsFields.of(stats);
+    figures.put("subscriptions", (long) stats.subscriptions().size());
+    var text = new StringBuilder(lines(figures));
+    TopicOptionsReport.words(stats.options())
+        .forEach((name, value) -> text.append(String.format("%-20s%16s%n", name, value)));
+    for (SubscriptionStats subscription : stats.subscriptions()) {
+      String paused = subscription.paused() ? ", paused" : "";
+      text.append(
+          String.format("%nsubscription %s%s%n", Printable.of(title(subscription)), paused));
+      StatsFields.of(subscription)
+          .forEach(
+              (name, value) -> text.append(String.format("  %-18s%,16d%n", words(name), value)));
+      text.append(GroupSettingsCommand.lines(settings.getOrDefault(subscription, NONE), "  "));
+    }
+    write(text.toString());
+    if (stats.partitions().size() > 1) {
+      var table =
+          new TextTable("partition", "depth", "bytes", "published", "first offset", "next offset");
+      for (PartitionStats partition : stats.partitions()) {
+        table.row(
+            partition.index(),
+            partition.depth(),
+            partition.bytes(),
+            partition.published(),
+            partition.firstOffset(),
+            partition.nextOffset());
+      }
+      write("\n" + table.text(terminal));
+    }
+  }
+
+  void topics(List<TopicStats> topics) throws IOException {
+    var table =
+        new TextTable("topic", "depth", "bytes", "published", "in/s", "out/s", "groups", "lag");
+    for (TopicStats topic : topics) {
+      List<SubscriptionStats> groups =
+          topic.subscriptions().stream().filter(StatsReport::isGroup).toList();
+      table.row(
+          topic.name(),
+          number(topic.depth()),
+          TextTable.bytes(topic.bytes()),
+          number(topic.published()),
+          number(Math.round(topic.rates().publishedPerSecond())),
+          number(Math.round(topic.rates().deliveredPerSecond())),
+          groups.size(),
+          number(groups.stream().mapToLong(SubscriptionStats::lag).max().orElse(0)));
+    }
+    write(table.text(terminal));
+  }
+
+  /** How far each group is behind, on all of its topics together. */
+  void groups(List<TopicStats> topics) throws IOException {
+    Map<String, List<SubscriptionStats>> groups = new TreeMap<>();
+    for (TopicStats topic : topics) {
+      for (SubscriptionStats one : topic.subscriptions()) {
+        if (isGroup(one)) {
+          groups.computeIfAbsent(title(one), _ -> new ArrayList<>()).add(one);
+        }
+      }
+    }
+    if (groups.isEmpty()) {
+      return;
+    }
+    var table = new TextTable("group", "consumers", "lag", "in flight", "oldest");
+    groups.forEach((name, parts) -> {
+      Duration oldest =
+          parts.stream()
+              .map(SubscriptionStats::oldestUnsettled)
+              .max(Comparator.naturalOrder())
+              .orElse(Duration.ZERO);
+      table.row(
+          parts.getFirst().paused() ? name + ", paused" : name,
+          parts.stream().mapToLong(SubscriptionStats::consumers).max().orElse(0),
+          number(parts.stream().mapToLong(SubscriptionStats::lag).sum()),
+          number(parts.stream().mapToLong(SubscriptionStats::inFlight).sum()),
+          oldest.isZero() ? "-" : Units.text(oldest.truncatedTo(ChronoUnit.SECONDS)));
+    });
+    write("\n" + table.text(terminal));
+  }
+
+  private static String title(SubscriptionStats one) {
+    return one.name() + " (" + (one.pattern().isEmpty() ? "MQTT session" : one.pattern()) + ")";
+  }
+
+  /** Whether it is a user's and outlives its consumers; others have a number for a name. */
+  static boolean isGroup(SubscriptionStats subscription) {
+    return !subscription.name().startsWith("#") && !subscription.name().equals(RESENDING);
+  }
+
+  private static String number(long number) {
+    return String.format(Locale.ROOT, "%,d", number);
+  }
+
+  void topicsAsJson(List<TopicStats> topics) throws IOException {
+    topicsAsJson(topics, Map.of());
+  }
+
+  private void topicsAsJson(List<TopicStats> topics, Map<SubscriptionStats, GroupSettings> settings)
+      throws IOException {
+    var line = new JsonWriter();
+    for (TopicStats topic : topics) {
+      line.clear().beginObject().name("topic").value(topic.name());
+      line.fields(StatsFields.of(topic));
+      // "name" and "messages" repeat "topic", "group" and "depth" for scripts of earlier releases.
+      line.name("name").value(topic.name()).name("messages").value(topic.depth());
+      line.options(topic.options()).name("partition").beginArray();
+      for (PartitionStats partition : topic.partitions()) {
+        line.beginObject().fields(StatsFields.of(partition));
+        line.name("messages").value(partition.depth()).endObject();
+      }
+      line.endArray().name("subscriptions").beginArray();
+      for (SubscriptionStats subscription : topic.subscriptions()) {
+        line.beginObject().subscription(subscription);
+        GroupSettingsCommand.write(line, settings.getOrDefault(subscription, NONE));
+        line.name("name").value(subscription.name()).endObject();
+      }
+      line.endArray().endObject().writeLineTo(out);
+    }
+  }
+
+  private static String lines(Map<String, Long> figures) {
+    var text = new StringBuilder();
+    figures.forEach(
+        (name, value) -> text.append(String.format("%-20s%,16d%n", words(name), value)));
+    return text.toString();
+  }
+
+  private static String words(String name) {
+    return name.replace('_', ' ');
+  }
+
+  private void write(String text) throws IOException {
+    out.write(text.getBytes(StandardCharsets.UTF_8));
+  }
+}

@@ -1,0 +1,64 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.shell.ExitCode;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code blipmq topics alter}: changes a topic's options. */
+@Command(
+    sortOptions = false,
+    name = "alter",
+    description = "Changes the given options of a topic.",
+    footer = {
+      "",
+      "A smaller retention deletes the messages beyond the new limit at once.",
+      "Subscriptions that have consumers keep their capacity and overflow policy.",
+      "",
+      "Examples:",
+      "  blipmq topics alter orders --retain-age 1d",
+      "  blipmq topics alter orders --retain-age 0 --retain-messages 1000000",
+      "  blipmq topics alter prices --overflow default"
+    })
+public final class TopicAlterCommand implements Callable<Integer> {
+  private final Blipmq blipmq;
+
+  @Parameters(index = "0", paramLabel = "<topic>", description = "The topic.")
+  private String topic = "";
+
+  @Mixin private TopicFlags settings = new TopicFlags();
+
+  @Spec
+  @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command
+  private CommandSpec spec;
+
+  public TopicAlterCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    if (settings.isEmpty()) {
+      throw new ParameterException(
+          spec.commandLine(), "nothing to change; name at least one option, as --retain-age");
+    }
+    TopicOptions options;
+    TopicSettings changes = settings.settings();
+    try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
+      options = settings.over(broker.topics().describe(topic).options());
+      TopicFlags.change(broker, topic, changes);
+      broker.topics().alter(topic, options);
+    }
+    TopicOptionsReport.done(blipmq, topic, "altered", options, changes);
+    return ExitCode.OK;
+  }
+}

@@ -1,0 +1,60 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.shell.ExitCode;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code blipmq topics create}: makes a topic. */
+@Command(
+    sortOptions = false,
+    name = "create",
+    description = "Creates a topic, unless it exists with the same options.",
+    footer = {
+      "",
+      "Without a retention, a topic keeps what its groups have not read yet, and some",
+      "history for later groups. With one, it keeps that much and no more, even if some",
+      "messages are unread.",
+      "",
+      "Examples:",
+      "  blipmq topics create orders --partitions 4 --retain-age 7d",
+      "  blipmq topics create jobs --retain-messages 100000 --when-full block",
+      "  blipmq topics create prices --ttl 5s --capacity 1000 --overflow drop_oldest"
+    })
+public final class TopicCreateCommand implements Callable<Integer> {
+  private final Blipmq blipmq;
+
+  @Parameters(index = "0", paramLabel = "<topic>", description = "The topic, for example a/b/c.")
+  private String topic = "";
+
+  @Option(
+      names = "--partitions",
+      paramLabel = "N",
+      description = "Number of partitions. It cannot be changed later. Default: 1.")
+  private int partitions = 1;
+
+  @Mixin private TopicFlags settings = new TopicFlags();
+
+  public TopicCreateCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    TopicOptions options = settings.over(TopicOptions.defaults().withPartitions(partitions));
+    TopicSettings changes = settings.settings();
+    try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
+      broker.topics().create(topic, options);
+      TopicFlags.change(broker, topic, changes);
+    }
+    TopicOptionsReport.done(blipmq, topic, "created", options, changes);
+    return ExitCode.OK;
+  }
+}

@@ -1,0 +1,45 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.wire.JsonWriter;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code blipmq topics delete}: deletes a topic. */
+@Command(
+    sortOptions = false,
+    name = "delete",
+    description = "Deletes a topic with its messages and groups.",
+    footer = {
+      "",
+      "Does not ask for confirmation. The next message to this name creates a new",
+      "topic.",
+      "",
+      "Example:",
+      "  blipmq topics delete orders"
+    })
+public final class TopicDeleteCommand implements Callable<Integer> {
+  private final Blipmq blipmq;
+
+  @Parameters(index = "0", paramLabel = "<topic>", description = "The topic.")
+  private String topic = "";
+
+  public TopicDeleteCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
+      broker.topics().delete(topic);
+    }
+    blipmq.done(
+        new JsonWriter().beginObject().name("topic").value(topic).name("deleted").value(true),
+        "topic " + topic + " is deleted");
+    return ExitCode.OK;
+  }
+}

@@ -1,0 +1,160 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.Retention;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
+import io.blipmq.api.WhenFull;
+import io.blipmq.api.internal.TopicSetting;
+import io.blipmq.cli.command.Converters;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** What of a topic can be chosen when it is made, and changed later. */
+public final class TopicFlags {
+  @Option(
+      names = "--retain-messages",
+      paramLabel = "N",
+      description = "Keep at most N messages in each partition. 0: no limit.")
+  private @Nullable Long messages;
+
+  @Option(
+      names = "--retain-bytes",
+      paramLabel = "SIZE",
+      converter = Converters.Bytes.class,
+      description = "Keep at most this much in each partition: 64K, 512M, 2G.")
+  private @Nullable Long bytes;
+
+  @Option(
+      names = "--retain-age",
+      paramLabel = "DURATION",
+      converter = Converters.Millis.class,
+      description = "Keep messages this long: 30s, 5m, 12h, 7d.")
+  private @Nullable Duration age;
+
+  @Option(
+      names = "--when-full",
+      paramLabel = "WHAT",
+      description =
+          "When the topic reaches its limit of messages or bytes: evict_oldest (default), block "
+              + "or fail.")
+  private @Nullable WhenFull whenFull;
+
+  @Option(
+      names = "--ttl",
+      paramLabel = "DURATION",
+      converter = Converters.Millis.class,
+      description = "Time to live of messages that do not set one. 0: the broker's default.")
+  private @Nullable Duration ttl;
+
+  @Option(
+      names = "--capacity",
+      paramLabel = "N",
+      description =
+          "How many messages a subscription may fall behind in memory. 0: the broker's default.")
+  private @Nullable Integer capacity;
+
+  @Option(
+      names = "--overflow",
+      paramLabel = "POLICY",
+      description = "When it does: drop_oldest, drop_new, block, fail, or default (the broker's).")
+  private @Nullable Overflow overflow;
+
+  private final Map<String, OptionSpec> settingFlags = new HashMap<>();
+
+  /** Gives the command a flag for each topic setting; picocli calls it. */
+  @Spec(Spec.Target.MIXEE)
+  void addSettingFlags(CommandSpec command) {
+    for (TopicSetting setting : TopicSetting.ALL) {
+      String name = setting.name();
+      var flag = OptionSpec.builder("--" + name.replaceFirst("_ms$", "").replace('_', '-'));
+      flag.description(setting.help()).arity("1");
+      if (name.endsWith("_ms")) {
+        flag.type(Duration.class).paramLabel("DURATION").converters(new Converters.Millis());
+      } else if (name.endsWith("_bytes")) {
+        flag.type(Long.class).paramLabel("SIZE").converters(new Converters.Bytes());
+      } else {
+        flag.type(String.class).paramLabel(setting.isNumber() ? "N" : "WHICH");
+      }
+      OptionSpec option = flag.build();
+      settingFlags.put(name, option);
+      command.addOption(option);
+    }
+  }
+
+  /** The settings that were chosen. */
+  TopicSettings settings() {
+    Map<String, String> chosen = new HashMap<>();
+    settingFlags.forEach((name, flag) -> {
+      Object value = flag.getValue();
+      if (value != null) {
+        chosen.put(name, String.valueOf(value instanceof Duration time ? time.toMillis() : value));
+      }
+    });
+    return TopicSettings.of(chosen);
+  }
+
+  /** Changes the settings that were chosen; without any, it works with older brokers too. */
+  static void change(BlipMQ broker, String topic, TopicSettings changes) {
+    if (!changes.isEmpty()) {
+      broker.admin().alterTopic(topic, changes);
+    }
+  }
+
+  /** A policy, or none of the topic's own. */
+  public enum Overflow {
+    DROP_OLDEST(OverflowPolicy.DROP_OLDEST),
+    DROP_NEW(OverflowPolicy.DROP_NEW),
+    BLOCK(OverflowPolicy.BLOCK),
+    FAIL(OverflowPolicy.FAIL),
+    DEFAULT(null);
+
+    private final @Nullable OverflowPolicy policy;
+
+    Overflow(@Nullable OverflowPolicy policy) {
+      this.policy = policy;
+    }
+
+    @Override
+    public String toString() {
+      return policy == null ? "default" : policy.text();
+    }
+  }
+
+  /** Whether nothing was chosen. */
+  boolean isEmpty() {
+    return Stream.of(messages, bytes, age, whenFull, ttl, capacity, overflow)
+            .allMatch(Objects::isNull)
+        && settings().isEmpty();
+  }
+
+  /**
+   * Those options with what was chosen here instead. A retention without a limit in any part is the
+   * broker's default.
+   */
+  TopicOptions over(TopicOptions before) {
+    Retention kept = before.retention().orElse(Retention.unlimited());
+    Retention retention =
+        new Retention(
+            messages == null ? kept.messages() : messages,
+            bytes == null ? kept.bytes() : bytes,
+            age == null ? kept.age() : age);
+    return new TopicOptions(
+        before.partitions(),
+        Optional.of(retention).filter(most -> !most.equals(Retention.unlimited())),
+        whenFull == null ? before.whenFull() : whenFull,
+        ttl == null ? before.defaultTtl() : ttl,
+        capacity == null ? before.capacity() : capacity,
+        overflow == null ? before.overflow() : Optional.ofNullable(overflow.policy));
+  }
+}

@@ -1,0 +1,54 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.HttpApi;
+import io.blipmq.cli.shell.ExitCode;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+/** {@code blipmq topics purge}: takes a topic's messages away. */
+@Command(
+    sortOptions = false,
+    name = "purge",
+    description = "Deletes the messages of a topic, also those that groups have still to get.",
+    footer = {
+      "",
+      "Does not ask for confirmation; --dry-run says how many it would be. The topic,",
+      "its groups and delayed messages stay.",
+      "",
+      "Examples:",
+      "  blipmq topics purge orders --dry-run",
+      "  blipmq topics purge orders"
+    })
+public final class TopicPurgeCommand implements Callable<Integer> {
+  private final Blipmq blipmq;
+
+  @Parameters(index = "0", paramLabel = "<topic>", description = "The topic.")
+  private String topic = "";
+
+  @Option(names = "--dry-run", description = "Only say what would happen.")
+  private boolean dryRun;
+
+  public TopicPurgeCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    String path = HttpApi.path("topics", topic, "purge");
+    Map<String, String> parameters = dryRun ? Map.of("dry_run", "true") : Map.of();
+    JsonNode purged = blipmq.api().send("POST", HttpApi.query(path, parameters));
+    blipmq.found(
+        purged,
+        dryRun,
+        "%,d messages of topic %s %s"
+            .formatted(
+                purged.path("messages").asLong(), topic, dryRun ? "would go" : "are deleted"));
+    return ExitCode.OK;
+  }
+}

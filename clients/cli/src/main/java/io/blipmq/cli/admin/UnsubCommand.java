@@ -1,0 +1,42 @@
+package io.blipmq.cli.admin;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.GroupOptions;
+import io.blipmq.cli.shell.ExitCode;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code blipmq unsub}: makes the broker forget a named subscription. */
+@Command(
+    sortOptions = false,
+    name = "unsub",
+    description = "Deletes a consumer group and its position.",
+    footer = {
+      "",
+      "The topic no longer keeps unread messages for this group. The next `sub` with",
+      "this --group creates a new one. A `sub` without --group needs no `unsub`.",
+      "",
+      "Example:",
+      "  blipmq unsub orders --group billing"
+    })
+public final class UnsubCommand implements Callable<Integer> {
+  private final Blipmq blipmq;
+
+  @Mixin private GroupOptions group = new GroupOptions();
+
+  public UnsubCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
+      broker.topics().deleteGroup(group.pattern(), group.name());
+    }
+    blipmq.done(group.json().name("deleted").value(true), group + " is deleted");
+    return ExitCode.OK;
+  }
+}

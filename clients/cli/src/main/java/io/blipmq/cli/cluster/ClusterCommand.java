@@ -1,0 +1,248 @@
+package io.blipmq.cli.cluster;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.HttpApi;
+import io.blipmq.cli.command.Listing;
+import io.blipmq.cli.shell.CommandException;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.wire.JsonWriter;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/** {@code blipmq cluster}: who leads, and which nodes there are; changes both. */
+@Command(
+    sortOptions = false,
+    name = "cluster",
+    synopsisSubcommandLabel = "[status|move-leader|add|remove|demo]",
+    description = "Shows the nodes of a cluster and who leads; changes both.",
+    footer = {
+      "",
+      "Give the hosts of all nodes in --addr or BLIPMQ_ADDR, so that one may be gone.",
+      "",
+      "Examples:",
+      "  blipmq cluster demo",
+      "  blipmq cluster --addr a:7878,b:7878,c:7878",
+      "  blipmq cluster --check",
+      "  blipmq cluster move-leader n2"
+    })
+public final class ClusterCommand implements Callable<Integer> {
+  private static final String CLUSTER = "cluster";
+  private static final String LEADER = "leader";
+  private static final String NO_ANSWER = "no answer";
+  private static final Duration MOVING = Duration.ofSeconds(10);
+  private static final long LOOK_NANOS = 100_000_000;
+
+  private final Blipmq blipmq;
+
+  @Spec
+  @SuppressWarnings("NullAway.Init") // picocli sets it before it calls a command
+  private CommandSpec spec;
+
+  @Option(
+      names = "--check",
+      description = "Exit with 1 unless a node leads and all nodes answer and are caught up.")
+  private boolean check;
+
+  public ClusterCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    return status(check);
+  }
+
+  @Command(
+      name = "status",
+      description = "Shows the nodes and who leads, as the node that answers sees it.",
+      footer = {"", "Example:", "  blipmq cluster status"})
+  Integer status(
+      @Option(names = "--check", description = "Exit with 1 unless the cluster is healthy.")
+          boolean checked)
+      throws IOException {
+    JsonNode cluster = askLeader(describe());
+    List<JsonNode> nodes = cluster.path("nodes").valueStream().toList();
+    int exit = (check || checked) && !isHealthy(cluster) ? ExitCode.FAILED : ExitCode.OK;
+    if (blipmq.json() || nodes.isEmpty()) {
+      blipmq.found(cluster, true, "a single node, not one of a cluster");
+      return exit;
+    }
+    var listing = new Listing(blipmq, "node", "role", "address", "behind");
+    for (JsonNode node : nodes) {
+      JsonNode lag = node.path("lag");
+      listing.add(
+          node,
+          node.path("name").asString(),
+          role(cluster, node),
+          node.path("address").asString(),
+          lag.isMissingNode() ? "-" : lag.asString());
+    }
+    listing.finish("");
+    if (!cluster.has(LEADER)) {
+      blipmq.tell("nobody leads: publishing and reading wait until most nodes see each other");
+    } else if (cluster.has("problems")) {
+      cluster.path("problems").forEach(problem -> blipmq.tell(problem.asString()));
+    } else if (cluster.has("problem")) {
+      blipmq.tell(cluster.path("problem").asString());
+    }
+    return exit;
+  }
+
+  /** A single broker is no healthy cluster. Older nodes do not say, so it follows from the rest. */
+  private static boolean isHealthy(JsonNode cluster) {
+    return cluster
+        .path("healthy")
+        .asBoolean(
+            cluster.path("caught_up").asBoolean(false)
+                && !cluster.has("problem")
+                && cluster
+                    .path("nodes")
+                    .valueStream()
+                    .noneMatch(node -> role(cluster, node).equals(NO_ANSWER)));
+  }
+
+  /** Only the leader knows how far all others are. */
+  private JsonNode askLeader(JsonNode cluster) {
+    String address = cluster.path("leader_address").asString("");
+    if (address.isEmpty() || cluster.path("role").asString("").equals(LEADER)) {
+      return cluster;
+    }
+    try {
+      return blipmq.api(address).get(HttpApi.path(CLUSTER));
+    } catch (IOException | BlipException e) {
+      return cluster;
+    }
+  }
+
+  private static String role(JsonNode cluster, JsonNode node) {
+    String name = node.path("name").asString();
+    if (name.equals(cluster.path(LEADER).asString(""))) {
+      return LEADER;
+    }
+    if (name.equals(cluster.path("node").asString(""))) {
+      return cluster.path("role").asString();
+    }
+    return node.has("lag") ? "follower" : NO_ANSWER;
+  }
+
+  private JsonNode describe() throws IOException {
+    return blipmq.api().get(HttpApi.path(CLUSTER));
+  }
+
+  @Command(
+      name = "move-leader",
+      description = "Hands the lead over to another node, and waits until it leads.",
+      footer = {
+        "",
+        "Do this before you stop the node that leads: clients go on after a fraction",
+        "of a second, instead of after an election.",
+        "",
+        "Examples:",
+        "  blipmq cluster move-leader",
+        "  blipmq cluster move-leader n2"
+      })
+  Integer moveLeader(
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "<node>",
+              description = "The node that is to lead. Default: whichever is ready.")
+          @Nullable String node)
+      throws IOException {
+    String before = describe().path(LEADER).asString("");
+    ObjectNode wanted = JsonMapper.shared().createObjectNode();
+    if (node != null) {
+      wanted.put("node", node);
+    }
+    blipmq.api().post(HttpApi.path(CLUSTER, LEADER), wanted);
+    long began = System.nanoTime();
+    while (System.nanoTime() - began < MOVING.toNanos()) {
+      String now = leader();
+      if (node == null ? !now.isEmpty() && !now.equals(before) : now.equals(node)) {
+        blipmq.done(new JsonWriter().beginObject().name(LEADER).value(now), now + " leads now");
+        return ExitCode.OK;
+      }
+      LockSupport.parkNanos(LOOK_NANOS);
+    }
+    throw new CommandException(
+        ExitCode.FAILED, "the lead has not moved within 10 s; the log of " + before + " says why");
+  }
+
+  /** Who leads; empty if nobody does, or says so at this moment. */
+  private String leader() {
+    try {
+      return describe().path(LEADER).asString("");
+    } catch (IOException | BlipException e) {
+      return "";
+    }
+  }
+
+  @Command(
+      name = "add",
+      description = "Adds a node, which has to run already.",
+      footer = {
+        "",
+        "It copies the journal first, and then counts for the majority. Add one at a",
+        "time.",
+        "",
+        "Example:",
+        "  blipmq cluster add n4=10.0.0.4:7900"
+      })
+  Integer add(
+      @Parameters(
+              paramLabel = "<node>=<address>",
+              description = "Its name, and where the other nodes reach it.")
+          String node)
+      throws IOException {
+    int equals = node.indexOf('=');
+    if (equals < 1 || equals == node.length() - 1) {
+      throw new ParameterException(
+          spec.subcommands().get("add"),
+          "\"" + node + "\": write name=host:port, for example n4=10.0.0.4:7900");
+    }
+    String name = node.substring(0, equals);
+    ObjectNode added =
+        JsonMapper.shared()
+            .createObjectNode()
+            .put("name", name)
+            .put("address", node.substring(equals + 1));
+    blipmq.api().post(HttpApi.path(CLUSTER, "nodes"), added);
+    blipmq.done(
+        new JsonWriter().beginObject().name("name").value(name).name("added").value(true),
+        name + " is a node of the cluster now");
+    return ExitCode.OK;
+  }
+
+  @Command(
+      name = "remove",
+      description = "Removes a node for good.",
+      footer = {
+        "",
+        "Do this for a machine that does not come back: until then it counts for the",
+        "majority. The one that leads hands the lead over first.",
+        "",
+        "Example:",
+        "  blipmq cluster remove n1"
+      })
+  Integer remove(@Parameters(paramLabel = "<node>", description = "Its name.") String node)
+      throws IOException {
+    blipmq.api().send("DELETE", HttpApi.path(CLUSTER, "nodes", node));
+    blipmq.done(
+        new JsonWriter().beginObject().name("name").value(node).name("removed").value(true),
+        node + " is no node of the cluster any more");
+    return ExitCode.OK;
+  }
+}

@@ -1,0 +1,168 @@
+package io.blipmq.cli.cluster;
+
+import io.blipmq.api.internal.ShellCommand;
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.shell.CommandException;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.cli.shell.Interruption;
+import java.io.File;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code blipmq cluster demo}: three nodes on this machine, to see what happens when one dies. */
+@Command(
+    sortOptions = false,
+    name = "demo",
+    description = "Starts three nodes on this machine, and says which one to kill.",
+    footer = {
+      "",
+      "Ctrl+C ends all three. A node that you kill starts again after 10 seconds.",
+      "",
+      "Examples:",
+      "  blipmq cluster demo",
+      "  blipmq cluster demo --keep three-nodes"
+    })
+public final class ClusterDemoCommand implements Callable<Integer> {
+  private static final Duration PAUSE = Duration.ofSeconds(10);
+  private static final String HEAP = "-Xmx512m";
+
+  private final Blipmq blipmq;
+
+  @Option(
+      names = "--port",
+      paramLabel = "PORT",
+      description = {
+        "The port of the first node; the others have the next two.",
+        "Default: 7878, or the next three that are free."
+      })
+  private @Nullable Integer port;
+
+  @Option(
+      names = "--keep",
+      paramLabel = "FOLDER",
+      description = {
+        "Keep configurations and messages there, and go on with them",
+        "next time. Default: a temporary folder, deleted at the end."
+      })
+  private @Nullable Path kept;
+
+  public ClusterDemoCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    Interruption interruption = blipmq.shell().interruption();
+    interruption.listen();
+    Path path = kept == null ? Files.createTempDirectory("blipmq-demo") : kept.toAbsolutePath();
+    var folder = new DemoFolder(Files.createDirectories(path).toRealPath());
+    try (DemoGuard guard =
+        DemoGuard.over(kept == null ? Optional.of(folder.path()) : Optional.empty())) {
+      DemoPorts ports = ports(folder);
+      folder.write(ports);
+      PrintStream out = new PrintStream(blipmq.shell().out(), true, StandardCharsets.UTF_8);
+      List<DemoNode> nodes =
+          IntStream.range(0, DemoPorts.NODES)
+              .mapToObj(node ->
+                  new DemoNode(
+                      DemoFolder.name(node), ports.clients(node), start(folder.config(node)), out))
+              .toList();
+      new DemoCluster(nodes, guard, out, PAUSE)
+          .run(interruption, leader -> out.println(firstSteps(ports, leader)));
+    }
+    return ExitCode.OK;
+  }
+
+  private DemoPorts ports(DemoFolder folder) throws IOException {
+    Optional<DemoPorts> before = folder.ports();
+    if (before.isEmpty() && port == null) {
+      return DemoPorts.free();
+    }
+    DemoPorts wanted = before.orElseGet(() -> new DemoPorts(port == null ? 0 : port));
+    if (port != null && wanted.first() != port) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          "the nodes in %s know each other by their ports, from %d on; leave --port out, or keep others in another folder"
+              .formatted(folder.path(), wanted.first()));
+    }
+    List<Integer> inUse = wanted.inUse();
+    if (!inUse.isEmpty()) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "in use: port %s; stop what uses it, or %s"
+              .formatted(
+                  inUse.stream().map(String::valueOf).collect(Collectors.joining(", ")),
+                  before.isPresent() ? "choose another folder" : "choose another --port"));
+    }
+    return wanted;
+  }
+
+  /** The command that starts a broker as the launcher does, which started this process. */
+  private static List<String> start(Path config) {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    for (String flag : System.getProperty("blipmq.daemon", "").split(" ", -1)) {
+      if (!flag.isEmpty()) {
+        command.add(flag);
+      }
+    }
+    command.add(HEAP);
+    String classPath = System.getProperty("java.class.path", "");
+    if (classPath.endsWith("blipmq.jar") && !classPath.contains(File.pathSeparator)) {
+      Path jar = Path.of(classPath).toAbsolutePath();
+      Path cache = jar.resolveSibling("daemon-" + System.getProperty("java.version") + ".aot");
+      if (cache.toFile().length() > 0) {
+        command.add("-XX:AOTCache=" + cache);
+      }
+      command.addAll(List.of("-jar", jar.toString()));
+    } else {
+      command.addAll(List.of("-cp", classPath, "io.blipmq.cli.Main"));
+    }
+    command.addAll(List.of("start", "--config", config.toString()));
+    return command;
+  }
+
+  private static String firstSteps(DemoPorts ports, DemoNode leader) {
+    String addresses =
+        IntStream.range(0, DemoPorts.NODES)
+            .mapToObj(node -> "localhost:" + ports.clients(node))
+            .collect(Collectors.joining(","));
+    return """
+
+    Three nodes are running, and %2$s leads. In a second terminal:
+
+        export BLIPMQ_ADDR=%3$s
+        %1$s sub demo
+
+    In a third one, with the same BLIPMQ_ADDR:
+
+        %1$s pub demo hello
+
+    Then kill the node that leads, and publish again:
+
+        kill -9 %4$d
+
+    Who leads: %1$s cluster, or http://localhost:%5$d/console/
+    Ctrl+C ends all three.
+    """
+        .formatted(
+            ShellCommand.quote(System.getProperty("blipmq.command", "blipmq")),
+            leader.name(),
+            addresses,
+            leader.id(),
+            ports.first());
+  }
+}

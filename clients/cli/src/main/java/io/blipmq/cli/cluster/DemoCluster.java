@@ -1,0 +1,167 @@
+package io.blipmq.cli.cluster;
+
+import io.blipmq.cli.shell.CommandException;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.cli.shell.Interruption;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The nodes of {@code blipmq cluster demo}: says who leads, and starts whichever was killed again.
+ * One thread.
+ */
+final class DemoCluster {
+  private static final long LOOK_NANOS = 20_000_000;
+  private static final long LOOK_AT_LEADER_NANOS = 1_000_000_000;
+  private static final double NANOS_PER_SECOND = 1e9;
+
+  private final List<DemoNode> nodes;
+  private final DemoGuard guard;
+  private final PrintStream out;
+  private final Duration pause;
+
+  /** Those that have ended, and when. */
+  private final Map<DemoNode, Long> ended = new LinkedHashMap<>();
+
+  private @Nullable DemoNode leader;
+  private boolean hadLeader;
+
+  /** The process that led last. */
+  private long leaderId;
+
+  private long leaderSeen;
+  private long leaderLost;
+
+  /**
+   * Nothing is started yet.
+   *
+   * @param pause how long a node that has ended stays away
+   */
+  DemoCluster(List<DemoNode> nodes, DemoGuard guard, PrintStream out, Duration pause) {
+    this.nodes = List.copyOf(nodes);
+    this.guard = guard;
+    this.out = out;
+    this.pause = pause;
+  }
+
+  /**
+   * Starts the nodes, and ends them when that is wanted.
+   *
+   * @param ready gets who leads first
+   */
+  void run(Interruption interruption, Consumer<DemoNode> ready) throws IOException {
+    try {
+      for (DemoNode node : nodes) {
+        start(node);
+      }
+      while (!interruption.requested()) {
+        lookForEnded();
+        startAgain();
+        lookForLeader(ready);
+        LockSupport.parkNanos(LOOK_NANOS);
+      }
+      tell("Ending all nodes ...");
+    } finally {
+      end();
+    }
+  }
+
+  private void start(DemoNode node) throws IOException {
+    node.start();
+    guard.watch(alive().map(DemoNode::id).toList());
+  }
+
+  private Stream<DemoNode> alive() {
+    return nodes.stream().filter(DemoNode::isAlive);
+  }
+
+  private void lookForEnded() throws IOException {
+    for (DemoNode node : nodes) {
+      if (!node.isAlive() && !ended.containsKey(node)) {
+        if (!hadLeader) {
+          throw new CommandException(
+              ExitCode.FAILED, node.name() + " does not start; its log, above, says why");
+        }
+        ended.put(node, System.nanoTime());
+        guard.watch(alive().map(DemoNode::id).toList());
+        tell("%s has ended; it starts again in %d s.".formatted(node.name(), pause.toSeconds()));
+      }
+    }
+  }
+
+  private void startAgain() throws IOException {
+    for (Map.Entry<DemoNode, Long> each : List.copyOf(ended.entrySet())) {
+      if (System.nanoTime() - each.getValue() >= pause.toNanos()) {
+        DemoNode node = each.getKey();
+        tell("Starting %s again.".formatted(node.name()));
+        ended.remove(node);
+        start(node);
+      }
+    }
+  }
+
+  private void lookForLeader(Consumer<DemoNode> ready) {
+    long now = System.nanoTime();
+    DemoNode last = leader;
+    if (last != null) {
+      if (last.isAlive() && now - leaderSeen < LOOK_AT_LEADER_NANOS) {
+        return;
+      }
+      if (last.isAlive() && last.leads()) {
+        leaderSeen = now;
+        return;
+      }
+      leader = null;
+      leaderLost = now;
+    }
+    Optional<DemoNode> found = alive().filter(DemoNode::leads).findFirst();
+    // The first one founds the cluster, and the others join it.
+    if (found.isEmpty() || (!hadLeader && found.get().members() < nodes.size())) {
+      return;
+    }
+    DemoNode next = found.get();
+    leader = next;
+    leaderSeen = System.nanoTime();
+    if (!hadLeader) {
+      hadLeader = true;
+      ready.accept(next);
+    } else if (next.id() != leaderId) {
+      double seconds = (leaderSeen - leaderLost) / NANOS_PER_SECOND;
+      tell(
+          "%s leads now, %.1f s later. To kill it: kill -9 %d"
+              .formatted(next.name(), seconds, next.id()));
+    }
+    leaderId = next.id();
+  }
+
+  private void end() {
+    // The wish to end may have interrupted this thread, which has to wait now.
+    boolean interrupted = Thread.interrupted();
+    List<DemoNode> running = alive().toList();
+    running.forEach(DemoNode::end);
+    for (DemoNode node : running) {
+      try {
+        node.await();
+      } catch (InterruptedException e) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Between empty lines, so that a person finds it in the log. */
+  private void tell(String words) {
+    out.println("\n" + words + "\n");
+  }
+}

@@ -1,0 +1,267 @@
+package io.blipmq.cli.command;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.TlsOptions;
+import io.blipmq.api.internal.Printable;
+import io.blipmq.cli.shell.Failure;
+import io.blipmq.cli.shell.Shell;
+import io.blipmq.client.BrokerHttp;
+import io.blipmq.wire.JsonWriter;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.Spec;
+import tools.jackson.databind.JsonNode;
+
+/** The {@code blipmq} command and the options that all of its subcommands share. */
+@Command(
+    name = "blipmq",
+    mixinStandardHelpOptions = true,
+    scope = ScopeType.INHERIT,
+    versionProvider = Version.class,
+    usageHelpAutoWidth = true,
+    synopsisSubcommandLabel = "COMMAND",
+    description = "A small message broker.",
+    footer = {
+      "",
+      "Try it, in three terminals:",
+      "  blipmq start",
+      "  blipmq sub demo",
+      "  blipmq pub demo hello",
+      "",
+      "Environment: BLIPMQ_ADDR, BLIPMQ_API_KEY (better than --api-key, which",
+      "other users of the machine can see in the list of processes).",
+      "",
+      "Exit codes: 0 success, 1 refused or failed, 2 invalid usage, 3 broker",
+      "unreachable, 4 not permitted, 130 and 143 interrupted by Ctrl+C and SIGTERM."
+    })
+public final class Blipmq implements Runnable {
+  private static final String DEFAULT_ADDRESS = "127.0.0.1:" + ConnectOptions.DEFAULT_PORT;
+
+  /** How long commands that ask one question try to get a lost connection back. */
+  public static final Duration SHORT = Duration.ofSeconds(5);
+
+  private final Shell shell;
+  private final Function<ConnectOptions, BlipMQ> connector;
+
+  @Option(
+      names = "--addr",
+      scope = ScopeType.INHERIT,
+      paramLabel = "HOST:PORT",
+      description = {
+        "The broker; BLIPMQ_ADDR, else " + DEFAULT_ADDRESS + ".",
+        "For a cluster, the hosts of its nodes: HOST:PORT,HOST:PORT,..."
+      })
+  private @Nullable String address;
+
+  @Option(
+      names = "--api-key",
+      scope = ScopeType.INHERIT,
+      paramLabel = "KEY",
+      description = "The API key, if the broker demands one. Default: BLIPMQ_API_KEY.")
+  private @Nullable String apiKey;
+
+  @Option(
+      names = "--tls",
+      scope = ScopeType.INHERIT,
+      description = "Encrypt the connection; the same as a blips:// address.")
+  private boolean tls;
+
+  @Option(
+      names = "--ca",
+      scope = ScopeType.INHERIT,
+      paramLabel = "FILE",
+      description = "With TLS: PEM file of trusted CA certificates. Default: Java's trust store.")
+  private @Nullable Path trusted;
+
+  @Option(
+      names = "--cert",
+      scope = ScopeType.INHERIT,
+      paramLabel = "FILE",
+      description = "With TLS: PEM file with a client certificate; needs --cert-key.")
+  private @Nullable Path certificate;
+
+  @Option(
+      names = "--cert-key",
+      scope = ScopeType.INHERIT,
+      paramLabel = "FILE",
+      description = "With TLS: PEM file with the key of that certificate.")
+  private @Nullable Path certificateKey;
+
+  @Option(
+      names = "--connect-timeout",
+      scope = ScopeType.INHERIT,
+      paramLabel = "DURATION",
+      converter = Converters.Seconds.class,
+      defaultValue = "5s", // for a broker that is just starting; a person may wait so long
+      description = "How long to try to reach the broker. Default: ${DEFAULT-VALUE}.")
+  private Duration connectTimeout = Duration.ZERO;
+
+  @Option(
+      names = "--json",
+      scope = ScopeType.INHERIT,
+      description = "Print results and errors as JSON, one object per line.")
+  private boolean json;
+
+  @Option(
+      names = {"-v", "--verbose"},
+      scope = ScopeType.INHERIT,
+      description = "Report progress on standard error, even if it is not a terminal.")
+  private boolean verbose;
+
+  @Option(
+      names = "--debug",
+      scope = ScopeType.INHERIT,
+      description = "Print stack traces and the client's log on standard error.")
+  private boolean debug;
+
+  private @Nullable ConnectionNotices notices;
+
+  @Spec
+  @SuppressWarnings("NullAway.Init") // picocli sets it before it calls run
+  private CommandSpec spec;
+
+  public Blipmq(Shell shell, Function<ConnectOptions, BlipMQ> connector) {
+    this.shell = shell;
+    this.connector = connector;
+  }
+
+  @Override
+  public void run() {
+    throw new ParameterException(
+        spec.commandLine(),
+        "no command; use one of " + String.join(", ", spec.subcommands().keySet()));
+  }
+
+  public Shell shell() {
+    return shell;
+  }
+
+  public boolean json() {
+    return json;
+  }
+
+  public boolean debug() {
+    return debug;
+  }
+
+  /** Whether there is somebody to tell what was done. */
+  public boolean talkative() {
+    return verbose || shell.interactive();
+  }
+
+  /** Whether the command line names a broker. */
+  public boolean hasAddress() {
+    return address != null;
+  }
+
+  /** The key, where one is given. */
+  public Optional<String> apiKey() {
+    return Optional.ofNullable(apiKey != null ? apiKey : shell.variable("BLIPMQ_API_KEY"))
+        // The client removes what a file leaves around a key; bench needs the same key.
+        .flatMap(key -> ConnectOptions.to(address()).withApiKey(key).apiKey());
+  }
+
+  /** Says what was done: to a program that asked for JSON, or to a person who is there. */
+  public void done(JsonWriter object, String words) throws IOException {
+    if (json()) {
+      object.endObject().writeLineTo(shell.out());
+    } else {
+      tell(words);
+    }
+  }
+
+  /** Prints what a dry run found, or says what was done: the broker's answer or words. */
+  public void found(JsonNode answer, boolean dryRun, String words) throws IOException {
+    if (json() || dryRun) {
+      String line = json() ? answer.toString() : Printable.of(words);
+      shell.out().write((line + "\n").getBytes(StandardCharsets.UTF_8));
+    } else {
+      tell(words);
+    }
+  }
+
+  /** Prints a warning on standard error, also in a script. */
+  public void warn(String words) {
+    String line = Failure.oneLine(words);
+    shell
+        .err()
+        .println(
+            json
+                ? new JsonWriter().beginObject().name("warning").value(line).endObject()
+                : "blipmq: " + line);
+  }
+
+  /** Tells a person who is there. */
+  public void tell(String words) {
+    if (talkative()) {
+      shell.err().println(Printable.of(words));
+    }
+  }
+
+  /**
+   * Connects as the options say; gives up on a lost connection after that long. From here on Ctrl+C
+   * interrupts the command.
+   */
+  public BlipMQ connect(Duration reconnectLimit) {
+    shell.interruption().listen();
+    notices = new ConnectionNotices(this, connectTimeout, reconnectLimit);
+    return connector.apply(options().withReconnectLimit(reconnectLimit).withListener(notices));
+  }
+
+  /** Which of the broker's hosts is connected. */
+  public String connectedTo() {
+    return notices == null ? address() : notices.connected();
+  }
+
+  /** The broker's HTTP API, for what {@link BlipMQ} has no method for. */
+  public HttpApi api() {
+    shell.interruption().listen();
+    return new HttpApi(BrokerHttp.to(options()));
+  }
+
+  /** The same of one node of a cluster. */
+  public HttpApi api(String node) {
+    return new HttpApi(BrokerHttp.to(options(node)));
+  }
+
+  private ConnectOptions options() {
+    return options(address());
+  }
+
+  private ConnectOptions options(String address) {
+    ConnectOptions options = ConnectOptions.to(address).withConnectTimeout(connectTimeout);
+    ConnectOptions encrypted = tls().map(options::withTls).orElse(options);
+    return apiKey().map(encrypted::withApiKey).orElse(encrypted);
+  }
+
+  private Optional<TlsOptions> tls() {
+    boolean files = trusted != null || certificate != null || certificateKey != null;
+    return tls || files
+        ? Optional.of(
+            new TlsOptions(
+                Optional.ofNullable(trusted),
+                Optional.ofNullable(certificate),
+                Optional.ofNullable(certificateKey)))
+        : Optional.empty();
+  }
+
+  /** The broker's address. */
+  public String address() {
+    if (address != null) {
+      return address;
+    }
+    String variable = shell.variable("BLIPMQ_ADDR");
+    return variable == null ? DEFAULT_ADDRESS : variable;
+  }
+}

@@ -1,0 +1,62 @@
+package io.blipmq.cli.command;
+
+import io.blipmq.api.ConnectionEvent;
+import io.blipmq.api.Units;
+import java.time.Duration;
+import java.util.function.Consumer;
+
+/**
+ * Says on standard error that the broker is not there, and when it is back. A connection that was
+ * made and lost is news to a log file, too; a broker that is just starting only to a person. On the
+ * client's thread.
+ */
+final class ConnectionNotices implements Consumer<ConnectionEvent> {
+  private final Blipmq blipmq;
+  private final Duration connectTimeout;
+  private final Duration reconnectLimit;
+  private boolean everConnected;
+  private volatile String connected;
+
+  ConnectionNotices(Blipmq blipmq, Duration connectTimeout, Duration reconnectLimit) {
+    this.blipmq = blipmq;
+    this.connectTimeout = connectTimeout;
+    this.reconnectLimit = reconnectLimit;
+    connected = blipmq.address();
+  }
+
+  /** The host that is connected, or was last. Any thread. */
+  String connected() {
+    return connected;
+  }
+
+  @Override
+  public void accept(ConnectionEvent event) {
+    switch (event) {
+      case ConnectionEvent.Connected(String address) -> {
+        if (everConnected) {
+          say("connected to " + address + (address.equals(connected) ? " again" : ""));
+        }
+        everConnected = true;
+        connected = address;
+      }
+      case ConnectionEvent.Disconnected(String address, String why) when everConnected ->
+          say("lost " + address + ": " + why + "; trying again for " + words(reconnectLimit));
+      case ConnectionEvent.Disconnected _ ->
+          blipmq.tell(
+              "no broker at " + blipmq.address() + " yet; trying for " + words(connectTimeout));
+    }
+  }
+
+  /** Not among errors that a program reads as JSON. */
+  private void say(String words) {
+    if (!blipmq.json()) {
+      blipmq.warn(words);
+    } else {
+      blipmq.tell(words);
+    }
+  }
+
+  private static String words(Duration span) {
+    return Units.text(span);
+  }
+}

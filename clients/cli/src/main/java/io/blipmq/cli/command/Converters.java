@@ -1,0 +1,131 @@
+package io.blipmq.cli.command;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.Units;
+import java.nio.charset.Charset;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Stack;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.TypeConversionException;
+
+/** Options that hold a duration, a size or a position, read as everywhere else. Stateless. */
+public final class Converters {
+  private Converters() {}
+
+  /** Sets what is read the same for all options of a type. */
+  public static void register(CommandLine command) {
+    command.registerConverter(Duration.class, text -> convert(text, Units::duration));
+    command.registerConverter(StartPosition.class, text -> convert(text, Converters::position));
+  }
+
+  /** Reads a duration of an option that has always taken a plain number as seconds. */
+  public static final class Seconds implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return text.matches("\\+?(\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?")
+          ? Duration.ofNanos(Math.round(Double.parseDouble(text) * 1e9))
+          : Converters.convert(text, Units::duration);
+    }
+  }
+
+  /** Reads a duration of an option that has always taken a plain number as milliseconds. */
+  public static final class Millis implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return Converters.convert(orIn("ms", "_ms", text), Units::duration);
+    }
+  }
+
+  /** Reads a size where the option's name says that it is one of bytes. */
+  public static final class Bytes implements ITypeConverter<Long> {
+    @Override
+    public Long convert(String text) {
+      return Converters.convert(orIn("B", "_bytes", text), Units::bytes);
+    }
+  }
+
+  /** Reads the name of a character encoding. */
+  public static final class Encoding implements ITypeConverter<Charset> {
+    @Override
+    public Charset convert(String text) {
+      try {
+        return Charset.forName(text);
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException(
+            "'" + text + "' is no known encoding; use for example utf-16 or windows-1252");
+      }
+    }
+  }
+
+  /** Reads a time; without a zone it is local. */
+  public static final class Time implements ITypeConverter<Instant> {
+    @Override
+    public Instant convert(String text) {
+      return Converters.convert(text, time -> Units.time(time, ZoneId.systemDefault()));
+    }
+  }
+
+  /**
+   * Takes what follows the {@code =} of an option as its value, even if it looks like another
+   * option: {@code --group=--json}. For options whose value is any text.
+   */
+  public static final class Literal implements IParameterPreprocessor {
+    @Override
+    public boolean preprocess(
+        Stack<String> arguments, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+      if (!"=".equals(info.get("separator"))
+          || arguments.isEmpty()
+          || !arguments.peek().startsWith("-")) {
+        return false;
+      }
+      String value = arguments.pop();
+      option.setValue(option.isMultiValue() ? append(option.getValue(), value) : value);
+      return true;
+    }
+
+    private static List<String> append(@Nullable List<String> before, String value) {
+      List<String> all = before == null ? new ArrayList<>() : new ArrayList<>(before);
+      all.add(value);
+      return all;
+    }
+  }
+
+  /** What a shell offers to complete where a position belongs. */
+  public static final class Positions implements Iterable<String> {
+    @Override
+    public Iterator<String> iterator() {
+      return List.of("earliest", "latest", "committed", "offset:", "time:").iterator();
+    }
+  }
+
+  private static String orIn(String unit, String suffix, String text) {
+    String number = Units.inUnitOf(suffix, text);
+    return text.matches("[^a-zA-Z]+") && number.matches("\\d+") ? number + unit : text;
+  }
+
+  /** A time without a zone is one of this machine's. */
+  private static StartPosition position(String text) {
+    return StartPosition.parse(text, ZoneId.systemDefault());
+  }
+
+  private static <T> T convert(String text, Function<String, T> parse) {
+    try {
+      return parse.apply(text);
+    } catch (BlipException.InvalidRequest e) {
+      throw new TypeConversionException(e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package io.blipmq.cli.command;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.TopicName;
+import io.blipmq.api.TopicStats;
+import io.blipmq.wire.JsonWriter;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The named subscription that a command works on. */
+public final class GroupOptions {
+  @Parameters(
+      index = "0",
+      paramLabel = "<topic>",
+      description = "The topic or pattern, as it was given to sub.")
+  private String pattern = "";
+
+  @Option(
+      names = "--group",
+      required = true,
+      paramLabel = "NAME",
+      preprocessor = Converters.Literal.class,
+      description = "The consumer group.")
+  private String name = "";
+
+  public String pattern() {
+    return pattern;
+  }
+
+  public String name() {
+    return name;
+  }
+
+  /**
+   * Whether there is such a group.
+   *
+   * @throws BlipException.TopicNotFound if there is not even the topic
+   */
+  public static boolean exists(BlipMQ broker, String pattern, String name) {
+    List<TopicStats> topics =
+        TopicName.isPattern(pattern)
+            ? broker.topics().list()
+            : List.of(broker.topics().describe(pattern));
+    return topics.stream()
+        .flatMap(topic -> topic.subscriptions().stream())
+        .anyMatch(one -> one.name().equals(name) && one.pattern().equals(pattern));
+  }
+
+  @Override
+  public String toString() {
+    return "group " + name + " of " + pattern;
+  }
+
+  /** What the HTTP API has below it. */
+  public String path(String... segments) {
+    return Stream.of(segments)
+        .collect(
+            Collectors.joining("/", HttpApi.path("topics", pattern, "groups", name) + "/", ""));
+  }
+
+  /** Begins an object that says what was done with it. */
+  public JsonWriter json() {
+    return new JsonWriter().beginObject().name("topic").value(pattern).name("group").value(name);
+  }
+}

@@ -1,0 +1,187 @@
+package io.blipmq.cli.messages;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Confirmation;
+import io.blipmq.api.Message;
+import io.blipmq.api.Topic;
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.Converters;
+import io.blipmq.cli.shell.CommandException;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.cli.shell.Failure;
+import io.blipmq.cli.shell.Interruption;
+import io.blipmq.cli.shell.Lines;
+import io.blipmq.cli.shell.Shell;
+import io.blipmq.cli.shell.TextInput;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code blipmq pub}: publishes an argument, standard input, or each line of either. */
+@Command(
+    sortOptions = false,
+    name = "pub",
+    description = "Publishes a message, or each line of a file as one.",
+    footer = {
+      "",
+      "Ends when the broker has confirmed everything.",
+      "",
+      "With --lines, each line is one message, byte for byte: a carriage return stays,",
+      "and an empty line is an empty message. Lines keep their order. If one is",
+      "refused, or you press Ctrl+C, publishing stops, and standard error reports the",
+      "first unconfirmed line.",
+      "",
+      "--text reads the input as text instead: it converts UTF-16 to UTF-8, and removes",
+      "a byte order mark and the carriage returns of line ends.",
+      "",
+      "Examples:",
+      "  blipmq pub news/today 'It works.'",
+      "  blipmq pub orders -k 4711 -H kind=created '{\"id\":4711}'",
+      "  date | blipmq pub clock -",
+      "  blipmq pub log --lines /var/log/syslog",
+      "  blipmq pub orders --lines --text from-windows.csv",
+      "  tail -F app.log | blipmq pub log --lines --qos 0 -",
+      "  blipmq pub reminder --delay 1m 'One minute is over.'",
+      "  blipmq pub reminder --at 2030-01-31T09:00 'Good morning.'",
+      "  blipmq pub orders --partition 3 'to that one'"
+    })
+public final class PubCommand implements Callable<Integer> {
+  private final Blipmq blipmq;
+
+  @Parameters(index = "0", paramLabel = "<topic>", description = "The topic, for example a/b/c.")
+  private String topicName = "";
+
+  @Parameters(
+      index = "1",
+      paramLabel = "<message>",
+      description =
+          "The message, or - for what standard input holds. With --lines a file, or -. After --"
+              + " it may begin with -.")
+  private String text = "";
+
+  @Option(names = "--lines", description = "Each line of the file is a message.")
+  private boolean lines;
+
+  @Option(names = "--text", description = "Read the file or standard input as text, see below.")
+  private boolean asText;
+
+  @Option(
+      names = "--encoding",
+      paramLabel = "NAME",
+      converter = Converters.Encoding.class,
+      description = "Read it as text in this encoding, for example windows-1252.")
+  private @Nullable Charset encoding;
+
+  @Mixin private MessageOptions options = new MessageOptions();
+
+  public PubCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Shell shell = blipmq.shell();
+    Message sample = options.message(new byte[0], 0, 0); // refuses bad values before it connects
+    if (lines && sample.headers().get(Message.DEDUP_ID).isPresent()) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          "with one id for all lines, only the first would be stored; leave out --lines or the id");
+    }
+    try (InputStream source = source(shell);
+        BlipMQ broker = blipmq.connect(options.timeout())) {
+      Topic topic = broker.topic(topicName, options.publishOptions());
+      return lines ? publishLines(topic, source) : publishOne(topic, source);
+    }
+  }
+
+  private InputStream source(Shell shell) throws IOException {
+    if (!lines && !text.equals("-")) {
+      return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
+    }
+    InputStream bytes = text.equals("-") ? shell.in() : Files.newInputStream(Path.of(text));
+    return readsText() ? new TextInput(bytes, encoding) : bytes;
+  }
+
+  private boolean readsText() {
+    return asText || encoding != null;
+  }
+
+  private int publishOne(Topic topic, InputStream source) throws IOException, InterruptedException {
+    byte[] payload = source.readNBytes(PublishReport.MAX_MESSAGE_BYTES + 1);
+    PublishReport.checkSize("the message on standard input", payload.length);
+    Confirmation confirmation = topic.publish(options.message(payload, 0, payload.length));
+    new PublishReport(blipmq).confirmed(topic.name(), payload.length, confirmation);
+    return ExitCode.OK;
+  }
+
+  private int publishLines(Topic topic, InputStream source) throws IOException {
+    Interruption interruption = blipmq.shell().interruption();
+    var notice = new TextNotice(blipmq);
+    var publisher =
+        new LinePublisher(
+            topic,
+            line -> {
+              if (!readsText()) {
+                notice.check(line);
+              }
+              return options.message(line.array(), line.start(), line.length());
+            },
+            interruption);
+    LinePublisher.Outcome outcome =
+        publisher.publish(new Lines(source, PublishReport.MAX_MESSAGE_BYTES));
+    new PublishReport(blipmq).lines(topic.name(), outcome);
+    if (outcome.failure().isPresent()) {
+      throw failure(outcome, outcome.failure().get());
+    }
+    if (interruption.requested()) {
+      throw new CommandException(
+          interruption.exitCode(),
+          String.format(
+              Locale.ROOT,
+              "interrupted; all %d lines that were sent are confirmed, line %d was the first not"
+                  + " sent",
+              outcome.confirmed(),
+              outcome.sent() + 1));
+    }
+    return ExitCode.OK;
+  }
+
+  private static CommandException failure(LinePublisher.Outcome outcome, Throwable reason) {
+    Failure why = Failure.of(reason);
+    if (outcome.firstFailed() == 0) {
+      return new CommandException(
+          why.exitCode(),
+          why.text() + "; the " + outcome.confirmed() + " lines before are confirmed",
+          reason);
+    }
+    long first = outcome.firstFailed();
+    long later = outcome.confirmed() - (first - 1);
+    String text =
+        String.format(
+            Locale.ROOT,
+            "line %d was not confirmed: %s; the %d before it were%s; go on from it with: tail -n"
+                + " +%d",
+            first,
+            why.text(),
+            first - 1,
+            later > 0 ? ", and so were " + later + " after it" : "",
+            first);
+    int exitCode =
+        reason instanceof BlipException e && Failure.exitCode(e) == ExitCode.USAGE
+            ? ExitCode.FAILED
+            : why.exitCode();
+    return new CommandException(exitCode, text, reason);
+  }
+}

@@ -1,0 +1,79 @@
+package io.blipmq.cli.shell;
+
+import java.io.FileDescriptor;
+import java.io.FileInputStream;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.channels.Channels;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a command sees of the shell that started it. One thread, the one that runs the command.
+ *
+ * @param in standard input, unbuffered; reading ends with an {@link IOException} when interrupted
+ * @param rawOut standard output, unbuffered; fails with an {@link IOException} once nobody reads it
+ * @param terminal whether standard output is a terminal
+ * @param err standard error, flushed line by line, UTF-8
+ * @param interactive whether a person reads standard error
+ * @param environment the environment variables, null for those that are not set
+ * @param interruption where Ctrl+C arrives
+ */
+public record Shell(
+    InputStream in,
+    OutputStream rawOut,
+    boolean terminal,
+    PrintStream err,
+    boolean interactive,
+    UnaryOperator<@Nullable String> environment,
+    Interruption interruption) {
+
+  /** The shell of this process; the calling thread becomes the one that signals interrupt. */
+  public static Shell ofProcess() {
+    var err =
+        new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
+    boolean interactive = isTerminal(2);
+    return new Shell(
+        // A channel, because a read through it ends when its thread is interrupted.
+        Channels.newInputStream(new FileInputStream(FileDescriptor.in).getChannel()),
+        Pipe.isStandardOutput()
+            ? new Pipe.StandardOutput()
+            : new FileOutputStream(FileDescriptor.out),
+        isTerminal(1),
+        err,
+        interactive,
+        name -> name == null ? null : System.getenv(name),
+        // The terminal has written ^C, and leaves what comes next on that line.
+        Interruption.bySignals(Thread.currentThread(), interactive ? err::println : () -> {}));
+  }
+
+  /** Standard output for text: a terminal gets control characters as {@code \\u001b}. */
+  public OutputStream out() {
+    return terminal ? new PrintableOutput(rawOut) : rawOut;
+  }
+
+  /** An environment variable that is set and not empty. */
+  public @Nullable String variable(String name) {
+    String value = environment.apply(name);
+    return value == null || value.isEmpty() ? null : value;
+  }
+
+  /**
+   * Whether a descriptor is a terminal. Asked of /proc, because the JDK's Console tells only of
+   * standard input and output together, and takes long to load.
+   */
+  private static boolean isTerminal(int descriptor) {
+    try {
+      String device = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor)).toString();
+      return device.startsWith("/dev/pts/") || device.startsWith("/dev/tty");
+    } catch (IOException | UnsupportedOperationException e) {
+      return false;
+    }
+  }
+}

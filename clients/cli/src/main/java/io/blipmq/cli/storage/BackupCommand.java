@@ -1,0 +1,122 @@
+package io.blipmq.cli.storage;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.internal.BackupDownload;
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.ProgressLine;
+import io.blipmq.cli.shell.CommandException;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.cli.shell.Failure;
+import io.blipmq.cli.shell.Interruption;
+import io.blipmq.wire.JsonWriter;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code blipmq backup}: a copy of a running broker's journal. */
+@Command(
+    sortOptions = false,
+    name = "backup",
+    description = "Copies the journal of a running broker to a folder.",
+    footer = {
+      "",
+      "The folder then has everything that the broker had confirmed when the backup",
+      "began, and a broker can start on it. If the folder has an earlier backup, only",
+      "what is new is loaded, and the earlier one stays valid until the new one is",
+      "complete. After an interruption, run the same command again: it continues.",
+      "",
+      "The API key needs manage, and permission to read all topics (#).",
+      "",
+      "Examples:",
+      "  blipmq backup /backup/blipmq",
+      "  blipmq wal verify /backup/blipmq",
+      "  blipmq restore /backup/blipmq --wal blipmq.wal"
+    })
+public final class BackupCommand implements Callable<Integer> {
+  private final Blipmq blipmq;
+
+  @Parameters(index = "0", paramLabel = "<folder>", description = "Where to put the backup.")
+  private Path folder = Path.of("");
+
+  public BackupCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    BackupDownload download;
+    try (ProgressLine progress = new ProgressLine(blipmq, "backing up to " + folder)) {
+      download = new BackupDownload(now -> progress.at(now.done(), now.total()));
+      load(download);
+    }
+    report(download);
+    return ExitCode.OK;
+  }
+
+  private void load(BackupDownload download) throws IOException {
+    try {
+      while (!isDone(download)) {
+        blipmq.tell("the backup broke off; continuing");
+      }
+    } catch (BlipException | IOException e) {
+      if (download.total() == 0) {
+        throw e;
+      }
+      throw unfinished(download, e);
+    }
+  }
+
+  /** False if it broke off, but has come further than before. */
+  private boolean isDone(BackupDownload download) throws IOException {
+    long before = download.loaded();
+    // Says what is wrong with the address or the key, and waits for a broker that is starting.
+    try (BlipMQ _ = blipmq.connect(Blipmq.SHORT)) {
+      download.run(
+          new RemoteBackup(blipmq.api(), blipmq.shell().interruption()),
+          () -> WalFolder.opened(() -> BackupDownload.open(folder)));
+      return true;
+    } catch (BlipException.Disconnected | BlipException.Closed | BlipException.ShuttingDown e) {
+      if (download.loaded() == before || blipmq.shell().interruption().requested()) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private CommandException unfinished(BackupDownload download, Exception cause) {
+    Interruption interruption = blipmq.shell().interruption();
+    Failure failure = Failure.of(cause);
+    return new CommandException(
+        interruption.requested() ? interruption.exitCode() : failure.exitCode(),
+        String.format(
+            Locale.ROOT,
+            "%s; %s has %,d of %,d bytes: run the same command again for the rest",
+            interruption.requested() ? "interrupted" : failure.text(),
+            folder,
+            download.done(),
+            download.total()),
+        cause);
+  }
+
+  private void report(BackupDownload download) throws IOException {
+    blipmq.done(
+        new JsonWriter()
+            .beginObject()
+            .name("folder")
+            .value(folder.toString())
+            .name("bytes")
+            .value(download.total())
+            .name("loaded")
+            .value(download.loaded()),
+        String.format(
+            Locale.ROOT,
+            "backed up %,d bytes to %s, %,d of them new",
+            download.total(),
+            folder,
+            download.loaded()));
+  }
+}

@@ -1,0 +1,39 @@
+package io.blipmq.cli.storage;
+
+import io.blipmq.api.Message;
+import io.blipmq.api.internal.Printable;
+import io.blipmq.journal.tool.FoundRecord;
+import io.blipmq.journal.tool.RecordDescription;
+import io.blipmq.wire.JsonWriter;
+import java.util.Locale;
+
+/** A record as a line for people, with a further one for each message if payloads are shown. */
+final class RecordPrinter {
+  private final PayloadFormat format;
+
+  RecordPrinter(PayloadFormat format) {
+    this.format = format;
+  }
+
+  String of(FoundRecord found, RecordDescription record) {
+    String summary = Printable.of(record.summary());
+    var text =
+        new StringBuilder(
+            String.format(Locale.ROOT, "%8d  %-19s  %s%n", found.id(), record.type(), summary));
+    if (format != PayloadFormat.NONE) {
+      for (Message message : record.messages()) {
+        text.append("          ").append(message(message)).append('\n');
+      }
+    }
+    return text.toString();
+  }
+
+  /** In the form of JSON, so that it stays on its line whatever is in it. */
+  private String message(Message message) {
+    var line = new JsonWriter();
+    line.beginObject();
+    RecordJson.message(message, line);
+    RecordJson.payload(message, format, line);
+    return line.endObject().toString();
+  }
+}

@@ -1,0 +1,59 @@
+package io.blipmq.cli.storage;
+
+import io.blipmq.api.internal.ShellCommand;
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.shell.CommandException;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.journal.tool.Inspection;
+import io.blipmq.journal.tool.OfflineJournal;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code blipmq wal verify}: whether a journal is as it was written. */
+@Command(
+    sortOptions = false,
+    name = "verify",
+    description = "Checks a journal for damage.",
+    footer = {
+      "",
+      "Changes nothing. Exits with 1 if the journal is damaged, and reports where, and",
+      "which records, topics and offsets are lost, as far as this can be known. What a",
+      "crash leaves at the end of a journal is reported, but is not damage.",
+      "",
+      "Examples:",
+      "  blipmq wal verify blipmq.wal",
+      "  blipmq wal verify blipmq.wal --json | jq 'select(.kind == \"finding\")'"
+    })
+public final class WalVerifyCommand implements Callable<Integer> {
+  private final Blipmq blipmq;
+
+  @Mixin private WalFolder folder = new WalFolder();
+
+  public WalVerifyCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    try (OfflineJournal journal = folder.open(blipmq)) {
+      Inspection inspection = journal.inspect(folder.progress(blipmq, "verifying"));
+      new WalReport(blipmq.shell().out(), blipmq.json()).verify(inspection);
+      if (inspection.isDamaged()) {
+        long places =
+            inspection.findings().stream().filter(f -> f.kind().isDamage()).count()
+                + inspection.moreFindings();
+        throw new CommandException(
+            ExitCode.FAILED,
+            "the journal in %s is damaged in %d %s; restore the folder from a backup, or go on without what is lost: %s"
+                .formatted(
+                    folder.path(),
+                    places,
+                    places == 1 ? "place" : "places",
+                    ShellCommand.of("blipmq wal repair").argument(folder.path().toString())));
+      }
+    }
+    return ExitCode.OK;
+  }
+}

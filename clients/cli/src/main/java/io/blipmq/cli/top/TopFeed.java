@@ -1,0 +1,152 @@
+package io.blipmq.cli.top;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.cli.command.HttpApi;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.HttpURLConnection;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.MissingNode;
+
+/**
+ * Follows the broker's figures, on a thread of its own, and connects again when that ends. Each of
+ * its live events, one a second, brings the rest along.
+ */
+final class TopFeed implements AutoCloseable {
+  private static final long RETRY_NANOS = 1_000_000_000;
+  private static final String DATA = "data: ";
+
+  private final HttpApi api;
+  private final BlockingQueue<TopEvent> events;
+  private final Thread thread = new Thread(this::run, "blipmq-top");
+  private volatile Question question;
+  private volatile @Nullable HttpURLConnection live;
+  private volatile boolean closed;
+
+  /**
+   * What is shown.
+   *
+   * @param prefix what the names of topics begin with
+   * @param byName whether they are in the order of their names, or the busiest are first
+   */
+  record Question(String prefix, boolean byName) {
+    private static final String LIMIT = "200";
+
+    String topics() {
+      Map<String, String> topics =
+          Map.of("topics", prefix, "limit", LIMIT, "sort", byName ? "name" : "rate");
+      return HttpApi.query(HttpApi.path("live"), topics);
+    }
+
+    String groups() {
+      Map<String, String> groups =
+          Map.of("prefix", prefix, "limit", LIMIT, "sort", byName ? "name" : "lag");
+      return HttpApi.query(HttpApi.path("groups"), groups);
+    }
+  }
+
+  TopFeed(HttpApi api, BlockingQueue<TopEvent> events, Question question) {
+    this.api = api;
+    this.events = events;
+    this.question = question;
+    thread.setDaemon(true);
+  }
+
+  void start() {
+    thread.start();
+  }
+
+  /** The figures of this moment. */
+  TopFigures once() throws IOException {
+    HttpURLConnection connection = api.http("GET", question.topics(), Optional.empty());
+    try (BufferedReader lines = lines(connection)) {
+      return complete(next(lines));
+    } finally {
+      connection.disconnect();
+    }
+  }
+
+  /** From now on something else is shown. */
+  void ask(Question changed) {
+    if (!changed.equals(question)) {
+      question = changed;
+      disconnect();
+    }
+  }
+
+  private void disconnect() {
+    HttpURLConnection connection = live;
+    if (connection != null) {
+      connection.disconnect();
+    }
+  }
+
+  private void run() {
+    while (!closed) {
+      Question asked = question;
+      try {
+        HttpURLConnection connection = api.http("GET", asked.topics(), Optional.empty());
+        live = connection;
+        try (BufferedReader lines = lines(connection)) {
+          while (!closed && asked.equals(question)) {
+            events.add(new TopEvent.Arrived(complete(next(lines))));
+          }
+        }
+      } catch (IOException | BlipException e) {
+        if (asked.equals(question)) {
+          events.add(new TopEvent.Failed(String.valueOf(e.getMessage())));
+          LockSupport.parkNanos(RETRY_NANOS);
+        }
+      } finally {
+        disconnect();
+      }
+    }
+  }
+
+  private TopFigures complete(JsonNode event) throws IOException {
+    return new TopFigures(
+        event,
+        known(question.groups()),
+        api.get(HttpApi.path("explain")),
+        known(HttpApi.path("broker")));
+  }
+
+  /** What not every broker tells: an older one, or one in a program that listens. */
+  private JsonNode known(String path) throws IOException {
+    try {
+      return api.get(path);
+    } catch (BlipException.InvalidRequest e) {
+      return MissingNode.getInstance();
+    }
+  }
+
+  private static BufferedReader lines(HttpURLConnection connection) throws IOException {
+    return new BufferedReader(
+        new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8));
+  }
+
+  private static JsonNode next(BufferedReader lines) throws IOException {
+    String line = lines.readLine();
+    while (line != null && !line.startsWith(DATA)) {
+      line = lines.readLine();
+    }
+    if (line == null) {
+      throw new IOException("the broker has ended the connection");
+    }
+    return JsonMapper.shared().readTree(line.substring(DATA.length()));
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    disconnect();
+  }
+}

@@ -1,0 +1,42 @@
+package io.blipmq.gateway.connection.auth;
+
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * The keys of another authenticator, with the settings of a listener or a connection.
+ *
+ * @param keyless who a client without a key is; empty to leave that to {@code keys}
+ */
+record DerivedAuthenticator(
+    Authenticator keys,
+    Optional<Supplier<Principal>> keyless,
+    Users users,
+    boolean ignoresUnknownLogins)
+    implements Authenticator {
+
+  @Override
+  public boolean required() {
+    return keyless.isEmpty() && keys.required();
+  }
+
+  @Override
+  public Optional<Principal> authenticate(String apiKey) {
+    return keys.authenticate(apiKey);
+  }
+
+  @Override
+  public Optional<Principal> loggedIn(String cookie) {
+    return keys.loggedIn(cookie);
+  }
+
+  @Override
+  public Principal anonymous() {
+    return keyless.isPresent() ? keyless.get().get() : keys.anonymous();
+  }
+
+  @Override
+  public Optional<Principal> named(String name) {
+    return keys.named(name);
+  }
+}

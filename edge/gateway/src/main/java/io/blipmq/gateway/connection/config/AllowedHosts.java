@@ -1,0 +1,44 @@
+package io.blipmq.gateway.connection.config;
+
+import io.blipmq.api.BlipException;
+import io.netty.util.NetUtil;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The names that a server without API keys may be called by. With DNS rebinding, a foreign web page
+ * makes its own name resolve to the server's address; its requests then are of the same origin, and
+ * only their Host header gives them away. IP addresses and names without a dot are always allowed:
+ * no web site has one of those. Immutable.
+ *
+ * @param names further ones, without a port; {@code *} for all
+ */
+public record AllowedHosts(List<String> names) {
+  private static final String ANY = "*";
+
+  public AllowedHosts {
+    names = names.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
+  }
+
+  /**
+   * Checks the value of a Host header, whatever its port.
+   *
+   * @throws BlipException.NotPermitted if it is none of them
+   */
+  public void check(String host) {
+    int port = host.lastIndexOf(':');
+    String name = (port < 0 ? host : host.substring(0, port)).toLowerCase(Locale.ROOT);
+    boolean allowed =
+        name.indexOf('.') < 0
+            || name.startsWith("[")
+            || NetUtil.isValidIpV4Address(name)
+            || names.contains(ANY)
+            || names.contains(name);
+    if (!allowed) {
+      throw new BlipException.NotPermitted(
+          "this server may not be called "
+              + name
+              + "; use localhost or an IP address, or add the name to http.allowed_hosts");
+    }
+  }
+}

@@ -1,0 +1,105 @@
+package io.blipmq.core.embedded;
+
+import io.blipmq.api.Admin;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrokerStats;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Message;
+import io.blipmq.api.PublishOptions;
+import io.blipmq.api.Schedules;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.Topic;
+import io.blipmq.api.TopicName;
+import io.blipmq.api.Topics;
+import io.blipmq.api.internal.BrokerTables;
+import io.blipmq.core.Broker;
+import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.subscription.Worker;
+import io.blipmq.core.table.Table;
+import java.util.NavigableMap;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
+/** A {@link BlipMQ} that is a broker in this process. */
+public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
+  private final Broker broker;
+  private final @Nullable Worker worker;
+  private final OptionalInt port;
+  private final Runnable close;
+
+  /** Takes over the broker, and closes it with itself. */
+  public EmbeddedBroker(Broker broker) {
+    this(broker, null);
+  }
+
+  /** For a program whose unclean ends count against the messages that it was running. */
+  EmbeddedBroker(Broker broker, @Nullable Worker worker) {
+    this(broker, worker, OptionalInt.empty(), broker::close);
+  }
+
+  private EmbeddedBroker(Broker broker, @Nullable Worker worker, OptionalInt port, Runnable close) {
+    this.broker = broker;
+    this.worker = worker;
+    this.port = port;
+    this.close = close;
+  }
+
+  /**
+   * Returns a program's broker that has a port.
+   *
+   * @param close closes the port and then the broker; must be idempotent
+   */
+  public static EmbeddedBroker listening(Broker broker, int port, Runnable close) {
+    return new EmbeddedBroker(broker, Worker.embedded(), OptionalInt.of(port), close);
+  }
+
+  @Override
+  public OptionalInt port() {
+    return port;
+  }
+
+  @Override
+  public Topic topic(String name, PublishOptions options) {
+    return new EmbeddedTopic(broker, TopicName.check(name), options, worker);
+  }
+
+  @Override
+  public Consumer subscribe(String topicOrPattern, SubscribeOptions options) {
+    return EmbeddedConsumer.attach(broker, topicOrPattern, options, worker);
+  }
+
+  @Override
+  public Topics topics() {
+    return admin();
+  }
+
+  @Override
+  public Admin admin() {
+    return broker.admin(LocalCaller.PROGRAM);
+  }
+
+  @Override
+  public Schedules schedules() {
+    return admin().schedules();
+  }
+
+  @Override
+  public BrokerStats stats() {
+    return broker.stats();
+  }
+
+  @Override
+  public NavigableMap<String, Message> entries(String table) {
+    return broker.table(table).entries();
+  }
+
+  @Override
+  public void put(String table, String key, Message value) {
+    broker.table(table).put(key, value, Table.NOBODY);
+  }
+
+  @Override
+  public void close() {
+    close.run();
+  }
+}

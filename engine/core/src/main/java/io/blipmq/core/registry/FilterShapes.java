@@ -1,0 +1,83 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.TopicName;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Finds the filters that match a topic without trying each of them. Any thread.
+ *
+ * <p>The shape of a filter is where its wildcards stand: {@code home/+/lamp} and {@code
+ * shop/+/till} have the same one. Only one filter of a shape can match a given topic, so the owner
+ * looks that one up in its own map. Thousands of filters usually have a handful of shapes.
+ */
+public final class FilterShapes {
+  /** How many filters have each shape; filters without wildcards are not counted. */
+  private final Map<Shape, Integer> shapes = new ConcurrentHashMap<>(2);
+
+  /**
+   * Where a filter has wildcards.
+   *
+   * @param levels how many levels it has before a {@code #}
+   * @param single the levels that are {@code +}
+   * @param rest whether it ends in {@code #}
+   */
+  private record Shape(int levels, BitSet single, boolean rest) {
+    static Shape of(String filter) {
+      String[] levels = filter.split("/", -1);
+      BitSet single = new BitSet();
+      for (int i = 0; i < levels.length; i++) {
+        single.set(i, levels[i].equals("+"));
+      }
+      boolean rest = filter.endsWith("#");
+      return new Shape(levels.length - (rest ? 1 : 0), single, rest);
+    }
+
+    boolean fits(String[] topic) {
+      boolean beginsWithWildcard = levels == 0 || single.get(0);
+      return (rest ? topic.length >= levels : topic.length == levels)
+          && !(beginsWithWildcard && topic[0].startsWith("$"));
+    }
+
+    String filter(String[] topic) {
+      StringBuilder filter = new StringBuilder();
+      for (int i = 0; i < levels; i++) {
+        filter.append(single.get(i) ? "+" : topic[i]).append('/');
+      }
+      return rest ? filter.append('#').toString() : filter.substring(0, filter.length() - 1);
+    }
+  }
+
+  /** The owner has one more filter. */
+  public void add(String filter) {
+    if (TopicName.isPattern(filter)) {
+      shapes.merge(Shape.of(filter), 1, Integer::sum);
+    }
+  }
+
+  /** The owner has a filter no longer. */
+  public void remove(String filter) {
+    if (TopicName.isPattern(filter)) {
+      shapes.computeIfPresent(Shape.of(filter), (shape, count) -> count == 1 ? null : count - 1);
+    }
+  }
+
+  /** Filters that match a topic, each once; all that the owner has are among them. */
+  public List<String> candidates(String topic) {
+    if (shapes.isEmpty()) {
+      return List.of(topic);
+    }
+    List<String> candidates = new ArrayList<>();
+    candidates.add(topic);
+    String[] levels = topic.split("/", -1);
+    for (Shape shape : shapes.keySet()) {
+      if (shape.fits(levels)) {
+        candidates.add(shape.filter(levels));
+      }
+    }
+    return candidates;
+  }
+}
