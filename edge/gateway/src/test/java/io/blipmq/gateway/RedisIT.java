@@ -186,6 +186,21 @@ final class RedisIT {
   }
 
   @Test
+  void anIdleEmptyListStaysForItsDeadLetters() {
+    try (RedisPeer once = new RedisPeer(gateway.port())) {
+      once.is("RPUSH jobs a", ":1").is("RPUSH reply b", ":1").is("LPOP reply", "b");
+      var noRetries = GroupSettings.unchanged().withMaxRetries(0);
+      gateway.broker().admin().alterGroup("jobs", "redis", noRetries);
+      once.is("RPOPLPUSH jobs busy", "a").is("RPOPLPUSH busy jobs", "a");
+    }
+    until(() -> {
+      gateway.advance(Duration.ofSeconds(6));
+      return !gateway.broker().hasTopic("reply");
+    });
+    assertThat(gateway.broker().findGroup("jobs", "redis")).isPresent();
+  }
+
+  @Test
   void listsAndChannelsCrossProtocols() {
     try (MqttPeer mqtt = MqttPeer.five(gateway.port(), "m").subscribe("out", "00");
         HttpPeer http = new HttpPeer(gateway.port())) {

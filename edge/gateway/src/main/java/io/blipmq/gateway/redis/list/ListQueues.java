@@ -7,6 +7,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.timer.Timeout;
@@ -220,6 +221,10 @@ final class ListQueues extends Timeout {
       return false;
     }
     queue.detach(false);
-    return queue.topic.publishers().count() == 0 && !queue.group.hasConsumers() && remove(queue);
+    return queue.topic.publishers().count() == 0
+        && !queue.group.hasConsumers()
+        // Dead letters can be resent only to a group that exists.
+        && !broker.hasTopic(DeadLetters.topic(name, GROUP))
+        && remove(queue);
   }
 }
