@@ -10,6 +10,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.gateway.connection.Audit;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -158,6 +159,32 @@ final class RedisStreamsIT {
                 throw new AssertionError(text);
               }
             });
+  }
+
+  @Test
+  void auditsCommandsThatDestroySomething() throws IOException {
+    try (var running = RunningGateway.start();
+        var client = new Client(running)) {
+      running.broker().ownTopic(Audit.TOPIC);
+      client.call("XGROUP CREATE s g 0 MKSTREAM");
+      for (int i = 0; i < 5; i++) {
+        client.call("XADD s MAXLEN 4 * n " + i);
+      }
+      for (String command :
+          List.of("XTRIM s MAXLEN 2", "XDEL s 2-4", "XGROUP DESTROY s g", "DEL s")) {
+        assertThat(client.call(command)).isIn("1", "2");
+        assertThat(client.call(command)).isEqualTo("0");
+      }
+      await().until(() -> payloads(running, Audit.TOPIC).size() >= 4);
+      assertThat(payloads(running, Audit.TOPIC))
+          .allMatch(event -> event.contains("\"principal\":\"anyone\""))
+          .map(event -> event.substring(event.indexOf("\"action")).replace("\"", ""))
+          .containsExactly(
+              "action:topic.purged,target:s,detail:{messages:2},outcome:done}",
+              "action:messages.deleted,target:s,detail:{messages:1},outcome:done}",
+              "action:group.deleted,target:s,detail:{group:g},outcome:done}",
+              "action:topic.deleted,target:s,detail:{},outcome:done}");
+    }
   }
 
   private static List<String> payloads(RunningGateway running, String topic) {

@@ -3,6 +3,7 @@ package io.blipmq.gateway.redis;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.TopicStats;
+import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.redis.channel.Channels;
@@ -20,6 +21,7 @@ import io.blipmq.gateway.redis.resp.Reply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -87,19 +89,20 @@ final class KeyCommands {
     Recording recording = new Recording(client);
     int deleted = 0;
     for (Key key : existing) {
-      deleted += lists.deleteView(key, recording) || deleteTopic(key, recording) ? 1 : 0;
+      deleted += lists.deleteView(key, recording) || deleteTopic(client, key, recording) ? 1 : 0;
     }
     return recording.then(Reply.integer(deleted));
   }
 
-  private boolean deleteTopic(Key key, Recording recording) {
+  private boolean deleteTopic(Client client, Key key, Recording recording) {
     try {
       keys.broker().admin().delete(key.topic());
     } catch (BlipException.TopicNotFound e) {
       return false;
     }
     keys.types().forEach(type -> type.deleted(key));
-    keys.broker().afterRecorded(key.topic(), recording.next());
+    var event = new AuditEvent("topic.deleted", key.topic(), Map.of());
+    keys.broker().afterRecorded(key.topic(), client.audited(event, recording.next()));
     return true;
   }
 

@@ -3,6 +3,8 @@ package io.blipmq.gateway.redis;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
+import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.SizeLimit;
 import io.blipmq.gateway.connection.Cause;
@@ -327,6 +329,23 @@ final class RedisConnection extends StreamConnection implements Client {
   @Override
   public Reply block(Wait wait, long timeoutMillis) {
     return blocking.begin(wait, pipeline.isWithinExec() ? Wait.NO_BLOCKING : timeoutMillis);
+  }
+
+  @Override
+  public RecordedListener audited(AuditEvent event, RecordedListener next) {
+    return new RecordedListener() {
+      @Override
+      public void recorded() {
+        services().audit().changed(client(), event.action(), event.target(), event.detail());
+        next.recorded();
+      }
+
+      @Override
+      public void failed(BlipException reason) {
+        services().audit().failed(client(), event.action(), event.target(), event.detail(), reason);
+        next.failed(reason);
+      }
+    };
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.blipmq.gateway.redis.command;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.redis.resp.Reply;
@@ -37,6 +39,12 @@ public interface Client {
    * @param timeoutMillis 0 for no limit, {@link Wait#NO_BLOCKING} to expire at once
    */
   Reply block(Wait wait, long timeoutMillis);
+
+  /**
+   * A listener that writes a change of this client to the audit trail, with its outcome, and then
+   * tells the next one. Any thread may call this.
+   */
+  RecordedListener audited(AuditEvent event, RecordedListener next);
 
   /** Tells a listener whether the reply has reached the socket. Not for pipelined commands. */
   void afterWritten(Written listener);

@@ -2,12 +2,15 @@ package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
+import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** XGROUP. On event loops. */
@@ -150,7 +153,9 @@ record GroupCommands(Streams streams) {
     String name = group.subscription().name();
     boolean deleted = stream.deleteGroup(name);
     PendingReply reply = client.pending();
-    broker.afterRecorded(key.topic(), name, reply.whenRecorded(Reply.integer(deleted ? 1 : 0)));
+    RecordedListener answer = reply.whenRecorded(Reply.integer(deleted ? 1 : 0));
+    var event = new AuditEvent("group.deleted", key.topic(), Map.of("group", name));
+    broker.afterRecorded(key.topic(), name, deleted ? client.audited(event, answer) : answer);
     return reply;
   }
 }

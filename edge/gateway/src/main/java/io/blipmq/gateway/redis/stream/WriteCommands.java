@@ -3,7 +3,9 @@ package io.blipmq.gateway.redis.stream;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
+import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.redis.command.Client;
@@ -13,6 +15,7 @@ import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
@@ -90,10 +93,8 @@ record WriteCommands(Streams streams) {
         client,
         () -> {
           long count = stream.trim(trim.offset(stream, stream.reader().end()));
-          streams
-              .keys()
-              .broker()
-              .afterRecorded(key.topic(), reply.whenRecorded(Reply.integer(count)));
+          RecordedListener answer = removed(client, key, "topic.purged", count, reply);
+          streams.keys().broker().afterRecorded(key.topic(), answer);
           return reply;
         });
   }
@@ -116,18 +117,32 @@ record WriteCommands(Streams streams) {
           if (count == 0) {
             return Reply.integer(0);
           }
-          var ignored =
-              recorded.whenComplete((done, failure) ->
-                  reply.complete(
-                      failure instanceof BlipException reason
-                          ? RedisError.of(reason)
-                          : Reply.integer(count)));
+          recorded.tell(removed(client, key, "messages.deleted", count, reply));
           return reply;
         });
   }
 
+  /** Answers with the number of entries that are gone, and audits it unless there are none. */
+  private static RecordedListener removed(
+      Client client, Key key, String action, long count, PendingReply reply) {
+    RecordedListener answer = reply.whenRecorded(Reply.integer(count));
+    var event = new AuditEvent(action, key.topic(), Map.of("messages", count));
+    return count > 0 ? client.audited(event, answer) : answer;
+  }
+
   private static final class Recorded extends CompletableFuture<Durability>
       implements MessageLog.AppendListener {
+    void tell(RecordedListener listener) {
+      var ignored =
+          whenComplete((done, failure) -> {
+            if (failure instanceof BlipException reason) {
+              listener.failed(reason);
+            } else {
+              listener.recorded();
+            }
+          });
+    }
+
     @Override
     public void appended(Durability durability) {
       complete(durability);
