@@ -150,9 +150,8 @@ public final class Gateway implements AutoCloseable {
       GatewayConfig config,
       Broker broker,
       Authenticator authenticator,
-      List<Route> more)
+      Protocols protocols)
       throws IOException {
-    Protocols protocols = Protocols.all(config, more);
     Gateway gateway =
         prepare(config, protocols, () -> broker, authenticator, false, front.transport);
     try {

@@ -35,6 +35,7 @@ public final class NodeGateway implements AutoCloseable {
   private final NodeTls tls;
   private final Relays relays;
   private final Gateway following;
+  private final Supplier<Optional<String>> leader;
   private volatile @Nullable Gateway leading;
 
   /**
@@ -53,11 +54,12 @@ public final class NodeGateway implements AutoCloseable {
       Duration hold,
       Optional<TlsConfig> tls) {}
 
-  private NodeGateway(GatewayConfig config, NodeTls tls, Relays relays, Gateway following) {
+  private NodeGateway(GatewayConfig config, NodeTls tls, Relays relays, Gateway following, Supplier<Optional<String>> leader) {
     this.config = config;
     this.tls = tls;
     this.relays = relays;
     this.following = following;
+    this.leader = leader;
   }
 
   /**
@@ -89,7 +91,7 @@ public final class NodeGateway implements AutoCloseable {
                 .map(each ->
                     config.relay() ? new FollowerProtocol(each, listener, relays, paths) : each)
                 .toList();
-    NodeGateway node = new NodeGateway(config, tls, relays, following);
+    NodeGateway node = new NodeGateway(config, tls, relays, following, cluster.leader());
     try {
       following.listen(spoken, node::divert);
     } catch (IOException | RuntimeException e) {
@@ -107,7 +109,8 @@ public final class NodeGateway implements AutoCloseable {
    */
   public Gateway lead(Broker broker, Authenticator authenticator, List<Route> more)
       throws IOException {
-    Gateway gateway = Gateway.behind(following, config, broker, authenticator, more);
+    Protocols protocols = Protocols.all(config, more, leader);
+    Gateway gateway = Gateway.behind(following, config, broker, authenticator, protocols);
     leading = gateway;
     gateway.whenStopped(() -> leading = gateway.equals(leading) ? null : leading);
     return gateway;

@@ -39,16 +39,22 @@ final class Protocols {
    * @param more routes beside the API's own
    */
   static Protocols all(GatewayConfig config, List<Route> more) {
-    return all(config.http(), config.mqtt(), config.redisAckDeadline(), more);
+    return all(config, more, Optional::empty);
+  }
+
+  /** The same for the leader of a cluster, whose address it tells Redis clients that ask. */
+  static Protocols all(GatewayConfig config, List<Route> more, Supplier<Optional<String>> leader) {
+    var redis = new RedisProtocol(config.redisAckDeadline(), leader);
+    return all(config.http(), config.mqtt(), redis, more);
   }
 
   /** The same with the default for Redis. */
   static Protocols all(HttpConfig http, MqttConfig kept, List<Route> more) {
-    return all(http, kept, Duration.ofHours(1), more);
+    return all(http, kept, new RedisProtocol(Duration.ofHours(1), Optional::empty), more);
   }
 
   private static Protocols all(
-      HttpConfig http, MqttConfig kept, Duration redisAckDeadline, List<Route> more) {
+      HttpConfig http, MqttConfig kept, RedisProtocol redis, List<Route> more) {
     Protocol lines = new JsonLinesProtocol();
     MqttProtocol mqtt = new MqttProtocol(kept);
     // Lines are last: whatever else is text.
@@ -58,7 +64,7 @@ final class Protocols {
             new FrameProtocol(),
             mqtt,
             http(http, more, mqtt, lines),
-            new RedisProtocol(redisAckDeadline),
+            redis,
             lines));
   }
 

@@ -65,6 +65,16 @@ final class ElsewhereIT {
   }
 
   @Test
+  void redisClientsGetSentinelsAnswerAndNoData() throws Exception {
+    try (RedisPeer redis = new RedisPeer(port())) {
+      redis.is("SENTINEL GET-MASTER-ADDR-BY-NAME any", "[10.0.0.2, 7878]");
+      assertThat(redis.call("INFO replication")).contains("role:slave");
+      assertThat(redis.call("LPUSH jobs one")).contains("READONLY");
+      redis.closed();
+    }
+  }
+
+  @Test
   void bytesMayComeOneByOne() {
     try (Peer peer = Peer.connect(port());
         MqttPeer mqtt = MqttPeer.silent(port())) {

@@ -113,6 +113,17 @@ final class RelayIT {
   // ---- relaying
 
   @Test
+  void redisClientsAreRelayedAndSentinelNamesTheLeader() throws IOException {
+    RunningNode leader = node("n1").lead();
+    RedisPeer relayed = open(new RedisPeer(node("n2").follow(leader).port()));
+    RedisPeer direct = open(new RedisPeer(leader.port()));
+    relayed.is("SENTINEL GET-MASTER-ADDR-BY-NAME any", "[leader, 7878]");
+    direct.is("SENTINEL GET-MASTER-ADDR-BY-NAME any", "[leader, 7878]");
+    relayed.call("LPUSH jobs one");
+    direct.is("RPOP jobs", "one");
+  }
+
+  @Test
   void clientsOfEveryProtocolReachTheLeader() throws Exception {
     RunningNode leader = node("n1").lead();
     int port = node("n2").follow(leader).port();

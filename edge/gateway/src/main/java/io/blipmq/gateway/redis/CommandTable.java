@@ -70,7 +70,7 @@ final class CommandTable {
     return channels != null;
   }
 
-  /** Where clients reach the leader, if that is another node. */
+  /** Where clients reach the leader; empty if there is none, or no cluster. */
   Optional<String> leader() {
     return leader.get();
   }

@@ -17,11 +17,18 @@ import org.jspecify.annotations.Nullable;
 /** RESP2 and RESP3. One for all connections of a gateway; any thread. */
 public final class RedisProtocol implements Protocol {
   private final Duration ackDeadline;
+  private final Supplier<Optional<String>> leader;
   private volatile @Nullable CommandTable table;
   private volatile @Nullable Keyspace keyspace;
 
-  /** For a gateway with a broker; the deadline is for the groups that Redis clients create. */
-  public RedisProtocol(Duration ackDeadline) {
+  /**
+   * For a gateway with a broker.
+   *
+   * @param ackDeadline for the groups that Redis clients create
+   * @param leader where clients reach the leader, as host:port; empty without a cluster
+   */
+  public RedisProtocol(Duration ackDeadline, Supplier<Optional<String>> leader) {
+    this.leader = leader;
     this.ackDeadline = ackDeadline;
   }
 
@@ -31,7 +38,7 @@ public final class RedisProtocol implements Protocol {
    * @param leader where clients reach the leader, as host:port
    */
   public RedisProtocol(Supplier<Optional<String>> leader) {
-    this(Duration.ZERO);
+    this(Duration.ZERO, leader);
     this.table = new CommandTable(null, leader);
   }
 
@@ -72,7 +79,7 @@ public final class RedisProtocol implements Protocol {
     keys.add(lists);
     keys.add(new Streams(keys));
     Channels channels = new Channels(services.broker());
-    CommandTable commands = new CommandTable(channels, Optional::empty);
+    CommandTable commands = new CommandTable(channels, leader);
     keys.types().forEach(type -> commands.add(type.commands()));
     commands.add(channels.commands());
     commands.add(new KeyCommands(keys, lists).all());
