@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Kills the leader of a cluster of three with SIGKILL, again and again, under mixed load, and starts
 # it anew. Checks from outside what kill-loop.sh does, whichever node leads, and says how long it
-# took until publishes were confirmed again. The load comes by the native protocol, MQTT and HTTP,
-# and goes on while a node is killed and while it returns.
+# took until publishes were confirmed again. The load comes by the native protocol, MQTT, HTTP and
+# Redis, and goes on while a node is killed and while it returns.
 #
 #   verification/scripts/cluster-kill-loop.sh [--delay MILLISECONDS] [rounds [seed]]
 #

@@ -113,6 +113,11 @@ final class ClusterKillLoop {
       cluster.awaitHealthy();
       next.expectService();
       outagesMillis.add(probe.takeOutageMillis());
+      for (String node : cluster.addresses()) {
+        cluster.await(
+            node + " to serve Redis clients",
+            () -> OtherProtocols.servesRedis(node, cluster.leader().address()));
+      }
       System.out.printf(
           "cluster: round %d of %d, %d s: %s, outage %d ms, term %d%n",
           round,

@@ -1,13 +1,6 @@
 package io.blipmq.stress;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
-import java.io.BufferedReader;
-import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.util.BitSet;
 import java.util.Optional;
 import java.util.function.IntSupplier;
@@ -42,7 +35,7 @@ final class KillLoopList {
   }
 
   private void work() {
-    try (Connection redis = new Connection(port.getAsInt())) {
+    try (RedisSocket redis = connect()) {
       while (true) {
         push(redis);
         // One less than it has pushed, so that every kill finds a backlog.
@@ -55,20 +48,20 @@ final class KillLoopList {
     }
   }
 
-  private void push(Connection redis) throws IOException {
+  private void push(RedisSocket redis) throws IOException {
     int first = next;
     next += PIPELINE;
     for (int number = first; number < next; number++) {
       redis.send("LPUSH", "redis-jobs", Integer.toString(number));
     }
     for (int number = first; number < next; number++) {
-      confirmed.set(number, redis.reply().startsWith(":"));
+      confirmed.set(number, reply(redis).startsWith(":"));
     }
   }
 
   /** Returns whether the list had a value. */
-  private boolean take(Connection redis) throws IOException {
-    String value = redis.send("RPOPLPUSH", "redis-jobs", "redis-working").reply();
+  private boolean take(RedisSocket redis) throws IOException {
+    String value = reply(redis.send("RPOPLPUSH", "redis-jobs", "redis-working"));
     if (value.isEmpty() || value.startsWith("-")) {
       return false;
     }
@@ -77,7 +70,7 @@ final class KillLoopList {
       throw new AssertionError("the Redis list gave " + number + ", removed or never pushed");
     }
     received.set(number);
-    removed.set(number, redis.send("LREM", "redis-working", "1", value).reply().equals(":1"));
+    removed.set(number, reply(redis.send("LREM", "redis-working", "1", value)).equals(":1"));
     return true;
   }
 
@@ -91,7 +84,7 @@ final class KillLoopList {
 
   /** Empties the list, and checks that nothing is missing. */
   void drain() {
-    try (Connection redis = new Connection(port.getAsInt())) {
+    try (RedisSocket redis = connect()) {
       boolean more = true;
       while (more) {
         more = take(redis);
@@ -111,52 +104,16 @@ final class KillLoopList {
     return confirmed.cardinality() + " Redis pushes confirmed";
   }
 
-  private static final class Connection implements AutoCloseable {
-    private final Socket socket;
-    private final BufferedReader in;
+  private RedisSocket connect() throws IOException {
+    return new RedisSocket("127.0.0.1:" + port.getAsInt(), 60);
+  }
 
-    Connection(int port) throws IOException {
-      socket = new Socket(InetAddress.getLoopbackAddress(), port);
-      socket.setTcpNoDelay(true);
-      socket.setSoTimeout(60_000);
-      in = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII));
+  /** The next reply. The only error that is right is that of a full journal. */
+  private static String reply(RedisSocket redis) throws IOException {
+    String reply = redis.reply();
+    if (reply.startsWith("-") && !reply.startsWith("-OOM")) {
+      throw new AssertionError("a Redis command failed: " + reply);
     }
-
-    Connection send(String... words) throws IOException {
-      StringBuilder request = new StringBuilder("*" + words.length + "\r\n");
-      for (String word : words) {
-        request.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
-      }
-      socket.getOutputStream().write(request.toString().getBytes(US_ASCII));
-      return this;
-    }
-
-    /** A value, empty for null; or an integer or a full journal's error, with its type. */
-    String reply() throws IOException {
-      String line = line();
-      if (line.startsWith("-") && !line.startsWith("-OOM")) {
-        throw new AssertionError("a Redis command failed: " + line);
-      }
-      if (!line.startsWith("$")) {
-        return line;
-      }
-      return line.equals("$-1") ? "" : line();
-    }
-
-    private String line() throws IOException {
-      StringBuilder line = new StringBuilder();
-      for (int c = in.read(); c != '\n'; c = in.read()) {
-        if (c < 0) {
-          throw new EOFException();
-        }
-        line.append((char) c);
-      }
-      return line.toString().strip();
-    }
-
-    @Override
-    public void close() throws IOException {
-      socket.close();
-    }
+    return reply;
   }
 }

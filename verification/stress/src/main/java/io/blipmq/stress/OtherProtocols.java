@@ -3,6 +3,7 @@ package io.blipmq.stress;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.toMap;
 
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Durability;
@@ -30,13 +31,16 @@ import org.eclipse.paho.client.mqttv3.MqttMessage;
 import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 
 /**
- * Load by clients that others wrote: one publishes by MQTT, one by HTTP, and an MQTT session has to
- * get all that was confirmed to them, in order. Neither sends a message twice, so their messages
- * are in the load's model too, and its groups read them.
+ * Load by other protocols: clients publish by MQTT, HTTP, and Redis's LPUSH and XADD, and an MQTT
+ * session has to get all that was confirmed to them, in order. None sends a message twice, so their
+ * messages are in the load's model too, and its groups read them.
  */
 final class OtherProtocols {
   private static final String BY_MQTT = "area/mqtt";
   private static final String BY_HTTP = "area/http";
+  private static final String BY_LPUSH = "area/list";
+  private static final String BY_XADD = "area/stream";
+  private static final List<String> TOPICS = List.of(BY_MQTT, BY_HTTP, BY_LPUSH, BY_XADD);
   private static final int TIMEOUT_SECONDS = 3;
 
   /** Paho reports each lost connection here. Held, or its level is forgotten. */
@@ -46,7 +50,7 @@ final class OtherProtocols {
 
   // Guarded by this: the numbers of messages.
   private final Map<String, List<Integer>> confirmed =
-      Map.of(BY_MQTT, new ArrayList<>(), BY_HTTP, new ArrayList<>());
+      TOPICS.stream().collect(toMap(topic -> topic, _ -> new ArrayList<>()));
   private final Set<Integer> arrived = new LinkedHashSet<>();
 
   /** Publishes a message, and says whether it was confirmed. */
@@ -78,7 +82,7 @@ final class OtherProtocols {
     keepSending(
         BY_HTTP,
         payload -> {
-          String node = nodes.get(Math.floorMod(payload.hashCode(), nodes.size()));
+          String node = anyOf(nodes, payload);
           HttpRequest request =
               HttpRequest.newBuilder(
                       URI.create("http://" + node + "/api/v1/topics/area%2Fhttp/messages"))
@@ -87,6 +91,38 @@ final class OtherProtocols {
                   .build();
           return http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode() == 200;
         });
+    keepSending(BY_LPUSH, payload -> push(anyOf(nodes, payload), payload));
+    keepSending(BY_XADD, payload -> add(anyOf(nodes, payload), payload));
+  }
+
+  /** Two times in three it is a follower. */
+  private static String anyOf(List<String> nodes, String payload) {
+    return nodes.get(Math.floorMod(payload.hashCode(), nodes.size()));
+  }
+
+  private static boolean push(String node, String payload) throws IOException {
+    try (var redis = new RedisSocket(node, TIMEOUT_SECONDS)) {
+      // A list that nobody pops would hold back the journal.
+      redis.send("RPOP", BY_LPUSH, "100").reply();
+      return redis.send("LPUSH", BY_LPUSH, payload).reply().startsWith(":");
+    }
+  }
+
+  private static boolean add(String node, String payload) throws IOException {
+    try (var redis = new RedisSocket(node, TIMEOUT_SECONDS)) {
+      return redis.send("XADD", BY_XADD, "*", "payload", payload).reply().matches("\\d+-\\d+");
+    }
+  }
+
+  /** Whether a node, asked as a Sentinel, names the leader, and confirms an entry sent to it. */
+  static boolean servesRedis(String node, String leader) {
+    try (var redis = new RedisSocket(node, TIMEOUT_SECONDS)) {
+      String master = redis.send("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster").reply();
+      return master.replace(' ', ':').equals(leader)
+          && redis.send("XADD", "redis-probe", "*", "via", node).reply().matches("\\d+-\\d+");
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private static MqttClient client(String name, List<String> nodes) throws MqttException {
@@ -110,8 +146,9 @@ final class OtherProtocols {
     PAHO.setLevel(Level.OFF);
     MqttClient session = client("session", nodes);
     session.connect(options(nodes, false));
-    session.subscribe(BY_MQTT, 1, this::arrived);
-    session.subscribe(BY_HTTP, 1, this::arrived);
+    for (String topic : TOPICS) {
+      session.subscribe(topic, 1, this::arrived);
+    }
     repeat(() -> {
       try {
         if (!session.isConnected()) {
