@@ -54,7 +54,12 @@ public final class NodeGateway implements AutoCloseable {
       Duration hold,
       Optional<TlsConfig> tls) {}
 
-  private NodeGateway(GatewayConfig config, NodeTls tls, Relays relays, Gateway following, Supplier<Optional<String>> leader) {
+  private NodeGateway(
+      GatewayConfig config,
+      NodeTls tls,
+      Relays relays,
+      Gateway following,
+      Supplier<Optional<String>> leader) {
     this.config = config;
     this.tls = tls;
     this.relays = relays;

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /** The connection that a command runs for. On its event loop. */
+// style: the one view that commands have of their connection
 public interface Client {
   /** The key of that name in the selected database. */
   Key key(byte[] name);
