@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
+import io.blipmq.core.explain.Finding;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
@@ -159,6 +160,23 @@ final class RedisStreamsIT {
                 throw new AssertionError(text);
               }
             });
+  }
+
+  @Test
+  void explainSaysHowLongAnEntryHasBeenPending() throws IOException {
+    try (var running = RunningGateway.start();
+        var client = new Client(running)) {
+      client.call("XGROUP CREATE s g 0 MKSTREAM");
+      client.call("XADD s * n 1");
+      client.call(READ.formatted("ann"));
+      client.call("XADD s * n 2");
+      running.advance(Duration.ofMinutes(10));
+      assertThat(running.broker().explainer().topic("s").findings())
+          .extracting(Finding::why)
+          .contains(
+              "2 messages wait. Its consumers hold 1 unacknowledged message, the oldest for 10"
+                  + " minutes.");
+    }
   }
 
   @Test

@@ -66,12 +66,26 @@ record GroupExplainer(Subscription subscription) {
                   Amounts.count(progress.inFlight(), "unacknowledged message")),
           "Add consumers if it does not catch up.");
     }
+    return moving(progress);
+  }
+
+  /** With a long ack deadline, a message that is held for long is the first sign of trouble. */
+  private Finding moving(Progress progress) {
+    Duration oldest =
+        subscription.consumers().stream()
+            .map(ConsumerStatus::oldest)
+            .max(Comparator.naturalOrder())
+            .orElse(Duration.ZERO);
+    String why =
+        oldest.compareTo(GroupCheck.PATIENCE) < 0
+            ? "%s, and its consumers take them.".formatted(GroupCheck.waiting(progress))
+            : "%s. Its consumers hold %s, the oldest for %s."
+                .formatted(
+                    GroupCheck.waiting(progress),
+                    Amounts.count(progress.inFlight(), "unacknowledged message"),
+                    Amounts.duration(oldest));
     return new Finding(
-        "group-moving",
-        Severity.INFO,
-        Names.of(subscription) + " is being delivered",
-        "%s, and its consumers take them.".formatted(GroupCheck.waiting(progress)),
-        "");
+        "group-moving", Severity.INFO, Names.of(subscription) + " is being delivered", why, "");
   }
 
   /** A request is a consumer only while it has messages: their number and credit say nothing. */
