@@ -193,13 +193,12 @@ final class RedisStreamsIT {
         assertThat(client.call(command)).isIn("1", "2");
         assertThat(client.call(command)).isEqualTo("0");
       }
-      await().until(() -> payloads(running, Audit.TOPIC).size() >= 4);
+      await().until(() -> payloads(running, Audit.TOPIC).size() >= 3);
       assertThat(payloads(running, Audit.TOPIC))
           .allMatch(event -> event.contains("\"principal\":\"anyone\""))
           .map(event -> event.substring(event.indexOf("\"action")).replace("\"", ""))
           .containsExactly(
               "action:topic.purged,target:s,detail:{messages:2},outcome:done}",
-              "action:messages.deleted,target:s,detail:{messages:1},outcome:done}",
               "action:group.deleted,target:s,detail:{group:g},outcome:done}",
               "action:topic.deleted,target:s,detail:{},outcome:done}");
     }

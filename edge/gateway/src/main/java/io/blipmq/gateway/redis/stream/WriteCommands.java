@@ -117,7 +117,8 @@ record WriteCommands(Streams streams) {
           if (count == 0) {
             return Reply.integer(0);
           }
-          recorded.tell(removed(client, key, "messages.deleted", count, reply));
+          // Not audited: workers send it after each entry, which would drown the audit trail.
+          recorded.tell(reply.whenRecorded(Reply.integer(count)));
           return reply;
         });
   }
