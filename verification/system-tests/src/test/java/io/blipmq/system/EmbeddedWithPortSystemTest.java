@@ -8,8 +8,11 @@ import io.blipmq.api.Consumer;
 import io.blipmq.api.EmbeddedOptions;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -71,8 +74,16 @@ final class EmbeddedWithPortSystemTest {
 
   /** Starts the example without those libraries, whether they are jars or folders of modules. */
   private Running example(String... missing) throws IOException {
+    // The examples' jar names all libraries in its manifest, so the class is copied out of it.
+    Path classes = folder.resolve("classes");
+    String file = "io/blipmq/examples/EmbeddedWithPort.class";
+    Files.createDirectories(classes.resolve("io/blipmq/examples"));
+    try (InputStream in = Objects.requireNonNull(ClassLoader.getSystemResourceAsStream(file))) {
+      Files.copy(in, classes.resolve(file));
+    }
     String classPath =
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+            .filter(entry -> !isOf(entry, "blipmq-examples"))
             .filter(entry -> Stream.of(missing).noneMatch(name -> isOf(entry, name)))
             .collect(Collectors.joining(File.pathSeparator));
     return Running.of(
@@ -81,7 +92,7 @@ final class EmbeddedWithPortSystemTest {
         "-XX:TieredStopAtLevel=1",
         "--enable-native-access=ALL-UNNAMED",
         "-cp",
-        classPath,
+        classes + File.pathSeparator + classPath,
         "io.blipmq.examples.EmbeddedWithPort",
         "0",
         folder.resolve("journal").toString());
