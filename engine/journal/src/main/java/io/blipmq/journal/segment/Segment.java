@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A segment that is open for writing. The writer alone writes and seals; whoever holds the {@link
+ * A segment that is open for writing. The writer alone writes and seals; whoever holds the {@code
  * Syncer}'s lock syncs and closes.
  *
  * <p>Preallocated in steps: zeros are written ahead of the records, so that a sync after a record
