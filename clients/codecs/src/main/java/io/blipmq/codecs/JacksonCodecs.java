@@ -6,33 +6,37 @@ import java.lang.reflect.Type;
 import tools.jackson.databind.ObjectMapper;
 
 /**
- * Codecs that use the program's own ObjectMapper, for modules, mix-ins, naming strategies and other
- * formats of Jackson's. The plain ones are on {@link Codec}.
+ * Creates codecs that use your own ObjectMapper, so that you can configure modules, mix-ins, naming
+ * strategies and other Jackson data formats. For the default mapping, use the factory methods of
+ * {@link Codec}.
  */
 public final class JacksonCodecs {
   private JacksonCodecs() {}
 
-  /** Values of a class in the format that the mapper writes, with that media type. */
+  /** Returns a codec for a class that writes the mapper's format under the given media type. */
   public static <T> Codec<T> of(ObjectMapper mapper, String contentType, Class<T> type) {
     return MappedCodec.of(new Syntax(contentType, mapper, false), type);
   }
 
-  /** Values of a generic type in the format that the mapper writes, with that media type. */
+  /** Like {@link #of(ObjectMapper, String, Class)}, for a generic type. */
   public static <T> Codec<T> of(ObjectMapper mapper, String contentType, GenericType<T> type) {
     return MappedCodec.of(new Syntax(contentType, mapper, false), type.type());
   }
 
-  /** Values of a type that is known only at run time, in the format that the mapper writes. */
+  /** Like {@link #of(ObjectMapper, String, Class)}, for a type known only at run time. */
   public static Codec<Object> of(ObjectMapper mapper, String contentType, Type type) {
     return MappedCodec.of(new Syntax(contentType, mapper, false), type);
   }
 
-  /** Values of a class in MessagePack, mapped by that mapper, whatever format it is for. */
+  /**
+   * Returns a MessagePack codec for a class. It uses the mapper's configuration, regardless of the
+   * format that the mapper was built for.
+   */
   public static <T> Codec<T> messagePack(ObjectMapper mapper, Class<T> type) {
     return MappedCodec.of(new Syntax(Syntax.MESSAGE_PACK, mapper, true), type);
   }
 
-  /** Values of a generic type in MessagePack, mapped by that mapper. */
+  /** Like {@link #messagePack(ObjectMapper, Class)}, for a generic type. */
   public static <T> Codec<T> messagePack(ObjectMapper mapper, GenericType<T> type) {
     return MappedCodec.of(new Syntax(Syntax.MESSAGE_PACK, mapper, true), type.type());
   }

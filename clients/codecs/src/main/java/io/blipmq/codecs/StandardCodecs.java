@@ -6,9 +6,9 @@ import io.blipmq.api.codec.ContentCoding;
 import java.lang.reflect.Type;
 import java.util.Optional;
 
-/** What this module has, for ServiceLoader. */
+/** Provides the codecs of this module to ServiceLoader. Applications do not use this class. */
 public final class StandardCodecs implements CodecProvider {
-  /** For ServiceLoader. */
+  /** Creates the provider. Called by ServiceLoader. */
   public StandardCodecs() {}
 
   @Override

@@ -1,7 +1,7 @@
 /**
- * The codecs that {@link io.blipmq.api.codec.Codec} and {@link io.blipmq.api.codec.Compression}
- * find with ServiceLoader: JSON, MessagePack and CBOR by Jackson, the binary layout of records, and
- * zstd.
+ * The implementations that {@link io.blipmq.api.codec.Codec} and {@link
+ * io.blipmq.api.codec.Compression} find with ServiceLoader: JSON, MessagePack and CBOR, mapped by
+ * Jackson; the binary layout for records; and zstd.
  *
  * <pre>
  *   StandardCodecs ─┬─▶ MappedCodec ─▶ Syntax: JSON, CBOR (Jackson), MessagePackReader, MessagePackWriter
@@ -9,13 +9,13 @@
  *                   └─▶ ZstdCoding  ─▶ zstd-jni, where it is there
  * </pre>
  *
- * <p>Programs use this package only to bring an ObjectMapper of their own, with {@link
- * io.blipmq.codecs.JacksonCodecs}. This is the one module that looks into classes by reflection: a
- * module whose records it is to read and write opens their packages to {@code io.blipmq.codecs}
- * (binary) or {@code tools.jackson.databind} (the others).
+ * <p>Programs use this package directly only to supply their own ObjectMapper, through {@link
+ * io.blipmq.codecs.JacksonCodecs}. The codecs use reflection, so a named module must open the
+ * packages of its records to {@code io.blipmq.codecs} (for the binary codec) or to {@code
+ * tools.jackson.databind} (for the others).
  *
- * <p>No threads, no state beyond the codecs themselves; everything is used by any thread. What a
- * reader allocates is bounded by the bytes it was given, and nesting by a fixed depth.
+ * <p>All codecs are thread-safe. They start no threads and keep no global state. The memory that a
+ * decoder allocates is bounded by the size of its input, and the nesting depth has a fixed limit.
  */
 @NullMarked
 package io.blipmq.codecs;

@@ -16,13 +16,13 @@ import org.junit.platform.commons.support.AnnotationSupport;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.platform.commons.support.ReflectionSupport;
 
-/** Resolves the parameters that {@link BlipMQTest} describes. Has no state but JUnit's store. */
+/** Resolves the parameters described in {@link BlipMQTest}. All state is kept in JUnit's store. */
 public final class BlipMQExtension implements ParameterResolver {
   private static final Namespace NAMESPACE = Namespace.create(BlipMQExtension.class);
   private static final Set<Class<?>> TYPES =
       Set.of(BlipMQ.class, BrokerAddress.class, TestClock.class);
 
-  /** Constructors get the broker of the test that the instance is for. */
+  /** Returns test method scope, so that a constructor receives the same broker as its test. */
   @Override
   public ExtensionContextScope getTestInstantiationExtensionContextScope(ExtensionContext root) {
     return ExtensionContextScope.TEST_METHOD;

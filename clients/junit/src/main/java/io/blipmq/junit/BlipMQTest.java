@@ -10,17 +10,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Gives each test a broker of its own, in memory. The test, its constructor, {@code @BeforeEach}
- * and {@code @AfterEach} get it through their parameters:
+ * Gives each test its own in-memory broker. The test method, the constructor, and
+ * {@code @BeforeEach} and {@code @AfterEach} methods can declare these parameters:
  *
  * <ul>
  *   <li>{@link io.blipmq.api.BlipMQ}: the broker
- *   <li>{@link BrokerAddress}: where it listens, for clients of any protocol
- *   <li>{@link TestClock}: its time, which then stands still until the test moves it
+ *   <li>{@link BrokerAddress}: the broker's address, for clients of any protocol
+ *   <li>{@link TestClock}: the broker's clock, which then stands still until the test advances it
  * </ul>
  *
- * <p>The broker closes when the test is over. On a method, this annotation also stands for
- * {@code @Test}; for other kinds of tests, such as {@code @ParameterizedTest}, put it on the class.
+ * <p>The broker is closed after the test. On a method, this annotation implies {@code @Test}. For
+ * other kinds of tests, such as {@code @ParameterizedTest}, put it on the class.
  */
 @Documented
 @Inherited

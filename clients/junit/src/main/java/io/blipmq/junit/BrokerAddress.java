@@ -1,8 +1,8 @@
 package io.blipmq.junit;
 
 /**
- * Where the broker of a test listens, with every protocol of the daemon on one port. As text it is
- * {@code host:port}, to use in {@code "http://" + address} or {@code "tcp://" + address}.
+ * The address of a test's broker, which serves all protocols on one port. Its string form is {@code
+ * host:port}, so you can write {@code "http://" + address} or {@code "tcp://" + address}.
  */
 public record BrokerAddress(String host, int port) {
   @Override

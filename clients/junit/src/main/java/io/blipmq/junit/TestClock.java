@@ -9,9 +9,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 
 /**
- * The time of a test's broker. It stands still until the test moves it: TTL, delay, ack deadline,
- * retry backoff and retention depend on it. Timeouts of the test's own calls, such as {@code
- * receive(Duration)}, and of connections take real time. Thread-safe.
+ * The clock of a test's broker, which stands still until the test advances it. It drives times to
+ * live, delays, ack deadlines, retry backoff and retention. Connection timeouts and the timeouts of
+ * the test's own calls, such as {@code receive(Duration)}, still use real time. Instances are
+ * thread-safe.
  */
 public final class TestClock {
   /** Longer moves take longer steps instead of more of them. */
@@ -32,11 +33,12 @@ public final class TestClock {
   }
 
   /**
-   * Moves time forward, and returns when the broker has done everything that was due by then. What
-   * follows from that, such as the backoff after an ack deadline, is done too if it falls into the
-   * same time.
+   * Advances the clock, and returns when the broker has done all the work that became due. This
+   * includes follow-up work within the same period, such as a retry whose backoff began with an
+   * expired ack deadline.
    *
-   * @param by whole milliseconds, from 1
+   * @param by the time to advance by, truncated to milliseconds
+   * @throws IllegalArgumentException if the time is less than one millisecond
    */
   public synchronized void advance(Duration by) {
     long left = by.toMillis();

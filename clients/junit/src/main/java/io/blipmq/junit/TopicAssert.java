@@ -18,9 +18,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * What a topic of the test's broker must hold, and what its groups must have done. An assertion
- * waits up to ten seconds until it is true, so that the program under test may work on threads of
- * its own. Any thread.
+ * Assertions about the messages and groups of a topic. Each assertion waits up to ten seconds to
+ * become true, so the code under test can run on its own threads. Instances are thread-safe.
  */
 public final class TopicAssert {
   private static final long PATIENCE_NANOS = Duration.ofSeconds(10).toNanos();
@@ -34,12 +33,12 @@ public final class TopicAssert {
     this.topic = topic;
   }
 
-  /** Begins assertions on a topic, which need not exist yet. */
+  /** Returns the assertions for a topic, which need not exist yet. */
   public static TopicAssert assertTopic(BlipMQ broker, String topic) {
     return new TopicAssert(broker, topic);
   }
 
-  /** The topic has exactly these messages, in this order; those of {@link #messages}. */
+  /** Asserts that {@link #messages} has exactly these payloads, in this order. */
   public TopicAssert hasMessages(String... texts) {
     return becomes(
         List.of(texts),
@@ -47,7 +46,7 @@ public final class TopicAssert {
         "messages of topic " + topic);
   }
 
-  /** The group exists, and has so many messages of the topic still to settle. */
+  /** Asserts that the group exists and has this many unsettled messages on the topic. */
   public TopicAssert hasLag(String group, long messages) {
     return becomes(
         OptionalLong.of(messages),
@@ -55,15 +54,16 @@ public final class TopicAssert {
         "lag of group " + group + " on topic " + topic + " (empty if there is no such group)");
   }
 
-  /** The group has given up on exactly these messages of the topic, in this order. */
+  /** Asserts that the group's dead letters from the topic have exactly these payloads, in order. */
   public TopicAssert hasDeadLetters(String group, String... texts) {
     assertTopic(broker, "$dlq/" + topic + "/" + group).hasMessages(texts);
     return this;
   }
 
   /**
-   * Returns what the topic holds now, settled or not, for assertions of your own: without a
-   * retention of its own the last 1,024 messages, and none that has expired or is delayed.
+   * Returns the messages currently in the topic, settled or not, for your own assertions. Expired
+   * and delayed messages are omitted. A topic without a retention of its own keeps only the last
+   * 1,024 messages.
    */
   public List<Message> messages() {
     SubscribeOptions all =

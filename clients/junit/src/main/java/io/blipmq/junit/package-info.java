@@ -1,5 +1,6 @@
 /**
- * Brokers for tests with JUnit: one for each test, in its process, with time that the test moves.
+ * JUnit support that gives each test its own in-process broker, with a clock that the test can
+ * advance.
  *
  * <pre>
  *   &#64;BlipMQTest ─▶ BlipMQExtension ─▶ TestBroker, one for each test
@@ -9,7 +10,7 @@
  *   test ─▶ TopicAssert ─▶ BlipMQ
  * </pre>
  *
- * <p>JUnit calls the extension on the thread of the test; any thread may use what it injects.
+ * <p>JUnit calls the extension on the test's thread. The injected objects are thread-safe.
  */
 @NullMarked
 package io.blipmq.junit;

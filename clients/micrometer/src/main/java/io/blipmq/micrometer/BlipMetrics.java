@@ -10,21 +10,23 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Binds a broker's figures to a registry: those of the broker, and of the topics and consumer
- * groups that are named. What the meters are called is in docs/monitoring.md.
+ * Binds the statistics of a broker, and of selected topics and consumer groups, to a meter
+ * registry. The meter names are listed in docs/monitoring.md.
  *
  * <pre>{@code
  * BlipMetrics.of(blip).withTopic("orders").withGroup("orders", "billing").bindTo(registry);
  * }</pre>
  *
- * <p>The broker may be in this process or behind a socket, where its figures are those of all its
- * clients. It is asked when a meter is read, at most once a second for all of them, by a virtual
- * thread for which the reader waits two seconds at the most. As long as it does not answer, {@code
- * blipmq.up} is 0, the other gauges are not a number and counters stay where they were. The same
- * holds for a topic or a group that is not there. Counters begin again where the broker or its
- * topic does.
+ * <p>The broker may be embedded or remote; the statistics of a remote broker cover all its clients.
+ * Reading a meter queries the broker, at most once per second for all meters together. The query
+ * runs on a virtual thread, and the reader waits up to two seconds for it.
  *
- * <p>Immutable; any thread. Reading the meters never throws and never closes the broker.
+ * <p>While the broker does not respond, {@code blipmq.up} is 0, the other gauges are NaN, and
+ * counters keep their last values. The meters of a topic or group that does not exist behave in the
+ * same way. Counters restart from zero when those of the broker or topic do.
+ *
+ * <p>Instances are immutable and thread-safe. Reading a meter never throws and never closes the
+ * broker.
  */
 public final class BlipMetrics implements MeterBinder {
   private final BlipMQ broker;
@@ -45,7 +47,10 @@ public final class BlipMetrics implements MeterBinder {
     this.nanos = nanos;
   }
 
-  /** The figures of a broker, which whoever opened it closes, and of no topic yet. */
+  /**
+   * Returns a binder for the broker-wide meters. The caller remains responsible for closing the
+   * broker.
+   */
   public static BlipMetrics of(BlipMQ broker) {
     return of(broker, System::nanoTime);
   }
@@ -54,17 +59,17 @@ public final class BlipMetrics implements MeterBinder {
     return new BlipMetrics(broker, Tags.empty(), List.of(), List.of(), nanos);
   }
 
-  /** Those of a topic too, which need not be there yet. */
+  /** Returns a copy that also binds the meters of a topic, which need not exist yet. */
   public BlipMetrics withTopic(String topic) {
     return new BlipMetrics(broker, tags, with(topics, topic), groups, nanos);
   }
 
-  /** Those of a consumer group on a topic too. */
+  /** Returns a copy that also binds the meters of a consumer group on a topic. */
   public BlipMetrics withGroup(String topic, String group) {
     return new BlipMetrics(broker, tags, topics, with(groups, new Group(topic, group)), nanos);
   }
 
-  /** Gives all meters these tags, to tell several brokers of one registry apart. */
+  /** Returns a copy that adds tags to all meters, to distinguish brokers in one registry. */
   public BlipMetrics withTags(Iterable<Tag> more) {
     return new BlipMetrics(broker, tags.and(more), topics, groups, nanos);
   }

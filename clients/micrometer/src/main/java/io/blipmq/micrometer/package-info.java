@@ -1,11 +1,12 @@
 /**
- * A broker's figures as meters of Micrometer, for programs that have their metrics there.
+ * Exposes a broker's statistics as Micrometer meters.
  *
  * <pre>
  *   MeterRegistry ─▶ meters ─▶ StatsCache: the last answer, at most a second old ─▶ BlipMQ
  * </pre>
  *
- * <p>No threads but a virtual one while the broker is asked; everything is used by any thread.
+ * <p>All types are thread-safe. The only thread started is a virtual thread that queries the
+ * broker.
  */
 @NullMarked
 package io.blipmq.micrometer;

@@ -22,8 +22,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Spans for messages, and their context in the messages' headers, written by the propagator of the
- * {@code OpenTelemetry} that it is given. Immutable; any thread.
+ * Creates spans for publishing and handling messages, and propagates their context in message
+ * headers, using the propagator of the given {@code OpenTelemetry} instance. Instances are
+ * immutable and thread-safe.
  *
  * <pre>{@code
  * BlipTracing tracing = BlipTracing.of(GlobalOpenTelemetry.get());
@@ -45,7 +46,7 @@ public final class BlipTracing {
     this.server = server;
   }
 
-  /** Spans that go where that one's go. */
+  /** Returns an instance that uses the tracer and propagator of the given {@code OpenTelemetry}. */
   public static BlipTracing of(OpenTelemetry telemetry) {
     return new BlipTracing(
         telemetry.getTracer(SCOPE),
@@ -64,8 +65,8 @@ public final class BlipTracing {
   }
 
   /**
-   * Publishes a message in a span of its own, which ends with the confirmation. Whoever handles the
-   * message continues the trace.
+   * Publishes a message in a new span, which ends when the message is confirmed or refused. The
+   * message carries the span's context, so that its consumer can continue the trace.
    */
   public CompletableFuture<Confirmation> publish(Topic topic, Message message) {
     Span span =
@@ -89,7 +90,10 @@ public final class BlipTracing {
     return confirmed;
   }
 
-  /** The message with the context in its headers, for those who publish in another way. */
+  /**
+   * Returns a copy of a message with the trace context in its headers. Use this if you do not
+   * publish through {@link #publish}.
+   */
   public Message with(Context context, Message message) {
     Message.Builder builder = message.toBuilder();
     propagator.inject(
@@ -104,10 +108,10 @@ public final class BlipTracing {
   }
 
   /**
-   * A listener whose calls have a span each, in the trace of the message's publisher, which is the
-   * current one while the listener works.
+   * Wraps a listener so that each call runs in a new span that continues the publisher's trace. The
+   * span is current while the listener runs.
    *
-   * @param group the consumer group; empty for none
+   * @param group the name of the consumer group, or an empty string if there is none
    */
   public DeliveryListener listener(String group, DeliveryListener listener) {
     return delivery -> {

@@ -1,7 +1,7 @@
 /**
- * Traces that go through a broker: {@link io.blipmq.opentelemetry.BlipTracing} makes a span for
- * each publish and for each handled message, and carries the context between them in the message's
- * headers, as W3C Trace Context has it. The spans follow OpenTelemetry's semantic conventions for
+ * OpenTelemetry tracing across a broker. {@link io.blipmq.opentelemetry.BlipTracing} creates a span
+ * for each publish and each handled message, and propagates the context between them in message
+ * headers, as in W3C Trace Context. The spans follow OpenTelemetry's semantic conventions for
  * messaging.
  */
 @NullMarked

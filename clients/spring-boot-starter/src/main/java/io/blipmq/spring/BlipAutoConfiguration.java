@@ -17,7 +17,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 
-/** The broker, the listeners, and what Actuator shows of them. */
+/** Auto-configures the broker, the listeners, and their health and metrics for Actuator. */
 @AutoConfiguration
 @EnableConfigurationProperties({
   BlipProperties.class,
@@ -26,7 +26,7 @@ import org.springframework.core.env.Environment;
   ListenerProperties.class
 })
 public final class BlipAutoConfiguration {
-  /** For Spring. */
+  /** Creates the configuration. Called by Spring. */
   public BlipAutoConfiguration() {}
 
   @Bean

@@ -5,8 +5,9 @@ import org.springframework.boot.autoconfigure.service.connection.ConnectionDetai
 import org.springframework.boot.ssl.SslBundle;
 
 /**
- * Says how to reach the broker. A bean of this type replaces the properties {@code blipmq.url},
- * {@code blipmq.api-key} and {@code blipmq.ssl.*}. Called from any thread.
+ * The details needed to connect to the broker. A bean of this type replaces the properties {@code
+ * blipmq.url}, {@code blipmq.api-key} and {@code blipmq.ssl.*}. Implementations must be
+ * thread-safe.
  */
 public interface BlipConnectionDetails extends ConnectionDetails {
   /** Returns the broker's address, in the form of {@link BlipProperties#url}. */
@@ -18,8 +19,8 @@ public interface BlipConnectionDetails extends ConnectionDetails {
   }
 
   /**
-   * Returns the keys for TLS, or null to go by the address. It is called again for each connection,
-   * so it can return renewed certificates.
+   * Returns the SSL bundle for TLS, or null if the address alone decides whether TLS is used. This
+   * method is called for each new connection, so it can return renewed certificates.
    */
   default @Nullable SslBundle sslBundle() {
     return null;

@@ -7,55 +7,64 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A method of a bean that handles messages. It has one parameter: {@code Delivery}, {@code
- * Message}, {@code String}, {@code byte[]}, or a class of yours, which is read from JSON unless the
- * message says that it is written in another way.
+ * Marks a bean method as a message listener. The method takes one parameter: a {@code Delivery}, a
+ * {@code Message}, a {@code String}, a {@code byte[]}, or a class of your own. Your own classes are
+ * decoded from JSON unless the message declares another format.
  *
- * <p>When the method returns, the message is acknowledged. When it throws, the message is retried
- * with backoff, and at last becomes a dead letter. A payload that can't be read becomes one at
- * once. If the method returns a future or a publisher, such as a {@code Mono}, its outcome counts.
- * Texts may have placeholders: <code>${orders.topic}</code>.
+ * <p>If the method returns normally, the message is acknowledged. If it throws, the message is
+ * retried with backoff and eventually becomes a dead letter. A payload that cannot be decoded
+ * becomes a dead letter immediately. If the method returns a future or a publisher, such as a
+ * {@code Mono}, the outcome of that result decides instead.
+ *
+ * <p>String attributes may contain placeholders such as <code>${orders.topic}</code>.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 public @interface BlipListener {
-  /** A topic or a pattern. */
+  /** The topic or pattern to subscribe to. */
   String topic();
 
-  /** The group, whose consumers share the messages; without one, the method gets all new ones. */
+  /** The consumer group to join. Without a group, the method receives every new message. */
   String group() default "";
 
-  /** The most calls at a time. Messages of the same key are handled in order. */
+  /** The maximum number of concurrent calls. Messages with the same key are handled in order. */
   int concurrency() default 1;
 
-  /** How often a message is retried before it becomes a dead letter; −1 is the broker's default. */
+  /**
+   * How many times a message is retried before it becomes a dead letter. With -1, the group's
+   * setting or the broker's default applies.
+   */
   int maxRetries() default -1;
 
-  /** The wait before the second attempt, for example {@code 500ms}; empty is the default. */
+  /**
+   * The delay before the first retry, such as {@code 500ms}. If empty, the group's setting or the
+   * broker's default applies.
+   */
   String retryBackoff() default "";
 
   /**
-   * How long one attempt may take, for example {@code 2m}. If it is empty, the group's deadline is
-   * extended while the method runs; if it is set, only {@link #maxProcessingTime} extends it.
+   * How long one attempt may take, such as {@code 2m}. If empty, the group's deadline is extended
+   * while the method runs. If set, the deadline is extended only if {@link #maxProcessingTime} is
+   * also set.
    */
   String ackDeadline() default "";
 
   /**
-   * How long the deadline is extended while the method runs, for example {@code 6h}. Empty is one
-   * hour, or not at all if {@link #ackDeadline} is set.
+   * How long the ack deadline is extended while the method runs, such as {@code 6h}. The default is
+   * one hour, or no extension if {@link #ackDeadline} is set.
    */
   String maxProcessingTime() default "";
 
   /**
-   * The most unsettled messages that the listener holds, those being handled included. With −1, it
-   * follows the speed of the method.
+   * The maximum number of unsettled messages that the listener holds, including those being
+   * handled. With -1, the number adapts to the speed of the method.
    */
   int prefetch() default -1;
 
-  /** Topics of the pattern, the most urgent first. Topics that are not named come last. */
+  /** Topics that match the pattern, most urgent first. Topics that are not listed come last. */
   String[] priority() default {};
 
-  /** Only messages that match, for example {@code header.kind == 'order'}. */
+  /** A filter that messages must match, such as {@code header.kind == 'order'}. */
   String filter() default "";
 }

@@ -5,11 +5,12 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The properties {@code blipmq.*}.
+ * The {@code blipmq.*} configuration properties.
  *
- * @param url the broker: {@code blip://host:port}, {@code blips://…} for TLS, or, with blipmq-core
- *     on the class path, {@code mem:} and {@code journal:/folder} for one inside the application
- * @param apiKey the key, where the broker wants one
+ * @param url the address of the broker: {@code blip://host:port}, or {@code blips://host:port} for
+ *     TLS. With blipmq-core on the class path, {@code mem:} and {@code journal:/folder} open an
+ *     embedded broker.
+ * @param apiKey the API key, if the broker requires one
  */
 @ConfigurationProperties("blipmq")
 public record BlipProperties(

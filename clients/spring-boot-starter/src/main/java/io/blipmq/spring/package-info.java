@@ -1,5 +1,5 @@
 /**
- * BlipMQ in applications with Spring Boot.
+ * Spring Boot integration for BlipMQ.
  *
  * <pre>
  *   BlipAutoConfiguration
@@ -9,8 +9,8 @@
  *     └─ BlipHealth
  * </pre>
  *
- * <p>Listeners begin when the application has started, and end before its beans do. They run on
- * virtual threads.
+ * <p>Listeners start once the application has started, and stop before its beans are destroyed.
+ * They run on virtual threads.
  */
 @NullMarked
 package io.blipmq.spring;

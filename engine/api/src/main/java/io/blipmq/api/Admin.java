@@ -4,35 +4,35 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Administers the topics, groups and messages of a broker, embedded or remote: see {@link
- * BlipMQ#admin}. The methods of {@link Topics} create, change, list and delete topics and groups.
- * Thread-safe.
+ * Administers the topics, groups and messages of an embedded or remote broker; see {@link
+ * BlipMQ#admin}. The methods inherited from {@link Topics} create, change, list and delete topics
+ * and groups. Instances are thread-safe.
  *
- * <p>Every method waits for the broker and throws a {@link BlipException} if it refuses. A method
- * that changes something returns when the journal has the change, or a majority of a cluster. After
- * {@link BlipException.TimedOut}, {@link BlipException.Disconnected} or a failure of the journal,
- * the change may or may not have been made. Do not call these methods from a callback of a future
- * that the broker completes.
+ * <p>Every method waits for the broker and throws a {@link BlipException} if the request is
+ * refused. A method that makes a change returns once the change is in the journal or, in a cluster,
+ * on a majority of the nodes. After {@link BlipException.TimedOut}, {@link
+ * BlipException.Disconnected} or a journal failure, the change may or may not have been made. Do
+ * not call these methods from a callback of a future that the broker completes.
  *
- * <p>A remote caller needs the permission that each method names, or gets {@link
- * BlipException.NotPermitted}; its changes appear in the audit trail. An embedded caller may do
- * everything, and its changes appear in the log.
+ * <p>A remote caller needs the permission that each method names, and otherwise gets {@link
+ * BlipException.NotPermitted}; its changes appear in the audit trail. An embedded caller has all
+ * permissions, and its changes appear in the log.
  *
- * <p>Later releases add only {@code default} methods.
+ * <p>Future releases will add only {@code default} methods to this interface.
  */
 // style: every operation in one place, so that no way of reaching a broker can lack one
 public interface Admin extends Topics {
   /**
-   * Returns the settings of a topic that {@link TopicOptions} does not have. Requires the
-   * permission to watch.
+   * Returns the settings of a topic that are not part of {@link TopicOptions}. Requires the {@code
+   * watch} permission.
    *
    * @throws BlipException.TopicNotFound if there is no such topic
    */
   TopicSettings topicSettings(String topic);
 
   /**
-   * Changes the settings of a topic. The topic then stays until it is deleted. Requires the
-   * permission to manage.
+   * Changes the settings of a topic. After that, the topic is no longer removed automatically.
+   * Requires the {@code manage} permission.
    *
    * @throws BlipException.TopicNotFound if there is no such topic
    */
@@ -44,16 +44,18 @@ public interface Admin extends Topics {
   }
 
   /**
-   * Deletes messages of a topic, including those that groups have not received yet. A consumer can
-   * still settle a message that it has in flight. The topic, its groups and its delayed messages
-   * stay. Requires the permission to manage.
+   * Deletes messages of a topic, including those that groups have not yet received. Consumers can
+   * still settle messages that are in flight. The topic, its groups and its delayed messages
+   * remain. Requires the {@code manage} permission.
    *
-   * @param upTo for each partition, the first offset to keep; empty deletes all. Pass {@link
-   *     Purge#upTo} of a preview to delete no message that was published after it.
+   * @param upTo the first offset to keep in each partition, or an empty list to delete all
+   *     messages. Pass {@link Purge#upTo} from a preview to keep messages published since the
+   *     preview.
    * @throws BlipException.TopicNotFound if there is no such topic
-   * @throws BlipException.InvalidRequest if there is not one offset for each partition
-   * @throws BlipException.NotPermitted if the topic is the broker's own, other than a dead-letter
-   *     topic
+   * @throws BlipException.InvalidRequest if the number of offsets differs from the number of
+   *     partitions
+   * @throws BlipException.NotPermitted if the topic is reserved for the broker and is not a
+   *     dead-letter topic
    */
   Purge purge(String topic, List<Long> upTo);
 
@@ -66,16 +68,16 @@ public interface Admin extends Topics {
   Purge previewPurge(String topic, List<Long> upTo);
 
   /**
-   * Stops deliveries to a group until it is resumed, also across restarts. Its consumers stay
-   * attached and its messages wait. Requires the permission to manage.
+   * Pauses deliveries to a group until it is resumed, even across restarts. Its consumers stay
+   * attached and its messages wait. Requires the {@code manage} permission.
    *
-   * @return false if it was already paused
+   * @return false if the group was already paused
    * @throws BlipException.SubscriptionNotFound if there is no such group
    */
   boolean pause(String topicOrPattern, String group);
 
   /**
-   * Resumes a paused group. Requires the permission to manage.
+   * Resumes a paused group. Requires the {@code manage} permission.
    *
    * @return false if it was not paused
    * @throws BlipException.SubscriptionNotFound if there is no such group
@@ -83,8 +85,9 @@ public interface Admin extends Topics {
   boolean resume(String topicOrPattern, String group);
 
   /**
-   * Moves a group, for all its consumers. Messages before the position count as settled, and those
-   * from it onward are delivered again. Requires the permission to subscribe.
+   * Moves a group and all its consumers to a position. Messages before the position count as
+   * settled, and those from the position onward are delivered again. Requires the {@code subscribe}
+   * permission.
    *
    * @throws BlipException.SubscriptionNotFound if there is no such group
    */
@@ -94,7 +97,8 @@ public interface Admin extends Topics {
    * Moves a group to the {@linkplain SeekPlan#positions positions} of a preview.
    *
    * @throws BlipException.SubscriptionNotFound if there is no such group
-   * @throws BlipException.Conflict if the group does not read that many partitions
+   * @throws BlipException.Conflict if the number of positions differs from the number of partitions
+   *     that the group reads
    */
   void seek(String topicOrPattern, String group, List<Long> positions);
 
@@ -102,82 +106,84 @@ public interface Admin extends Topics {
   SeekPlan previewSeek(String topicOrPattern, String group, StartPosition to);
 
   /**
-   * Returns a page of a topic's messages without consuming them. Expired messages are left out, and
-   * so are dead letters that were resent or discarded. Requires the permission to subscribe.
+   * Returns a page of a topic's messages without consuming them. Expired messages are omitted, as
+   * are dead letters that have been resent or discarded. Requires the {@code subscribe} permission.
    *
    * @throws BlipException.TopicNotFound if there is no such topic
-   * @throws BlipException.InvalidRequest if the filter, the partition or the offsets do not fit
+   * @throws BlipException.InvalidRequest if the filter, the partition or the offsets are invalid
    */
   MessagePage browse(String topic, BrowseOptions options);
 
   /**
    * Returns a page of the groups that have dead letters, sorted by {@link
-   * DeadLetterSummary#lettersTopic}. Only an empty page is the end of the list. Requires the
-   * permission to watch.
+   * DeadLetterSummary#lettersTopic}. Only an empty page marks the end of the list. Requires the
+   * {@code watch} permission.
    *
-   * @param after the last dead-letter topic of the page before; empty for the first page
-   * @param max the most entries to return, at least 1
+   * @param after the last dead-letter topic of the previous page, or an empty string for the first
+   *     page
+   * @param max the maximum number of entries to return, at least 1
    */
   List<DeadLetterSummary> deadLetters(String after, int max);
 
   /**
-   * Returns how many dead letters of a group would be resent or discarded. Requires the permission
-   * to manage.
+   * Returns how many of a group's dead letters would be resent or discarded. Requires the {@code
+   * manage} permission.
    *
    * @throws BlipException.TopicNotFound if the group has no dead-letter topic
    */
   long countDeadLetters(String topic, String group, DeadLetterSelection selection);
 
   /**
-   * Publishes dead letters again, only for the group that gave up on them. Each is resent once.
-   * Requires the permission to manage.
+   * Republishes dead letters for delivery to the given group only. Each dead letter is resent once.
+   * Requires the {@code manage} permission.
    *
-   * @return how many were resent
+   * @return the number of dead letters resent
    * @throws BlipException.TopicNotFound if the group has no dead-letter topic
    * @throws BlipException.SubscriptionNotFound if the group no longer reads the topic
    */
   long resendDeadLetters(String topic, String group, DeadLetterSelection selection);
 
   /**
-   * Gives up on dead letters: they can no longer be resent. Requires the permission to manage.
+   * Discards dead letters, so that they can no longer be resent. Requires the {@code manage}
+   * permission.
    *
-   * @return how many were discarded
+   * @return the number of dead letters discarded
    * @throws BlipException.TopicNotFound if the group has no dead-letter topic
    */
   long discardDeadLetters(String topic, String group, DeadLetterSelection selection);
 
   /**
-   * Returns a page of the messages that are not due yet, the earliest first. Only an empty page is
-   * the end of the list. Requires the permission to watch, and a search by key also the permission
-   * to manage or to subscribe.
+   * Returns a page of the messages that are not yet due, earliest first. Only an empty page marks
+   * the end of the list. Requires the {@code watch} permission; searching by key also requires
+   * {@code manage} or {@code subscribe}.
    *
    * @throws BlipException.TopicNotFound if the query names a topic that does not exist
    */
   List<DelayedMessage> delayed(DelayedQuery query);
 
   /**
-   * Publishes a delayed message now. Requires the permission to manage.
+   * Publishes a delayed message immediately. Requires the {@code manage} permission.
    *
-   * @param id its {@link DelayedMessage#id}
+   * @param id the {@linkplain DelayedMessage#id id} of the message
    * @return false if no such message is waiting
-   * @throws BlipException.QueueFull if the topic has no room; the message then stays delayed
+   * @throws BlipException.QueueFull if the topic is full, in which case the message stays delayed
    */
   boolean deliverDelayed(long id);
 
   /**
-   * Deletes a delayed message. Requires the permission to manage.
+   * Cancels a delayed message. Requires the {@code manage} permission.
    *
-   * @param id its {@link DelayedMessage#id}
+   * @param id the {@linkplain DelayedMessage#id id} of the message
    * @return false if no such message is waiting
    */
   boolean cancelDelayed(long id);
 
-  /** Returns the recurring jobs, as {@link BlipMQ#schedules} does. */
+  /** Returns the interface for recurring jobs, like {@link BlipMQ#schedules}. */
   Schedules schedules();
 
   /**
-   * Returns what is wrong with the broker and what to do about it, the most severe first. This and
-   * the other explanations require the permission to watch.
+   * Returns the broker's current problems and their remedies, most severe first. All {@code
+   * explain} methods require the {@code watch} permission.
    */
   Explanation explain();
 
@@ -189,35 +195,35 @@ public interface Admin extends Topics {
   Explanation explain(String topic);
 
   /**
-   * Explains why a group does or does not make progress, the cause first.
+   * Explains why a group is or is not making progress, starting with the cause.
    *
    * @throws BlipException.SubscriptionNotFound if there is no such group
    */
   Explanation explain(String topicOrPattern, String group);
 
   /**
-   * Explains what has happened to one message, for each group that reads its topic.
+   * Explains what has happened to one message in each group that reads its topic.
    *
    * @throws BlipException.TopicNotFound if there is no such topic
-   * @throws BlipException.InvalidRequest if it has no such partition, or the offset is negative
+   * @throws BlipException.InvalidRequest if there is no such partition, or the offset is negative
    */
   Explanation explainMessage(String topic, int partition, long offset);
 
-  /** Explains what uses the broker's memory. */
+  /** Explains how the broker's memory is being used. */
   Explanation explainMemory();
 
   /**
-   * Copies the journal to a folder of this machine while the broker runs. The folder then has
-   * everything that was confirmed when the call began, and a broker can start on it. If it holds an
-   * earlier or interrupted backup, only what is missing is copied, and the earlier backup stays
-   * valid until the new one is complete. Requires the permissions to manage and to subscribe to
-   * {@code #}.
+   * Copies the journal of the running broker to a local folder. The backup contains everything that
+   * was confirmed when the call began, and a broker can be started from it. If the folder holds an
+   * earlier or interrupted backup, only the missing data is copied, and the earlier backup remains
+   * valid until the new one is complete. Requires the {@code manage} permission and the permission
+   * to subscribe to {@code #}.
    *
-   * @param folder created if it is missing
+   * @param folder the destination, which is created if necessary
    * @throws BlipException.InvalidRequest if the broker has no journal
-   * @throws BlipException.Closed if the broker ended the backup because it needed the space
-   * @throws java.io.UncheckedIOException if the folder cannot be written, is in use, or holds a
-   *     journal that is not an unchanged backup
+   * @throws BlipException.Closed if the broker aborted the backup to reclaim disk space
+   * @throws java.io.UncheckedIOException if the folder is not writable, is in use, or holds a
+   *     journal other than an unmodified backup
    */
   Backup backup(Path folder);
 }

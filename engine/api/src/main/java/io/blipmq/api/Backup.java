@@ -10,17 +10,17 @@ public final class Backup {
     this.copiedBytes = copiedBytes;
   }
 
-  /** Creates one; for implementations of {@link Admin}. */
+  /** Creates an instance. Intended for implementations of {@link Admin}. */
   public static Backup of(long bytes, long copiedBytes) {
     return new Backup(bytes, copiedBytes);
   }
 
-  /** Returns the size of the backup. */
+  /** Returns the size of the backup in bytes. */
   public long bytes() {
     return bytes;
   }
 
-  /** Returns how many of its bytes were copied; the folder already had the others. */
+  /** Returns the number of bytes copied. The rest were already in the folder. */
   public long copiedBytes() {
     return copiedBytes;
   }

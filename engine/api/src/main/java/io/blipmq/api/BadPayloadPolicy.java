@@ -4,30 +4,34 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a {@link TypedConsumer} does with a message that it cannot read. Called by the receiving
- * thread, before anybody gets the message.
+ * Decides what a {@link TypedConsumer} does with a message that it cannot decode. The policy is
+ * called on the receiving thread, before the message reaches the application.
  */
 @FunctionalInterface
 public interface BadPayloadPolicy {
   /**
-   * How to settle it, in which case nobody gets it; empty to hand it out all the same, and {@link
-   * TypedDelivery#value} throws the error.
+   * Returns the settlement to apply, in which case the application never sees the message. If the
+   * result is empty, the message is delivered anyway and {@link TypedDelivery#value} throws.
    */
   Optional<Settlement> settlement(BlipException.BadPayload bad, Delivery delivery);
 
-  /** Hands it out; whoever asks for its value gets the error, and settles it. The default. */
+  /**
+   * Returns the default policy, which delivers the message. {@link TypedDelivery#value} then
+   * throws, and the application must settle the delivery.
+   */
   static BadPayloadPolicy raise() {
     return (bad, delivery) -> Optional.empty();
   }
 
-  /** Acknowledges it, as if it had never been there. */
+  /** Returns a policy that acknowledges the message without delivering it. */
   static BadPayloadPolicy skip() {
     return (bad, delivery) -> Optional.of(new Settlement.Accept(List.of(delivery)));
   }
 
   /**
-   * Gives up on it at once: it goes to the dead-letter topic, or is discarded, as configured. At
-   * QoS 0 there are no dead letters: it is skipped.
+   * Returns a policy that rejects the message immediately. Depending on the broker's configuration,
+   * it becomes a dead letter or is discarded. QoS 0 has no dead letters, so such a message is
+   * skipped.
    */
   static BadPayloadPolicy deadLetter() {
     return (bad, delivery) -> Optional.of(new Settlement.Reject(List.of(delivery)));

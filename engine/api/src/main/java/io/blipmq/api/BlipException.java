@@ -4,9 +4,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a broker did not do what it was asked: one sealed family, each with its {@link ErrorCode} and
- * a message that names the value, the limit and what to do about it. Unchecked, because most
- * programs handle it in one place.
+ * Thrown when a broker cannot carry out a request. Each subclass has its own {@link ErrorCode}, and
+ * the message states the offending value, the limit and what to do. These exceptions are unchecked
+ * because most programs handle them in one place.
  */
 public abstract sealed class BlipException extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -18,12 +18,15 @@ public abstract sealed class BlipException extends RuntimeException {
     this.code = code;
   }
 
-  /** The stable code. */
+  /** Returns the error code, which does not change between releases. */
   public final ErrorCode code() {
     return code;
   }
 
-  /** The exception of a code, for clients that got one over a protocol. */
+  /**
+   * Returns a new exception of the subclass that corresponds to an error code. Clients use this for
+   * errors received over the network.
+   */
   public static BlipException of(ErrorCode code, String message) {
     return switch (code) {
       case INVALID_REQUEST -> new InvalidRequest(message);
@@ -52,7 +55,7 @@ public abstract sealed class BlipException extends RuntimeException {
     return copy;
   }
 
-  /** The request itself is wrong; correct it before trying again. */
+  /** The request is invalid. Correct it before trying again. */
   public static final class InvalidRequest extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -61,7 +64,7 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** The broker wants a valid API key. */
+  /** The broker requires a valid API key. */
   public static final class Unauthenticated extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -70,7 +73,7 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** The API key does not allow this. */
+  /** The API key does not permit the operation, or the topic is reserved for the broker. */
   public static final class NotPermitted extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -79,7 +82,7 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** There is no such topic, and the broker is not configured to make it on first use. */
+  /** The topic does not exist, and was not created automatically. */
   public static final class TopicNotFound extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -88,7 +91,7 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** There is no such subscription. */
+  /** The group or subscription does not exist. */
   public static final class SubscriptionNotFound extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -97,7 +100,7 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** No answer came in time; what was asked may or may not have been done. */
+  /** No response arrived in time. The operation may or may not have taken effect. */
   public static final class TimedOut extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -106,7 +109,10 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** It exists already, and differs. */
+  /**
+   * The request conflicts with the current state; for example, the topic already exists with
+   * different options.
+   */
   public static final class Conflict extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -115,7 +121,7 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** The message is larger than the broker accepts; split it or raise the limit. */
+  /** The message exceeds the broker's size limit. Split it or raise the limit. */
   public static final class TooLarge extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -124,7 +130,7 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** Another node of the cluster must be asked. */
+  /** This node is not the leader of its cluster. Send the request to another node. */
   public static final class NotLeader extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -134,9 +140,9 @@ public abstract sealed class BlipException extends RuntimeException {
   }
 
   /**
-   * A message whose payload cannot be read as what the consumer expects. Its coordinates are in the
-   * text and in {@link #delivery}; acknowledge that to skip it, reject it for the dead-letter
-   * topic.
+   * The payload of a message cannot be decoded as the type that the consumer expects. The exception
+   * message and {@link #delivery} identify the message. Acknowledge the delivery to skip it, or
+   * reject it to make it a dead letter.
    */
   public static final class BadPayload extends BlipException {
     private static final long serialVersionUID = 1;
@@ -162,13 +168,16 @@ public abstract sealed class BlipException extends RuntimeException {
       initCause(cause);
     }
 
-    /** The message, with topic, partition and offset; empty if the error came from elsewhere. */
+    /**
+     * Returns the delivery that could not be decoded, or empty if this exception was created from
+     * an error code.
+     */
     public Optional<Delivery> delivery() {
       return Optional.ofNullable(delivery);
     }
   }
 
-  /** A subscription or the broker's memory is full; slow down and try again. */
+  /** A topic, a subscription, a buffer or the broker's memory is full. Slow down and try again. */
   public static final class QueueFull extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -177,7 +186,10 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** This subscription or connection was closed by the program itself. */
+  /**
+   * The consumer, connection or other resource has been closed, or the consumer has reached its
+   * limit.
+   */
   public static final class Closed extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -186,7 +198,7 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** The journal failed; QoS 1 is refused until the broker has been restarted. */
+  /** The journal has failed. QoS 1 messages are refused until the broker is restarted. */
   public static final class StorageFailed extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -195,7 +207,7 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** The broker is going down; connect again later. */
+  /** The broker is shutting down. Reconnect later. */
   public static final class ShuttingDown extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -204,7 +216,10 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** The journal's disk or its limit is full; QoS 1 is refused until there is space again. */
+  /**
+   * The disk is full or the journal has reached its size limit. QoS 1 messages are refused until
+   * space is available again.
+   */
   public static final class StorageFull extends BlipException {
     private static final long serialVersionUID = 1;
 
@@ -213,7 +228,7 @@ public abstract sealed class BlipException extends RuntimeException {
     }
   }
 
-  /** The connection to the broker is lost and could not be restored in time. */
+  /** The connection to the broker could not be established or restored in time. */
   public static final class Disconnected extends BlipException {
     private static final long serialVersionUID = 1;
 

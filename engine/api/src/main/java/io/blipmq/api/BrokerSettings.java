@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The port of an embedded broker and the defaults for its groups, passed to {@link
- * BlipMQ#open(EmbeddedOptions, BrokerSettings)}. Immutable; the {@code with…} methods return
- * changed copies.
+ * Additional settings for an embedded broker: the port to listen on and the defaults for groups.
+ * Pass them to {@link BlipMQ#open(EmbeddedOptions, BrokerSettings)}. Instances are immutable; the
+ * {@code with…} methods return modified copies.
  */
 public final class BrokerSettings {
   private static final BrokerSettings DEFAULTS =
@@ -34,27 +34,31 @@ public final class BrokerSettings {
     this.serverSettings = serverSettings;
   }
 
-  /** Returns the settings of a broker that is opened without any. */
+  /** Returns the default settings, with which the broker opens no port. */
   public static BrokerSettings defaults() {
     return DEFAULTS;
   }
 
-  /** Sets the ack deadline and the retries of subscriptions that have none of their own. */
+  /** Sets the default ack deadline and retry settings for subscriptions. */
   public BrokerSettings withGroups(GroupSettings defaults) {
     return new BrokerSettings(defaults, newGroupsAtLatest, listen, serverConfig, serverSettings);
   }
 
-  /** Makes a new group that names no position start at the latest message, not the earliest. */
+  /**
+   * Sets whether a new group without a start position begins at the latest message instead of the
+   * earliest. The default is false.
+   */
   public BrokerSettings withNewGroupsAtLatest(boolean latest) {
     return new BrokerSettings(groups, latest, listen, serverConfig, serverSettings);
   }
 
   /**
-   * Opens a port with all protocols, the console and metrics. Requires {@code
+   * Opens a port that serves all protocols, the console and metrics. Requires {@code
    * io.blipmq:blipmq-server}.
    *
-   * @param address {@code "7878"} for that port on loopback, or {@code "host:port"}. Port 0 picks a
-   *     free port, see {@link BlipMQ#port}. An address that is not loopback requires API keys.
+   * @param address a port on the loopback interface, such as {@code "7878"}, or {@code
+   *     "host:port"}. Port 0 picks a free port; see {@link BlipMQ#port}. Any address other than
+   *     loopback requires API keys or users.
    */
   public BrokerSettings withListen(String address) {
     return new BrokerSettings(
@@ -62,16 +66,16 @@ public final class BrokerSettings {
   }
 
   /**
-   * Reads keys, TLS, further listeners and limits for {@link #withListen} from a configuration file
-   * of the daemon.
+   * Reads API keys, TLS settings, additional listeners and limits from a file in the daemon's
+   * configuration format. Requires {@link #withListen}.
    */
   public BrokerSettings withServerConfig(Path file) {
     return new BrokerSettings(groups, newGroupsAtLatest, listen, Optional.of(file), serverSettings);
   }
 
   /**
-   * Sets one key of the daemon's configuration for {@link #withListen}, such as {@code
-   * auth.allowed_api_keys}. It overrides the file.
+   * Sets one of the daemon's configuration keys, such as {@code auth.allowed_api_keys}, overriding
+   * the configuration file. Requires {@link #withListen}.
    */
   public BrokerSettings withServerSetting(String key, String value) {
     Map<String, String> all = new HashMap<>(serverSettings);
@@ -79,12 +83,12 @@ public final class BrokerSettings {
     return new BrokerSettings(groups, newGroupsAtLatest, listen, serverConfig, Map.copyOf(all));
   }
 
-  /** Returns the defaults that {@link #withGroups} has set. */
+  /** Returns the defaults set by {@link #withGroups}. */
   public GroupSettings groups() {
     return groups;
   }
 
-  /** Returns whether a new group that names no position starts at the latest message. */
+  /** Returns whether a new group without a start position begins at the latest message. */
   public boolean newGroupsAtLatest() {
     return newGroupsAtLatest;
   }
@@ -94,12 +98,12 @@ public final class BrokerSettings {
     return listen;
   }
 
-  /** Returns the file that {@link #withServerConfig} has set. */
+  /** Returns the file set by {@link #withServerConfig}, if any. */
   public Optional<Path> serverConfig() {
     return serverConfig;
   }
 
-  /** Returns the keys and values that {@link #withServerSetting} has set. */
+  /** Returns the keys and values set by {@link #withServerSetting}. */
   public Map<String, String> serverSettings() {
     return serverSettings;
   }

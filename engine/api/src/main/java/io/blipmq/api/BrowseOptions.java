@@ -5,8 +5,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Selects a page of messages for {@link Admin#browse}. Immutable; the methods that set something
- * return changed copies.
+ * Selects a page of messages for {@link Admin#browse}. Instances are immutable; the methods that
+ * set an option return modified copies.
  */
 public final class BrowseOptions {
   private static final int MAX_MESSAGES = 1_000;
@@ -45,25 +45,30 @@ public final class BrowseOptions {
     return OLDEST.before(List.of());
   }
 
-  /** Reads forwards from an offset of each partition, such as {@link MessagePage#after}. */
+  /**
+   * Reads forwards from the given offsets, one per partition, such as {@link MessagePage#after}.
+   */
   public BrowseOptions after(List<Long> offsets) {
     return at(false, offsets, Optional.empty());
   }
 
-  /** Reads forwards from a position, other than {@link StartPosition.LastCommitted}. */
+  /** Reads forwards from a position, which must not be {@link StartPosition.LastCommitted}. */
   public BrowseOptions after(StartPosition position) {
     return at(false, List.of(), Optional.of(position));
   }
 
   /**
-   * Reads the page that ends before an offset of each partition, such as {@link
+   * Reads the page that ends before the given offsets, one per partition, such as {@link
    * MessagePage#before}.
    */
   public BrowseOptions before(List<Long> offsets) {
     return at(true, offsets, Optional.empty());
   }
 
-  /** Reads the page that ends before a position, other than {@link StartPosition.LastCommitted}. */
+  /**
+   * Reads the page that ends before a position, which must not be {@link
+   * StartPosition.LastCommitted}.
+   */
   public BrowseOptions before(StartPosition position) {
     return at(true, List.of(), Optional.of(position));
   }
@@ -75,7 +80,7 @@ public final class BrowseOptions {
         new Place(backwards, List.copyOf(offsets), position), partition, filter, text, max);
   }
 
-  /** Reads only one partition, counted from 0. */
+  /** Reads only the partition with the given zero-based number. */
   public BrowseOptions withPartition(int partition) {
     if (partition < 0) {
       throw new BlipException.InvalidRequest("partition " + partition + "; partitions start at 0");
@@ -83,20 +88,20 @@ public final class BrowseOptions {
     return new BrowseOptions(place, OptionalInt.of(partition), filter, text, max);
   }
 
-  /** Keeps only messages that match a filter, as {@link SubscribeOptions#withFilter} takes it. */
+  /** Selects only messages that match a {@linkplain SubscribeOptions#withFilter filter}. */
   public BrowseOptions withFilter(String filter) {
     return new BrowseOptions(place, partition, filter, text, max);
   }
 
   /**
-   * Keeps only messages with this text, 1 to 1,000 characters in any case, in the payload, the key
-   * or a header.
+   * Selects only messages whose payload, key or headers contain the given text, ignoring case. The
+   * text must have 1 to 1,000 characters.
    */
   public BrowseOptions withText(String text) {
     return new BrowseOptions(place, partition, filter, Optional.of(text), max);
   }
 
-  /** Sets the most messages of a page, from 1 to 1,000. */
+  /** Sets the maximum number of messages per page, from 1 to 1,000. The default is 100. */
   public BrowseOptions withMax(int max) {
     if (max < 1 || max > MAX_MESSAGES) {
       throw new BlipException.InvalidRequest(
@@ -110,7 +115,10 @@ public final class BrowseOptions {
     return place.backwards();
   }
 
-  /** Returns the offsets; empty for a position, and for the oldest and the newest messages. */
+  /**
+   * Returns the offsets. The list is empty if a position was given instead, or if the oldest or
+   * newest messages are selected.
+   */
   public List<Long> offsets() {
     return place.offsets();
   }
@@ -125,7 +133,7 @@ public final class BrowseOptions {
     return partition;
   }
 
-  /** Returns the filter; empty for none. */
+  /** Returns the filter, or an empty string if there is none. */
   public String filter() {
     return filter;
   }
@@ -135,7 +143,7 @@ public final class BrowseOptions {
     return text;
   }
 
-  /** Returns the most messages of a page. */
+  /** Returns the maximum number of messages per page. */
   public int max() {
     return max;
   }

@@ -1,19 +1,20 @@
 package io.blipmq.api;
 
-/** What becomes of the connection to a broker, see {@link ConnectOptions#withListener}. */
+/** A change in the state of the connection to a broker; see {@link ConnectOptions#withListener}. */
 public sealed interface ConnectionEvent {
   /**
-   * The broker has answered, for the first time or again.
+   * The connection has been established or restored.
    *
-   * @param address which of its hosts
+   * @param address the address of the host that responded
    */
   record Connected(String address) implements ConnectionEvent {}
 
   /**
-   * The connection was lost, or the first attempts to make it have failed; the client keeps trying.
-   * Told once until it is connected.
+   * The connection was lost, or the first attempts to connect have failed. The client keeps trying.
+   * This event is reported once per outage.
    *
-   * @param address which of the broker's hosts
+   * @param address the address of the host that could not be reached
+   * @param why a description of the failure
    */
   record Disconnected(String address, String why) implements ConnectionEvent {}
 }

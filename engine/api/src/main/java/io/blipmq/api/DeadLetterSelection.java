@@ -16,15 +16,17 @@ public final class DeadLetterSelection {
     this.filter = filter;
   }
 
-  /** Selects all letters. */
+  /** Selects all dead letters. */
   public static DeadLetterSelection all() {
     return ALL;
   }
 
   /**
-   * Selects letters by their offsets in the dead-letter topic, which {@link Admin#browse} shows.
+   * Selects dead letters by their offsets in the dead-letter topic, as shown by {@link
+   * Admin#browse}.
    *
-   * @throws BlipException.InvalidRequest unless there are 1 to 10,000 offsets, none negative
+   * @throws BlipException.InvalidRequest if there are no offsets or more than 10,000, or if one is
+   *     negative
    */
   public static DeadLetterSelection of(Collection<Long> offsets) {
     if (offsets.isEmpty() || offsets.size() > MAX_OFFSETS) {
@@ -35,19 +37,17 @@ public final class DeadLetterSelection {
     return new DeadLetterSelection(Set.copyOf(offsets), "");
   }
 
-  /**
-   * Keeps only the letters that match a filter, as {@link SubscribeOptions#withFilter} takes it.
-   */
+  /** Selects only dead letters that match a {@linkplain SubscribeOptions#withFilter filter}. */
   public DeadLetterSelection withFilter(String filter) {
     return new DeadLetterSelection(offsets, filter);
   }
 
-  /** Returns the selected offsets; empty if letters are not selected by offset. */
+  /** Returns the selected offsets; empty if the selection is not by offset. */
   public Set<Long> offsets() {
     return offsets;
   }
 
-  /** Returns the filter; empty for none. */
+  /** Returns the filter, or an empty string if there is none. */
   public String filter() {
     return filter;
   }

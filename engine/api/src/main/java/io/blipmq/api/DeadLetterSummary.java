@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The dead letters of one group that have been neither resent nor discarded. Immutable. */
+/** A summary of a group's dead letters that have been neither resent nor discarded. Immutable. */
 public final class DeadLetterSummary {
   private final String topic;
   private final String group;
@@ -34,13 +34,13 @@ public final class DeadLetterSummary {
     this.causes = Collections.unmodifiableMap(new TreeMap<>(causes));
   }
 
-  /** Creates one; for implementations of {@link Admin}. */
+  /** Creates an instance. Intended for implementations of {@link Admin}. */
   public static DeadLetterSummary of(
       String topic, String group, String lettersTopic, long count, Optional<Instant> oldest) {
     return new DeadLetterSummary(topic, group, lettersTopic, count, oldest, Map.of(), Map.of());
   }
 
-  /** Returns a copy with these numbers of letters by reason and by cause. */
+  /** Returns a copy with the given counts by reason and by cause. */
   public DeadLetterSummary withCounts(Map<String, Integer> reasons, Map<String, Integer> causes) {
     return new DeadLetterSummary(topic, group, lettersTopic, count, oldest, reasons, causes);
   }
@@ -50,33 +50,33 @@ public final class DeadLetterSummary {
     return topic;
   }
 
-  /** Returns the group that gave up on them. */
+  /** Returns the group that failed to process the messages. */
   public String group() {
     return group;
   }
 
-  /** Returns the topic that holds the letters, for {@link Admin#browse}. */
+  /** Returns the dead-letter topic, which you can pass to {@link Admin#browse}. */
   public String lettersTopic() {
     return lettersTopic;
   }
 
-  /** Returns the number of letters. */
+  /** Returns the number of dead letters. */
   public long count() {
     return count;
   }
 
-  /** Returns when the oldest became a dead letter; empty if it does not say. */
+  /** Returns when the oldest message became a dead letter, or empty if that is not recorded. */
   public Optional<Instant> oldest() {
     return oldest;
   }
 
-  /** Returns how many of the oldest 1,000 letters have each reason, sorted by reason. */
+  /** Returns counts by reason for the oldest 1,000 dead letters, sorted by reason. */
   public Map<String, Integer> reasons() {
     return reasons;
   }
 
   /**
-   * Returns how many of the oldest 1,000 letters have each cause of the last failure, sorted by
+   * Returns counts by the cause of the last failure for the oldest 1,000 dead letters, sorted by
    * cause.
    */
   public Map<String, Integer> causes() {

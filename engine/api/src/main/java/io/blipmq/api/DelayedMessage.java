@@ -18,34 +18,36 @@ public final class DelayedMessage {
     this.message = message;
   }
 
-  /** Creates one; for implementations of {@link Admin}. */
+  /** Creates an instance. Intended for implementations of {@link Admin}. */
   public static DelayedMessage of(long id, String topic, Instant due, int size, Message message) {
     return new DelayedMessage(id, topic, due, size, message);
   }
 
-  /** Returns the number by which it is delivered or cancelled. */
+  /**
+   * Returns the id to pass to {@link Admin#deliverDelayed} or {@link Admin#cancelDelayed(long)}.
+   */
   public long id() {
     return id;
   }
 
-  /** Returns the topic that it will be published to. */
+  /** Returns the topic that the message will be published to. */
   public String topic() {
     return topic;
   }
 
-  /** Returns when it will be published. */
+  /** Returns when the message will be published. */
   public Instant due() {
     return due;
   }
 
-  /** Returns the size of its payload in bytes, also if the payload is hidden. */
+  /** Returns the size of the payload in bytes, even if the payload is hidden. */
   public int size() {
     return size;
   }
 
   /**
-   * Returns the message. The payload is empty if the caller may not read the topic. If the caller
-   * may not manage either, the key and the headers are left out too.
+   * Returns the message. Its payload is empty if the caller may not read the topic. If the caller
+   * also lacks the {@code manage} permission, the key and headers are omitted too.
    */
   public Message message() {
     return message;

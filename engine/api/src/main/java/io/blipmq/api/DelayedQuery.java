@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Selects a page of {@linkplain Admin#delayed delayed messages}. Immutable; the methods that set
- * something return changed copies.
+ * Selects a page of {@linkplain Admin#delayed delayed messages}. Instances are immutable; the
+ * methods that set an option return modified copies.
  */
 public final class DelayedQuery {
   private static final DelayedQuery ALL =
@@ -31,22 +31,22 @@ public final class DelayedQuery {
     return ALL;
   }
 
-  /** Keeps only the messages of one topic. */
+  /** Selects only the messages of the given topic. */
   public DelayedQuery withTopic(String topic) {
     return new DelayedQuery(Optional.of(topic), key, afterMillis, afterId, max);
   }
 
-  /** Keeps only the messages with this key. */
+  /** Selects only the messages with the given key. */
   public DelayedQuery withKey(String key) {
     return new DelayedQuery(topic, Optional.of(key), afterMillis, afterId, max);
   }
 
-  /** Sets the most messages of a page, at least 1. The broker may return fewer. */
+  /** Sets the maximum number of messages per page, at least 1. The broker may return fewer. */
   public DelayedQuery withMax(int max) {
     return new DelayedQuery(topic, key, afterMillis, afterId, max);
   }
 
-  /** Continues after a message: pass the due time and id of the last one of the page before. */
+  /** Selects the next page, given the due time and id of the last message on the previous page. */
   public DelayedQuery after(Instant due, long id) {
     return new DelayedQuery(topic, key, due.toEpochMilli(), id, max);
   }
@@ -61,17 +61,17 @@ public final class DelayedQuery {
     return key;
   }
 
-  /** Returns the due time that {@link #after} has set; before 1970 for the first page. */
+  /** Returns the due time set by {@link #after}, or a time before 1970 for the first page. */
   public Instant afterDue() {
     return Instant.ofEpochMilli(afterMillis);
   }
 
-  /** Returns the id that {@link #after} has set; -1 for the first page. */
+  /** Returns the id set by {@link #after}, or -1 for the first page. */
   public long afterId() {
     return afterId;
   }
 
-  /** Returns the most messages of a page. */
+  /** Returns the maximum number of messages per page. */
   public int max() {
     return max;
   }

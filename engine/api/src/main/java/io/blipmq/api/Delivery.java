@@ -4,42 +4,42 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A message as one consumer got it.
+ * A message as delivered to a consumer.
  *
- * @param topic the topic it was published to; with a pattern subscription the concrete one
- * @param partition the partition, 0 for topics with one
- * @param offset the position in the partition, from 0
- * @param attempt 1 for the first delivery to this subscription, one more each time it is offered
- *     again; a restart of the broker keeps the count of a message that has failed
- * @param message what was published
+ * @param topic the topic that the message was published to; never a pattern
+ * @param partition the partition; 0 if the topic has only one
+ * @param offset the zero-based position of the message in its partition
+ * @param attempt 1 for the first delivery to this subscription, incremented with each redelivery;
+ *     the count of a failed message survives a broker restart
+ * @param message the published message
  */
 public record Delivery(String topic, int partition, long offset, int attempt, Message message) {
-  /** A copy of the payload. */
+  /** Returns a copy of the payload. */
   public byte[] payload() {
     return message.payload();
   }
 
-  /** The payload as UTF-8 text. */
+  /** Returns the payload decoded as UTF-8. */
   public String text() {
     return message.text();
   }
 
-  /** The payload's size in bytes. */
+  /** Returns the size of the payload in bytes. */
   public int size() {
     return message.size();
   }
 
-  /** When the message was created. */
+  /** Returns the creation time of the message. */
   public Instant created() {
     return message.created();
   }
 
-  /** The message's key, if it has one. */
+  /** Returns the key of the message, if any. */
   public Optional<String> key() {
     return message.key();
   }
 
-  /** The message's headers, perhaps none. */
+  /** Returns the headers of the message, which may be empty. */
   public Headers headers() {
     return message.headers();
   }

@@ -1,13 +1,13 @@
 package io.blipmq.api;
 
-/** What a confirmation was worth when it was given, in rising order. */
+/** How durable a message is when it is confirmed, from weakest to strongest. */
 public enum Durability {
-  /** In the broker's memory: gone if its process ends. */
+  /** Held in the broker's memory. Lost if the process ends. */
   MEMORY,
-  /** Written to the journal: survives the end of the process, not a power cut. */
+  /** Written to the journal. Survives a process crash, but not a power failure. */
   LOG,
-  /** Written and synced to the disk: survives a power cut. */
+  /** Written and synced to disk. Survives a power failure. */
   SYNCED,
-  /** On a majority of a cluster's nodes. */
+  /** Stored on a majority of the nodes of a cluster. */
   REPLICATED;
 }

@@ -1,8 +1,8 @@
 package io.blipmq.api;
 
 /**
- * The catalogue of errors: stable numbers, the same in Java, in every protocol and in the command
- * line's messages.
+ * The error codes. Their numbers do not change between releases, and are shared by the Java API,
+ * the protocols and the command line.
  */
 public enum ErrorCode {
   INVALID_REQUEST(400, "invalid request"),
@@ -30,17 +30,19 @@ public enum ErrorCode {
     this.text = text;
   }
 
-  /** The stable number. */
+  /** Returns the number of this code. */
   public int number() {
     return number;
   }
 
-  /** The short name, as semantics and protocols write it. */
+  /** Returns the short name used in the manual and in the protocols, such as {@code queue full}. */
   public String text() {
     return text;
   }
 
-  /** The code of a number; numbers that this version does not know are invalid requests. */
+  /**
+   * Returns the code with the given number, or {@link #INVALID_REQUEST} if the number is unknown.
+   */
   public static ErrorCode of(int number) {
     for (ErrorCode code : values()) {
       if (code.number == number) {

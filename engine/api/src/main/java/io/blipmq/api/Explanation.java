@@ -3,7 +3,7 @@ package io.blipmq.api;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** What the broker has found: see {@link Admin#explain()}. Immutable. */
+/** The broker's findings, as returned by {@link Admin#explain()}. Immutable. */
 public final class Explanation {
   private final List<Finding> findings;
   private final int omitted;
@@ -15,7 +15,7 @@ public final class Explanation {
     this.checked = List.copyOf(checked);
   }
 
-  /** Creates one; for implementations of {@link Admin}. */
+  /** Creates an instance. Intended for implementations of {@link Admin}. */
   public static Explanation of(List<Finding> findings, int omitted, List<String> checked) {
     return new Explanation(findings, omitted, checked);
   }
@@ -40,7 +40,10 @@ public final class Explanation {
     return findings.stream().map(Finding::toString).collect(Collectors.joining("\n"));
   }
 
-  /** One fact about the broker. Only its code and severity are for programs. Immutable. */
+  /**
+   * One finding about the broker. Programs should rely only on its code and severity; the texts are
+   * meant for people. Immutable.
+   */
   public static final class Finding {
     private final String code;
     private final String severity;
@@ -68,18 +71,18 @@ public final class Explanation {
       this.group = group;
     }
 
-    /** Creates one; for implementations of {@link Admin}. */
+    /** Creates an instance. Intended for implementations of {@link Admin}. */
     public static Finding of(
         String code, String severity, String title, String why, String remedy) {
       return new Finding(code, severity, title, why, remedy, "", "");
     }
 
-    /** Returns a copy that is about a topic or pattern and a group; each may be empty. */
+    /** Returns a copy that refers to the given topic or pattern and group. Either may be empty. */
     public Finding about(String topic, String group) {
       return new Finding(code, severity, title, why, remedy, topic, group);
     }
 
-    /** Returns what kind of fact it is; a code does not change between releases. */
+    /** Returns the code for this kind of finding. Codes do not change between releases. */
     public String code() {
       return code;
     }
@@ -89,7 +92,7 @@ public final class Explanation {
       return severity;
     }
 
-    /** Returns the fact in one sentence. */
+    /** Returns a one-sentence summary. */
     public String title() {
       return title;
     }
@@ -99,17 +102,17 @@ public final class Explanation {
       return why;
     }
 
-    /** Returns what to do; empty if there is nothing to do. */
+    /** Returns the recommended action, or an empty string if none is needed. */
     public String remedy() {
       return remedy;
     }
 
-    /** Returns the topic or pattern that it is about; empty for none. */
+    /** Returns the topic or pattern concerned, or an empty string if there is none. */
     public String topic() {
       return topic;
     }
 
-    /** Returns the group that it is about; empty for none. */
+    /** Returns the group concerned, or an empty string if there is none. */
     public String group() {
       return group;
     }

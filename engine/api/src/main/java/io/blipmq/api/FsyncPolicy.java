@@ -3,11 +3,11 @@ package io.blipmq.api;
 import java.time.Duration;
 
 /**
- * When the journal makes what it has written durable against a power cut. After the end of the
- * process alone, every policy keeps everything that was confirmed.
+ * Determines when the journal syncs its writes to disk to protect them from a power failure. Under
+ * every policy, confirmed QoS 1 messages survive a crash of the process.
  */
 public sealed interface FsyncPolicy {
-  /** A sync after at most {@code count} records; a publisher is answered after the sync. */
+  /** Syncs after at most {@code count} records, and confirms a publish only after the sync. */
   record EveryN(int count) implements FsyncPolicy {
     public EveryN {
       if (count < 1) {
@@ -21,7 +21,10 @@ public sealed interface FsyncPolicy {
     }
   }
 
-  /** A sync at most {@code interval} after a write; a publisher is answered after the write. */
+  /**
+   * Syncs at most {@code interval} (1 ms to 1 hour) after a write, and confirms a publish after the
+   * write.
+   */
   record Interval(Duration interval) implements FsyncPolicy {
     public Interval {
       if (interval.toMillis() < 1 || interval.toMillis() > 3_600_000) {
@@ -36,7 +39,7 @@ public sealed interface FsyncPolicy {
     }
   }
 
-  /** The operating system decides; a publisher is answered after the write. */
+  /** Leaves syncing to the operating system, and confirms a publish after the write. */
   record None() implements FsyncPolicy {
     @Override
     public String toString() {
@@ -45,10 +48,10 @@ public sealed interface FsyncPolicy {
   }
 
   /**
-   * The policy that a text names: {@code always} (the same as {@code every_n:1}), {@code
-   * every_n:N}, {@code interval_ms:T} or {@code none}.
+   * Parses a policy: {@code always} (equivalent to {@code every_n:1}), {@code every_n:N}, {@code
+   * interval_ms:T} or {@code none}.
    *
-   * @throws BlipException.InvalidRequest if it names none
+   * @throws BlipException.InvalidRequest if the text is not a valid policy
    */
   static FsyncPolicy parse(String text) {
     try {

@@ -9,12 +9,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that are stored with a group: its ack deadline and its retries. Immutable; the
- * {@code with…} methods return changed copies.
+ * The settings stored with a group: its ack deadline and retry behavior. Instances are immutable;
+ * the {@code with…} methods return modified copies.
  *
- * <p>Passed to {@link Topics#alterGroup}, it changes the settings that it has and leaves the
- * others. Returned by {@link Topics#groupSettings}, it has all of them, but {@link
- * #retryBackoffMax} only if the group has its own.
+ * <p>{@link Topics#alterGroup} changes only the settings that an instance contains. An instance
+ * returned by {@link Topics#groupSettings} contains all settings, except that {@link
+ * #retryBackoffMax} is present only if the group overrides it.
  */
 public final class GroupSettings {
   private static final String ACK_DEADLINE = "ack_deadline_ms";
@@ -51,7 +51,7 @@ public final class GroupSettings {
     return all;
   }
 
-  /** Returns the settings that these options set. */
+  /** Returns the group settings that the given options specify. */
   public static GroupSettings of(SubscribeOptions options) {
     GroupSettings set = NONE;
     set = options.ackDeadline().isZero() ? set : set.withAckDeadline(options.ackDeadline());
@@ -60,9 +60,10 @@ public final class GroupSettings {
   }
 
   /**
-   * Reads the form of {@link #toMap}, and skips names that this version does not know.
+   * Returns the settings in a map of the form that {@link #toMap} returns. Unknown names are
+   * ignored.
    *
-   * @throws BlipException.InvalidRequest if a value is not a number in its range
+   * @throws BlipException.InvalidRequest if a value is not a number or is out of range
    */
   public static GroupSettings of(Map<String, String> values) {
     GroupSettings read = NONE;
@@ -88,30 +89,32 @@ public final class GroupSettings {
     return with(ACK_DEADLINE, millis(deadline));
   }
 
-  /** Sets how often a failed message is delivered again before it becomes a dead letter. */
+  /** Sets how many times a failed message is retried before it becomes a dead letter. */
   public GroupSettings withMaxRetries(int retries) {
     return with(MAX_RETRIES, retries);
   }
 
-  /** Sets the wait before the first retry. It doubles with each further one. */
+  /** Sets the delay before the first retry. The delay doubles with each further retry. */
   public GroupSettings withRetryBackoff(Duration backoff) {
     return with(RETRY_BACKOFF, millis(backoff));
   }
 
-  /** Sets the longest wait between two attempts, in place of the broker's. */
+  /** Sets the maximum delay between two attempts, overriding the broker's maximum. */
   public GroupSettings withRetryBackoffMax(Duration longest) {
     return with(RETRY_BACKOFF_MAX, millis(longest));
   }
 
   /**
-   * Sets how many workers may die while they run one message alone before it becomes a dead letter.
-   * With 0, lost workers are not counted.
+   * Sets how many workers may die while handling a message on its own before that message becomes a
+   * dead letter. With 0, lost workers are not counted.
    */
   public GroupSettings withMaxLostWorkers(int workers) {
     return with(MAX_LOST_WORKERS, workers);
   }
 
-  /** Returns these settings with the changes applied; a change to the default removes a setting. */
+  /**
+   * Returns these settings with the changes applied. Settings reset to their default are removed.
+   */
   public GroupSettings with(GroupSettings changes) {
     Map<String, String> all = new TreeMap<>(values);
     all.putAll(changes.values);
@@ -149,17 +152,17 @@ public final class GroupSettings {
     return number(MAX_RETRIES).map(Long::intValue);
   }
 
-  /** Returns the wait before the first retry, if it is set. */
+  /** Returns the delay before the first retry, if it is set. */
   public Optional<Duration> retryBackoff() {
     return number(RETRY_BACKOFF).map(Duration::ofMillis);
   }
 
-  /** Returns the longest wait between two attempts, if it is set. */
+  /** Returns the maximum delay between two attempts, if it is set. */
   public Optional<Duration> retryBackoffMax() {
     return number(RETRY_BACKOFF_MAX).map(Duration::ofMillis);
   }
 
-  /** Returns the number of workers that one message may kill, if it is set. */
+  /** Returns the limit of {@linkplain #withMaxLostWorkers lost workers}, if it is set. */
   public Optional<Integer> maxLostWorkers() {
     return number(MAX_LOST_WORKERS).map(Long::intValue);
   }

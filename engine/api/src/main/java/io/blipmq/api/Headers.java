@@ -9,15 +9,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message's headers: text to text, each name once, in the order in which they were set.
- * Immutable. A message has at most {@value #MAX_COUNT}, a name 1 to {@value #MAX_NAME_LENGTH}
+ * The headers of a message: an immutable map of strings that keeps its insertion order. A message
+ * can have up to {@value #MAX_COUNT} headers, and a name has 1 to {@value #MAX_NAME_LENGTH}
  * characters.
  */
 public final class Headers implements Iterable<Headers.Header> {
-  /** The most headers a message can have. */
+  /** The maximum number of headers in a message. */
   public static final int MAX_COUNT = 1_000;
 
-  /** The longest name, in characters. */
+  /** The maximum length of a name, in characters. */
   public static final int MAX_NAME_LENGTH = 1_024;
 
   private static final Headers EMPTY = new Headers(new String[0]);
@@ -35,12 +35,12 @@ public final class Headers implements Iterable<Headers.Header> {
     this.pairs = pairs;
   }
 
-  /** No headers. */
+  /** Returns an instance with no headers. */
   public static Headers empty() {
     return EMPTY;
   }
 
-  /** Headers from a map, in its order. */
+  /** Returns headers with the entries of a map, in its iteration order. */
   public static Headers of(Map<String, String> map) {
     Headers headers = EMPTY;
     for (var entry : map.entrySet()) {
@@ -50,10 +50,11 @@ public final class Headers implements Iterable<Headers.Header> {
   }
 
   /**
-   * Headers from name, value, name, value …, for decoders: the array is kept, not copied.
+   * Returns headers backed by an array of alternating names and values. Intended for decoders: the
+   * array is not copied.
    *
-   * @throws BlipException.InvalidRequest if a name is empty, too long or there twice, or if there
-   *     are too many
+   * @throws BlipException.InvalidRequest if a name is empty, too long or repeated, or if there are
+   *     too many headers
    */
   public static Headers ofPairs(String[] pairs) {
     if (pairs.length == 0) {
@@ -73,7 +74,12 @@ public final class Headers implements Iterable<Headers.Header> {
     return new Headers(pairs);
   }
 
-  /** These headers and one more, or with the one of that name replaced. */
+  /**
+   * Returns a copy with the given header added, replacing any header with the same name.
+   *
+   * @throws BlipException.InvalidRequest if the name is empty or too long, or if there would be too
+   *     many headers
+   */
   public Headers with(String name, String value) {
     checkName(name);
     int at = indexOf(name);
@@ -87,7 +93,7 @@ public final class Headers implements Iterable<Headers.Header> {
     return new Headers(copy);
   }
 
-  /** These headers but the one of that name. */
+  /** Returns these headers without the named header. */
   public Headers without(String name) {
     int at = indexOf(name);
     if (at < 0) {
@@ -98,33 +104,33 @@ public final class Headers implements Iterable<Headers.Header> {
     return new Headers(copy);
   }
 
-  /** The value of that name. Names are compared exactly. */
+  /** Returns the value of the named header, if present. Names are case-sensitive. */
   public Optional<String> get(String name) {
     return Optional.ofNullable(getOrNull(name));
   }
 
-  /** The value of that name or null, for hot paths. */
+  /** Returns the value of the named header, or null if it is absent. Does not allocate. */
   public @Nullable String getOrNull(String name) {
     int at = indexOf(name);
     return at < 0 ? null : pairs[at + 1];
   }
 
-  /** How many there are. */
+  /** Returns the number of headers. */
   public int size() {
     return pairs.length / 2;
   }
 
-  /** The name at an index from 0 to {@code size() - 1}. */
+  /** Returns the name at the given index, from 0 to {@code size() - 1}. */
   public String name(int index) {
     return pairs[2 * index];
   }
 
-  /** The value at an index from 0 to {@code size() - 1}. */
+  /** Returns the value at the given index, from 0 to {@code size() - 1}. */
   public String value(int index) {
     return pairs[2 * index + 1];
   }
 
-  /** As a map of its own, in order. */
+  /** Returns the headers as a new map, in the same order. */
   public Map<String, String> toMap() {
     Map<String, String> map = new LinkedHashMap<>();
     forEach(header -> map.put(header.name(), header.value()));
@@ -190,6 +196,6 @@ public final class Headers implements Iterable<Headers.Header> {
     return toMap().toString();
   }
 
-  /** One header. */
+  /** The name and value of one header. */
   public record Header(String name, String value) {}
 }

@@ -3,26 +3,29 @@ package io.blipmq.api;
 import java.util.function.BiConsumer;
 
 /**
- * How deliveries are handed to a {@link DeliveryListener}.
+ * Options that control how deliveries are passed to a {@link DeliveryListener}.
  *
- * @param concurrency the most calls of the listener at a time, from 1
- * @param order what is handled one after the other, in order
- * @param onFailure is told what the listener threw, after the delivery was given back, by the
- *     thread that ran it
+ * @param concurrency the maximum number of concurrent calls to the listener, at least 1
+ * @param order which deliveries must be handled sequentially
+ * @param onFailure receives each exception that the listener throws; called on the listener's
+ *     thread, after the delivery has been negatively acknowledged
  */
 public record ListenOptions(
     int concurrency, Order order, BiConsumer<? super Delivery, ? super Throwable> onFailure) {
 
-  /** What is handled one after the other. */
+  /** Determines which deliveries are handled sequentially. */
   public enum Order {
-    /** Nothing: deliveries are begun in order, and overtake one another. */
+    /** No ordering: deliveries are started in order, but may overtake one another. */
     NONE,
     /**
-     * Deliveries with the same key. In a group, the order holds through failures: the messages
-     * behind a failed one wait until it has succeeded or become a dead letter.
+     * Deliveries with the same key are handled in order. In a group, this holds even after a
+     * failure: later messages wait until the failed one succeeds or becomes a dead letter.
      */
     KEY,
-    /** What came from the same partition. What fails comes again behind its successors. */
+    /**
+     * Deliveries from the same partition are handled in order. A failed message is retried after
+     * the messages that follow it.
+     */
     PARTITION
   }
 
@@ -33,28 +36,33 @@ public record ListenOptions(
   }
 
   /**
-   * One call at a time. What the listener throws goes to the thread's handler of uncaught
-   * exceptions, which by default prints it.
+   * Returns options for handling one delivery at a time. Exceptions from the listener go to the
+   * thread's uncaught exception handler, which prints them by default.
    */
   public static ListenOptions inTurn() {
     return new ListenOptions(
         1, Order.NONE, (delivery, thrown) -> UncaughtExceptions.report(thrown));
   }
 
-  /** So many calls at a time, in the order of the keys; failures as with {@link #inTurn}. */
+  /**
+   * Returns options for the given number of concurrent calls, with {@link Order#KEY} ordering.
+   * Exceptions are reported as for {@link #inTurn}.
+   */
   public static ListenOptions concurrent(int calls) {
     return inTurn().withConcurrency(calls).withOrder(Order.KEY);
   }
 
+  /** Sets the maximum number of concurrent calls to the listener. Must be at least 1. */
   public ListenOptions withConcurrency(int calls) {
     return new ListenOptions(calls, order, onFailure);
   }
 
+  /** Sets which deliveries must be handled sequentially. */
   public ListenOptions withOrder(Order kept) {
     return new ListenOptions(concurrency, kept, onFailure);
   }
 
-  /** Who is told what the listener threw. */
+  /** Sets the callback that receives exceptions thrown by the listener. */
   public ListenOptions withFailures(BiConsumer<? super Delivery, ? super Throwable> told) {
     return new ListenOptions(concurrency, order, told);
   }

@@ -19,11 +19,13 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A listener at work on a subscription, until it is closed or the subscription ends. Any thread.
+ * A running listener, as returned by {@link Consumer#listen}. It runs until it is closed or its
+ * consumer ends. Instances are thread-safe.
  *
- * <p>No more deliveries are taken than calls may run, but for up to {@value #MOST_WAITING} that
- * wait behind an earlier one of their key or partition. If the executor takes no more work, what it
- * refused is given back and the listening ends.
+ * <p>The listener takes only as many deliveries as it can handle concurrently, plus up to {@value
+ * #MOST_WAITING} that wait behind an earlier delivery with the same key or partition. If the
+ * executor rejects a task, the affected deliveries return to the subscription and the listener
+ * stops.
  */
 public final class Listening implements AutoCloseable {
   private static final int MOST_WAITING = 64;
@@ -88,19 +90,21 @@ public final class Listening implements AutoCloseable {
   }
 
   /**
-   * Ends when nothing is handled any more and nothing follows: normally if this listening, the
-   * subscription or the broker was closed, else with the reason, for example {@link
-   * BlipException.TopicNotFound} when the topic was deleted.
+   * Returns a future that completes when the listener has stopped and its last call has returned.
+   * It completes normally if this listener, its consumer or the broker was closed. Otherwise it
+   * fails with the cause, such as {@link BlipException.TopicNotFound} if the topic was deleted.
    */
   public CompletableFuture<Void> ended() {
     return ended.copy();
   }
 
   /**
-   * Takes nothing more and waits until what was taken has been handled, or until the calling thread
-   * is interrupted, whose interruption stays. Called by the listener itself it does not wait. The
-   * subscription stays open; close it after this, or the last acknowledgements are lost.
-   * Idempotent.
+   * Stops taking deliveries and waits until those already taken have been handled. If the calling
+   * thread is interrupted, this method returns early with the interrupt status set. If called from
+   * the listener itself, it does not wait. Closing again has no effect.
+   *
+   * <p>The consumer stays open. Close it after this method returns, or the last acknowledgements
+   * will be lost.
    */
   @Override
   public void close() {

@@ -10,11 +10,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is published: a payload, and optionally a key, headers, QoS, time to live and delay.
- * Immutable, any thread; the engine keeps the object itself, so one message fanned out to a
- * thousand subscriptions is stored once.
+ * A message to publish: a payload with an optional key, headers, QoS, time to live and delay.
  *
- * <p>Arrays are not copied on the way in: who hands one over does not change it afterwards.
+ * <p>Messages are immutable and thread-safe. An embedded broker keeps the object itself, so a
+ * message is stored once no matter how many subscriptions receive it.
+ *
+ * <p>Payload arrays are not copied. Do not modify an array after passing it to a message.
  */
 public final class Message {
   /** The header that {@link Builder#dedupId} sets. */
@@ -59,28 +60,28 @@ public final class Message {
     createdMillis = builder.createdMillis;
   }
 
-  /** A QoS 1 message with that payload. */
+  /** Returns a QoS 1 message with the given payload. */
   public static Message of(byte[] payload) {
     return builder(payload).build();
   }
 
-  /** A QoS 1 message with that text in UTF-8. */
+  /** Returns a QoS 1 message with the given text, encoded as UTF-8. */
   public static Message of(String text) {
     return builder(text.getBytes(StandardCharsets.UTF_8)).build();
   }
 
-  /** Begins a message with that payload. */
+  /** Returns a builder for a message with the given payload. */
   public static Builder builder(byte[] payload) {
     return new Builder(payload, 0, payload.length);
   }
 
-  /** Begins a message with a part of an array as payload. */
+  /** Returns a builder for a message whose payload is a range of an array. */
   public static Builder builder(byte[] array, int start, int length) {
     Objects.checkFromIndexSize(start, length, array.length);
     return new Builder(array, start, length);
   }
 
-  /** Begins a message with that text in UTF-8. */
+  /** Returns a builder for a message with the given text, encoded as UTF-8. */
   public static Builder builder(String text) {
     return builder(text.getBytes(StandardCharsets.UTF_8));
   }
@@ -95,16 +96,19 @@ public final class Message {
     return builder;
   }
 
-  /** The object it holds in place of bytes, see {@code Codec.reference()}; null if it has bytes. */
+  /**
+   * Returns the object that this message holds instead of bytes (see {@code Codec.reference()}), or
+   * null if it holds bytes.
+   */
   public @Nullable Object referenceOrNull() {
     return reference;
   }
 
   /**
-   * A copy of the payload.
+   * Returns a copy of the payload.
    *
-   * @throws BlipException.InvalidRequest as every method that reads the payload does, if the
-   *     message holds an object in place of bytes ({@code Codec.reference()})
+   * @throws BlipException.InvalidRequest if this message holds an object instead of bytes (see
+   *     {@code Codec.reference()}); this applies to all methods that read the payload
    */
   public byte[] payload() {
     checkBytes();
@@ -113,19 +117,19 @@ public final class Message {
     return copy;
   }
 
-  /** The payload as UTF-8 text; malformed bytes become U+FFFD. */
+  /** Returns the payload decoded as UTF-8. Malformed bytes are replaced with U+FFFD. */
   public String text() {
     checkBytes();
     return new String(array, start, length, StandardCharsets.UTF_8);
   }
 
-  /** A read-only view of the payload, without a copy. */
+  /** Returns a read-only view of the payload, without copying it. */
   public ByteBuffer buffer() {
     checkBytes();
     return ByteBuffer.wrap(array, start, length).slice().asReadOnlyBuffer();
   }
 
-  /** Shows the payload in place, without a copy and without an object. */
+  /** Passes the payload to a reader, without copying or allocating. */
   public void readPayload(PayloadReader reader) {
     checkBytes();
     reader.read(array, start, length);
@@ -139,61 +143,65 @@ public final class Message {
     }
   }
 
-  /** The payload's size in bytes. */
+  /** Returns the size of the payload in bytes. */
   public int size() {
     return length;
   }
 
-  /** Picks the partition, and orders what shares it. */
+  /** Returns the key, if any; see {@link Builder#key}. */
   public Optional<String> key() {
     return Optional.ofNullable(key);
   }
 
-  /** {@link #key()} without the object, for hot paths. */
+  /** Returns the key, or null if there is none. Unlike {@link #key()}, this does not allocate. */
   public @Nullable String keyOrNull() {
     return key;
   }
 
-  /** The headers, perhaps none. */
+  /** Returns the headers, which may be empty. */
   public Headers headers() {
     return headers;
   }
 
-  /** The quality of service it was published with. */
+  /** Returns the quality of service of this message. */
   public QoS qos() {
     return qos;
   }
 
-  /** Time to live once published, in milliseconds; 0 where the topic's default applies. */
+  /** Returns the time to live in milliseconds, or 0 if the topic's default applies. */
   public long ttlMillis() {
     return ttlMillis;
   }
 
-  /** How long after publishing it becomes visible, in milliseconds; 0 is at once. */
+  /** Returns the delay between publishing and visibility in milliseconds, or 0 for none. */
   public long delayMillis() {
     return delayMillis;
   }
 
-  /** Whether it has a delay or a delivery time. */
+  /** Returns whether this message has a delay or a delivery time. */
   public boolean isDelayed() {
     return delayMillis > 0 || headers.getOrNull(DELIVER_AT) != null;
   }
 
   /**
-   * When it was created, in milliseconds since 1970: when it was published, or somebody asked
-   * before that, unless the builder was told.
+   * Returns the creation time in milliseconds since the epoch. Unless it was set with the builder,
+   * this is the time at which the message was published or its creation time was first read,
+   * whichever came first.
    */
   public long createdMillis() {
     published();
     return createdMillis;
   }
 
-  /** When it was created, see {@link #createdMillis()}. */
+  /** Returns the creation time; see {@link #createdMillis()}. */
   public Instant created() {
     return Instant.ofEpochMilli(createdMillis());
   }
 
-  /** It is being published: it has a creation time from now on. */
+  /**
+   * Sets the creation time to now, unless it is already set. Broker implementations call this when
+   * the message is published; applications do not need to.
+   */
   public void published() {
     if (createdMillis == 0) {
       createdMillis = System.currentTimeMillis();
@@ -201,8 +209,8 @@ public final class Message {
   }
 
   /**
-   * The same for several, with one look at the clock: a look takes longer than the rest of what a
-   * broker in the same process does for a message.
+   * Like {@link #published()} for several messages, but reads the clock only once. Reading the
+   * clock takes longer than everything else that an embedded broker does for a message.
    */
   public static void published(List<Message> messages) {
     long now = 0;
@@ -215,7 +223,7 @@ public final class Message {
     }
   }
 
-  /** What it costs the broker's memory limit, in bytes. */
+  /** Returns the number of bytes that this message counts towards the broker's memory limit. */
   public int memoryBytes() {
     int bytes = memoryBytes;
     if (bytes == 0) {
@@ -226,7 +234,7 @@ public final class Message {
     return bytes;
   }
 
-  /** A builder that starts out with everything this message has. */
+  /** Returns a builder initialized with the payload and all properties of this message. */
   public Builder toBuilder() {
     Builder builder = new Builder(array, start, length);
     builder.reference = reference;
@@ -244,14 +252,16 @@ public final class Message {
     return "Message[" + length + " bytes, " + qos + (key == null ? "" : ", key " + key) + "]";
   }
 
-  /** Sees a payload in place; must neither keep nor change the array. */
+  /** Reads a payload in place. Implementations must not retain or modify the array. */
   @FunctionalInterface
   public interface PayloadReader {
-    /** The payload is {@code array[start, start + length)}. */
+    /**
+     * Reads the payload, which is {@code length} bytes of {@code array} from index {@code start}.
+     */
     void read(byte[] array, int start, int length);
   }
 
-  /** Makes a {@link Message}. One thread. */
+  /** Builds a {@link Message}. Not thread-safe. */
   public static final class Builder {
     private final byte[] array;
     private final int start;
@@ -270,13 +280,16 @@ public final class Message {
       this.length = length;
     }
 
-    /** Messages of one key go to one partition, and to one consumer of a group at a time. */
+    /**
+     * Sets the key, or removes it if null. With the default routing, messages with the same key go
+     * to the same partition, and to one consumer of a group at a time, in order.
+     */
     public Builder key(@Nullable String key) {
       this.key = key;
       return this;
     }
 
-    /** Adds a header, or replaces the one of that name. */
+    /** Adds a header, replacing any existing header with the same name. */
     public Builder header(String name, String value) {
       headers = headers.with(name, value);
       return this;
@@ -288,60 +301,65 @@ public final class Message {
       return this;
     }
 
-    /** The quality of service; {@link QoS#AT_LEAST_ONCE} unless set. */
+    /** Sets the quality of service. The default is {@link QoS#AT_LEAST_ONCE}. */
     public Builder qos(QoS qos) {
       this.qos = qos;
       return this;
     }
 
-    /** Time to live once published; zero for the topic's default. */
+    /** Sets the time to live, counted from publishing. Zero selects the topic's default. */
     public Builder ttl(Duration ttl) {
       return ttlMillis(ttl.toMillis());
     }
 
-    /** Time to live in milliseconds; 0 for the topic's default. */
+    /** Sets the time to live in milliseconds. Zero selects the topic's default. */
     public Builder ttlMillis(long millis) {
       ttlMillis = notNegative("TTL", millis);
       return this;
     }
 
-    /** How long after publishing the message becomes visible. */
+    /** Sets how long after publishing the message becomes visible to consumers. */
     public Builder delay(Duration delay) {
       return delayMillis(delay.toMillis());
     }
 
-    /** The delay in milliseconds; 0 is visible at once. */
+    /** Sets the delay in milliseconds. With 0, the message is visible immediately. */
     public Builder delayMillis(long millis) {
       delayMillis = notNegative("delay", millis);
       return this;
     }
 
     /**
-     * Makes the message visible at that time, by the broker's clock, or at once if it has passed.
-     * Sets the header {@value Message#DELIVER_AT}, which the broker turns into a delay. That
-     * replaces any other delay.
+     * Makes the message visible at the given time by the broker's clock, or immediately if that
+     * time has passed. This sets the {@value Message#DELIVER_AT} header, which the broker converts
+     * to a delay that overrides any other delay.
      */
     public Builder deliverAt(Instant time) {
       return header(DELIVER_AT, time.toString());
     }
 
     /**
-     * Makes the message safe to publish again: within the broker's deduplication window, a topic
-     * stores only the first QoS 1 message with this id, and confirms the others without an offset.
-     * Sets the header {@value Message#DEDUP_ID}. An empty id counts as none: use it to publish a
-     * copy of a message that you received, which has its id.
+     * Sets a deduplication id, which makes it safe to publish the message more than once. Within
+     * the broker's deduplication window, a topic stores only the first QoS 1 message with this id,
+     * and confirms the others without an offset.
+     *
+     * <p>The id is carried in the {@value Message#DEDUP_ID} header, so a received message still has
+     * it. To publish a copy of such a message, set an empty id, which counts as none.
      */
     public Builder dedupId(String id) {
       return header(DEDUP_ID, id);
     }
 
-    /** The creation time in milliseconds since 1970; when it is published where it is 0. */
+    /**
+     * Sets the creation time in milliseconds since the epoch. With 0, the default, the time of
+     * publishing is used.
+     */
     public Builder createdMillis(long millis) {
       createdMillis = notNegative("creation time", millis);
       return this;
     }
 
-    /** The message. */
+    /** Returns a new message with the properties set on this builder. */
     public Message build() {
       return new Message(this);
     }

@@ -3,11 +3,11 @@ package io.blipmq.api;
 import java.util.List;
 
 /**
- * A page of a topic's messages: see {@link Admin#browse}. Immutable.
+ * A page of a topic's messages, as returned by {@link Admin#browse}. Immutable.
  *
  * <p>A page ends at about 1 MiB, or after the broker has searched 10,000 messages, so it may be
- * short or empty in the middle of a topic. The end is reached when {@link #after} (or {@link
- * #before}, backwards) no longer changes.
+ * short or even empty in the middle of a topic. You have reached the end when {@link #after} (or
+ * {@link #before}, if you are reading backwards) no longer changes.
  */
 public final class MessagePage {
   private final List<Entry> messages;
@@ -22,23 +22,23 @@ public final class MessagePage {
     this.searched = searched;
   }
 
-  /** Creates one; for implementations of {@link Admin}. */
+  /** Creates an instance. Intended for implementations of {@link Admin}. */
   public static MessagePage of(
       List<Entry> messages, List<Long> before, List<Long> after, long searched) {
     return new MessagePage(messages, before, after, searched);
   }
 
-  /** Returns the messages, the oldest first. */
+  /** Returns the messages, oldest first. */
   public List<Entry> messages() {
     return messages;
   }
 
-  /** Returns the offsets for {@link BrowseOptions#before(List)} that lead to the previous page. */
+  /** Returns the offsets to pass to {@link BrowseOptions#before(List)} for the previous page. */
   public List<Long> before() {
     return before;
   }
 
-  /** Returns the offsets for {@link BrowseOptions#after(List)} that lead to the next page. */
+  /** Returns the offsets to pass to {@link BrowseOptions#after(List)} for the next page. */
   public List<Long> after() {
     return after;
   }
@@ -65,17 +65,17 @@ public final class MessagePage {
       this.message = message;
     }
 
-    /** Creates one; for implementations of {@link Admin}. */
+    /** Creates an instance. Intended for implementations of {@link Admin}. */
     public static Entry of(int partition, long offset, Message message) {
       return new Entry(partition, offset, message);
     }
 
-    /** Returns its partition. */
+    /** Returns the partition of the message. */
     public int partition() {
       return partition;
     }
 
-    /** Returns its offset in the partition. */
+    /** Returns the offset of the message in its partition. */
     public long offset() {
       return offset;
     }

@@ -1,25 +1,26 @@
 package io.blipmq.api;
 
 /**
- * What happens when a subscription has fallen behind by its capacity. A QoS 1 message of a
- * journaled topic is never dropped for capacity: for it the drop policies do not apply.
+ * Determines what happens when the backlog of a subscription reaches its capacity. The drop
+ * policies do not apply to QoS 1 messages in a broker with a journal, which are never dropped for
+ * lack of capacity.
  */
 public enum OverflowPolicy {
-  /** The cursor jumps over the oldest messages. */
+  /** The subscription skips its oldest messages. */
   DROP_OLDEST,
-  /** New messages are passed over until the consumer has made room. */
+  /** The subscription skips new messages until there is space again. */
   DROP_NEW,
-  /** Publishers wait for room, up to their deadline. */
+  /** Publishers wait for space until their deadline. */
   BLOCK,
-  /** Publishers get {@link BlipException.QueueFull} at once. */
+  /** Publishers get {@link BlipException.QueueFull} immediately. */
   FAIL;
 
-  /** Whether a subscription that has fallen behind stops publishers. */
+  /** Returns whether a full subscription with this policy blocks or refuses publishers. */
   public boolean holdsPublishersBack() {
     return this == BLOCK || this == FAIL;
   }
 
-  /** The name as configuration files write it, for example {@code drop_oldest}. */
+  /** Returns the name used in configuration files, such as {@code drop_oldest}. */
   public String text() {
     return name().toLowerCase(java.util.Locale.ROOT);
   }

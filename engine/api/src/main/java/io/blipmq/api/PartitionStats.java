@@ -1,17 +1,18 @@
 package io.blipmq.api;
 
 /**
- * What a partition holds, and what has been published to it.
+ * Statistics of one partition.
  *
- * @param index its number, from 0
- * @param firstOffset the oldest message kept for late subscribers
- * @param nextOffset what the next message gets
- * @param bytes memory that its messages take
- * @param published messages accepted, also before a restart where they were journaled
+ * @param index the zero-based partition number
+ * @param firstOffset the offset of the oldest message kept for late subscribers
+ * @param nextOffset the offset that the next published message will get
+ * @param bytes the memory used by the partition's messages
+ * @param published the number of messages accepted, including journaled messages from before a
+ *     restart
  */
 public record PartitionStats(
     int index, long firstOffset, long nextOffset, long bytes, long published) {
-  /** Messages kept now for late subscribers. */
+  /** Returns the number of messages currently kept for late subscribers. */
   public long depth() {
     return Math.max(0, nextOffset - firstOffset);
   }

@@ -3,16 +3,16 @@ package io.blipmq.api;
 import java.time.Duration;
 
 /**
- * Where a subscription stands in one partition.
+ * The position of a subscription in one partition.
  *
- * @param topic the topic
- * @param partition the partition, from 0
- * @param committed everything before this offset is settled: where {@link Consumer#reset} goes, and
- *     where a named subscription goes on after a restart
- * @param next the offset that it reads next for the first time
- * @param end the offset that the next message gets
- * @param lag messages that it has not settled yet, those in flight included
- * @param oldestUnsettled the age of the oldest of them; zero where there is none
+ * @param topic the name of the topic
+ * @param partition the zero-based partition number
+ * @param committed the offset before which all messages are settled; {@link Consumer#reset} returns
+ *     to it, and a group resumes from it after a restart
+ * @param next the offset of the next message to be delivered for the first time
+ * @param end the offset that the next published message will get
+ * @param lag the number of unsettled messages, including those in flight
+ * @param oldestUnsettled the age of the oldest unsettled message, or zero if there is none
  */
 public record Position(
     String topic,

@@ -1,24 +1,27 @@
 package io.blipmq.api;
 
-/** How a {@link Topic#tryPublish} ended: as a value, where {@link Topic#publish} would throw. */
+/**
+ * The outcome of {@link Topic#tryPublish}, which returns a refusal where {@link Topic#publish}
+ * would throw.
+ */
 public sealed interface PublishResult {
-  /** The message is in the topic. */
+  /** The message was accepted. */
   record Accepted(Confirmation confirmation) implements PublishResult {}
 
   /**
-   * The message is not in the topic, and will not be.
+   * The message was refused. It is not in the topic and will not appear there later.
    *
-   * @param code why; {@link ErrorCode#QUEUE_FULL} where there was no room
-   * @param reason the same in words, with what to do about it
+   * @param code the error code; {@link ErrorCode#QUEUE_FULL} if there was no space
+   * @param reason a description of the problem and what to do about it
    */
   record Refused(ErrorCode code, String reason) implements PublishResult {
-    /** Whether there was no room, and there may be some later. */
+    /** Returns whether the message was refused for lack of space, so that a retry may succeed. */
     public boolean isFull() {
       return code == ErrorCode.QUEUE_FULL || code == ErrorCode.STORAGE_FULL;
     }
   }
 
-  /** Whether the message is in the topic. */
+  /** Returns whether the message was accepted. */
   default boolean accepted() {
     return this instanceof Accepted;
   }

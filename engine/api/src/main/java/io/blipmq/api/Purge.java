@@ -14,7 +14,7 @@ public final class Purge {
     this.upTo = List.copyOf(upTo);
   }
 
-  /** Creates one; for implementations of {@link Admin}. */
+  /** Creates an instance. Intended for implementations of {@link Admin}. */
   public static Purge of(long messages, long bytes, List<Long> upTo) {
     return new Purge(messages, bytes, upTo);
   }
@@ -24,12 +24,14 @@ public final class Purge {
     return messages;
   }
 
-  /** Returns their size in memory; an estimate for those that are only in the journal. */
+  /**
+   * Returns the size of the messages in memory, estimated for those that are only in the journal.
+   */
   public long bytes() {
     return bytes;
   }
 
-  /** Returns for each partition the first offset that is kept. */
+  /** Returns the first offset that is kept in each partition. */
   public List<Long> upTo() {
     return upTo;
   }

@@ -1,10 +1,16 @@
 package io.blipmq.api;
 
-/** Quality of service: what a publisher or a subscription asks of the broker. */
+/** The quality of service of a message or subscription. */
 public enum QoS {
-  /** At most once: in memory only, never waits for a disk, not settled by the consumer. */
+  /**
+   * QoS 0. The message is kept only in memory, and consumers do not settle it. Its publisher never
+   * waits for the disk.
+   */
   AT_MOST_ONCE(0),
-  /** At least once: in the journal, where there is one, before it is confirmed or delivered. */
+  /**
+   * QoS 1. If the broker has a journal, the message is written to it before it is confirmed or
+   * delivered.
+   */
   AT_LEAST_ONCE(1);
 
   private final int level;
@@ -13,15 +19,15 @@ public enum QoS {
     this.level = level;
   }
 
-  /** 0 or 1. */
+  /** Returns the numeric level, 0 or 1. */
   public int level() {
     return level;
   }
 
   /**
-   * The QoS of that number.
+   * Returns the QoS with the given level.
    *
-   * @throws BlipException.InvalidRequest if it is neither 0 nor 1
+   * @throws BlipException.InvalidRequest if the level is neither 0 nor 1
    */
   public static QoS of(int level) {
     return switch (level) {
@@ -31,7 +37,10 @@ public enum QoS {
     };
   }
 
-  /** The lower of the two: what a message published at one gets on a subscription at the other. */
+  /**
+   * Returns the lower of this QoS and another. A message is delivered at the lower of its own QoS
+   * and that of the subscription.
+   */
   public QoS min(QoS other) {
     return level <= other.level ? this : other;
   }

@@ -1,13 +1,13 @@
 package io.blipmq.api;
 
 /**
- * How fast messages go, over the last five to ten seconds (longer in a broker of many thousand
- * topics, which are looked at in turn).
+ * Message rates, averaged over the last five to ten seconds. A broker with many thousands of topics
+ * samples them in turn, so its period is longer.
  *
- * @param publishedPerSecond messages accepted
- * @param deliveredPerSecond messages handed to consumers, redeliveries included
+ * @param publishedPerSecond messages accepted per second
+ * @param deliveredPerSecond deliveries to consumers per second, including redeliveries
  */
 public record Rates(double publishedPerSecond, double deliveredPerSecond) {
-  /** Nothing goes. */
+  /** An instance with both rates at zero. */
   public static final Rates NONE = new Rates(0, 0);
 }

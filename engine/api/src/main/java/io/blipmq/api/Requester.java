@@ -13,27 +13,27 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes requests and waits for their answers, see {@link BlipMQ#requester()}. Thread-safe; a
- * program needs only one.
+ * Sends requests and waits for their replies; see {@link BlipMQ#requester()}. Instances are
+ * thread-safe, so a program needs only one.
  *
- * <p>A request has the headers {@value #RESPONSE_TOPIC} and {@value #CORRELATION_DATA}, which are
- * properties in MQTT 5. Programs answer with {@link BlipMQ#reply}; any other client publishes to
- * the topic that the first one names, and copies the second.
+ * <p>A request has the headers {@value #RESPONSE_TOPIC} and {@value #CORRELATION_DATA}, which map
+ * to MQTT 5 properties. Java programs respond with {@link BlipMQ#reply}. Any other client publishes
+ * its reply to the response topic and copies the correlation data.
  *
- * <p>Any number of requesters can share the topic of the answers. The correlation data of each
- * begins with random bytes of its own, by which its subscription is filtered.
+ * <p>Any number of requesters can share a reply topic. Each starts its correlation data with a
+ * random prefix and filters its subscription by that prefix.
  */
 public final class Requester implements AutoCloseable {
-  /** The header that says where the answer is to be published. */
+  /** The header that names the topic for the reply. */
   public static final String RESPONSE_TOPIC = "response-topic";
 
-  /** The header, in base64, that an answer has in common with its request. */
+  /** The header that matches a reply to its request. Its value is Base64-encoded. */
   public static final String CORRELATION_DATA = "correlation-data";
 
-  /** The topic of the answers, unless another is chosen. */
+  /** The default topic for replies. */
   public static final String DEFAULT_INBOX = "replies";
 
-  /** The most requests that can wait for an answer at a time. */
+  /** The maximum number of requests that can wait for a reply at the same time. */
   public static final int MAX_WAITING = 10_000;
 
   /** A multiple of three, so that their base64 is the beginning of that of all the bytes. */
@@ -73,10 +73,10 @@ public final class Requester implements AutoCloseable {
   }
 
   /**
-   * Publishes a request and waits for the first answer.
+   * Publishes a request and waits for the first reply.
    *
-   * @throws BlipException.TimedOut if none came in time
-   * @throws BlipException for the other reasons with which {@link #requestAsync} fails
+   * @throws BlipException.TimedOut if no reply arrives within the timeout
+   * @throws BlipException for the other failures described in {@link #requestAsync}
    */
   public Delivery request(String topic, Message message, Duration timeout)
       throws InterruptedException {
@@ -89,15 +89,15 @@ public final class Requester implements AutoCloseable {
   }
 
   /**
-   * Publishes a request. The future completes with the first answer; later ones are ignored. Cancel
-   * it to stop waiting.
+   * Publishes a request and returns a future for the first reply. Later replies are ignored. Cancel
+   * the future to stop waiting.
    *
-   * @param message expires with the timeout, unless it has a time to live: nobody needs to answer
-   *     what nobody waits for
-   * @return a future that fails with {@link BlipException.TimedOut} if no answer came in time, with
-   *     {@link BlipException.QueueFull} if {@value #MAX_WAITING} requests are waiting already, with
-   *     {@link BlipException.Closed} if this requester is closed, and with the reason if the
-   *     request could not be published
+   * @param message the request. Unless it has a time to live, it expires with the timeout, so that
+   *     responders do not work on abandoned requests.
+   * @return a future that fails with {@link BlipException.TimedOut} if no reply arrives within the
+   *     timeout, with {@link BlipException.QueueFull} if {@value #MAX_WAITING} requests are already
+   *     waiting, with {@link BlipException.Closed} if this requester is closed, or with the publish
+   *     error if the request cannot be published
    */
   public CompletableFuture<Delivery> requestAsync(String topic, Message message, Duration timeout) {
     Topic asked = broker.topic(topic, PublishOptions.defaults().withDeadline(timeout));
@@ -175,7 +175,10 @@ public final class Requester implements AutoCloseable {
     return Base64.getEncoder().encodeToString(bytes);
   }
 
-  /** Ends waiting requests with {@link BlipException.Closed}. Idempotent. */
+  /**
+   * Closes this requester. Pending requests fail with {@link BlipException.Closed}. Closing it
+   * again has no effect.
+   */
   @Override
   public void close() {
     listening.close();

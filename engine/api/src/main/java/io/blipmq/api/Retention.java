@@ -3,12 +3,13 @@ package io.blipmq.api;
 import java.time.Duration;
 
 /**
- * How much of a topic is kept at the most; each part is optional. A message leaves when one of them
- * says so, even if a subscription still wanted it. Applies to each partition.
+ * Limits on how much each partition of a topic keeps. Every limit is optional. A message is removed
+ * as soon as any limit requires it, even if a subscription has not yet received it; but see {@link
+ * WhenFull}.
  *
- * @param messages the number of messages, 0 for no such limit
- * @param bytes the bytes of memory, 0 for no such limit
- * @param age the time since publishing, zero for no such limit
+ * @param messages the maximum number of messages, or 0 for no limit
+ * @param bytes the maximum size in bytes, or 0 for no limit
+ * @param age the maximum age of a message, or zero for no limit
  */
 public record Retention(long messages, long bytes, Duration age) {
   public Retention {
@@ -24,12 +25,15 @@ public record Retention(long messages, long bytes, Duration age) {
     }
   }
 
-  /** No limit in any part: only what the broker's defaults say. */
+  /**
+   * Returns a retention without any limit. The broker's memory and journal limits still apply. To
+   * get the broker's default retention instead, use {@link TopicOptions#withDefaultRetention}.
+   */
   public static Retention unlimited() {
     return new Retention(0, 0, Duration.ZERO);
   }
 
-  /** At most that many messages. */
+  /** Returns a retention that keeps at most the given number of messages. */
   public static Retention ofMessages(long messages) {
     return new Retention(messages, 0, Duration.ZERO);
   }

@@ -1,37 +1,43 @@
 package io.blipmq.api;
 
 /**
- * How the partition of a message is chosen. The broker does it, so that it is the same for a
- * publisher in its process, one behind a socket, and one in another language. A batch goes to one
- * partition as a whole, the one of its first message.
+ * Determines which partition a message goes to. The broker makes the choice, so the result is the
+ * same for embedded publishers, remote publishers and clients in other languages. A whole batch
+ * goes to the partition chosen for its first message.
  *
- * <p>Only {@link ByKey} keeps the messages of a key in one order: with the others they are spread
- * over the partitions, and a group has them with several consumers at a time.
+ * <p>Only {@link ByKey} keeps the messages of a key in order by itself. The other strategies ignore
+ * the key, so its messages can end up in several partitions, and with several consumers of a group
+ * at once.
  */
 public sealed interface Routing {
   /**
-   * By the hash of the key, see {@link #partitionOf}; messages without a key go round-robin. What
-   * is used unless another is chosen.
+   * Routes by the {@linkplain #partitionOf hash of the key}, and round-robin for messages without a
+   * key. This is the default.
    */
   static Routing byKey() {
     return ByKey.INSTANCE;
   }
 
-  /** One partition after the other, whatever the key; one turn for all publishers of the topic. */
+  /**
+   * Routes to each partition in turn, ignoring the key. All publishers of a topic share one
+   * rotation.
+   */
   static Routing roundRobin() {
     return RoundRobin.INSTANCE;
   }
 
-  /** Any partition, whatever the key. */
+  /** Routes to a random partition, ignoring the key. */
   static Routing random() {
     return Random.INSTANCE;
   }
 
   /**
-   * That partition, whatever the key.
+   * Routes to the given partition, ignoring the key.
    *
-   * @param partition from 0; a publish is refused as an invalid request if the topic has no such
-   * @throws BlipException.InvalidRequest if no topic could have it
+   * @param partition the zero-based partition number; if the topic has no such partition,
+   *     publishing fails with {@link BlipException.InvalidRequest}
+   * @throws BlipException.InvalidRequest if the number is negative, or not less than {@value
+   *     TopicOptions#MAX_PARTITIONS}
    */
   static Routing toPartition(int partition) {
     return new ToPartition(partition);
@@ -63,12 +69,14 @@ public sealed interface Routing {
   }
 
   /**
-   * The partition that {@link #byKey} picks: with {@code h} as {@link String#hashCode} (over the
-   * UTF-16 units {@code c} of the key, {@code h = 31·h + c} from 0) times {@code 0x9E3779B9}, both
-   * in 32 bits, it is {@code h xor (h >>> 16)}, as a signed number, modulo the number of
-   * partitions, where the result is not negative.
+   * Returns the partition that {@link #byKey} chooses for a key.
    *
-   * @param partitions how many there are, from 1
+   * <p>Let {@code h} be the key's {@link String#hashCode} multiplied by {@code 0x9E3779B9}, in
+   * signed 32-bit arithmetic. The partition is {@code Math.floorMod(h ^ (h >>> 16), partitions)},
+   * which is never negative. To compute the hash code in another language, start with 0 and apply
+   * {@code hash = 31 * hash + c} for each UTF-16 code unit {@code c} of the key.
+   *
+   * @param partitions the number of partitions, at least 1
    */
   static int partitionOf(String key, int partitions) {
     int h = key.hashCode() * 0x9E3779B9;

@@ -8,8 +8,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A recurring job: a message that the broker publishes whenever a cron expression is due. Give it
- * to {@link Schedules#declare}. Immutable.
+ * A recurring job: a message that the broker publishes at the times given by a cron expression.
+ * Pass it to {@link Schedules#declare}. Instances are immutable.
  *
  * <pre>{@code
  * Schedule.of("daily-report", "0 6 * * MON-FRI", "reports", Message.of("daily"))
@@ -58,12 +58,14 @@ public final class Schedule {
   /**
    * Returns a schedule in UTC.
    *
-   * @param name unique in the broker; 1 to 200 characters, without control characters
+   * @param name a name that is unique within the broker: 1 to 200 characters, without control
+   *     characters
    * @param cron five fields as in a crontab (minute, hour, day of the month, month, day of the
-   *     week), six with the second first, or a shorthand such as {@code @daily}
-   * @param message its payload, key, headers and time to live are published at each due time
-   * @throws BlipException.InvalidRequest if the name, the expression or the topic is not valid, or
-   *     the message has QoS 0, a delay, a deduplication id, or an object in place of bytes
+   *     week), six fields starting with the second, or a shorthand such as {@code @daily}
+   * @param message the message whose payload, key, headers and time to live are published at each
+   *     due time
+   * @throws BlipException.InvalidRequest if the name, the expression or the topic is invalid, or if
+   *     the message has QoS 0, a delay, a deduplication id, or an object instead of bytes
    */
   public static Schedule of(String name, String cron, String topic, Message message) {
     return new Schedule(
@@ -111,7 +113,7 @@ public final class Schedule {
     }
   }
 
-  /** Sets the time zone in which the expression is read. */
+  /** Sets the time zone in which the cron expression is evaluated. */
   public Schedule withZone(ZoneId zone) {
     return new Schedule(name, cron, topic, message, Objects.requireNonNull(zone), catchUp);
   }
@@ -136,11 +138,11 @@ public final class Schedule {
   }
 
   /**
-   * Sets how old a missed due time may be and still get its message. Times are missed while the
-   * broker is down or the topic refuses the message. The latest missed time always gets its
-   * message, so zero means one message after an outage of any length.
+   * Sets how far back the broker catches up on due times that it missed, either because it was down
+   * or because the topic refused the message. The most recent missed time is always published, so
+   * zero means one message after an outage of any length. The default is one hour.
    *
-   * @throws BlipException.InvalidRequest if it is negative or longer than 100 years
+   * @throws BlipException.InvalidRequest if the duration is negative or longer than 100 years
    */
   public Schedule withCatchUp(Duration catchUp) {
     if (catchUp.isNegative() || catchUp.compareTo(MAX_CATCH_UP) > 0) {
@@ -165,7 +167,7 @@ public final class Schedule {
     return cron.text();
   }
 
-  /** Returns the topic that gets the messages. */
+  /** Returns the topic that the messages are published to. */
   public String topic() {
     return topic;
   }
@@ -175,12 +177,12 @@ public final class Schedule {
     return message;
   }
 
-  /** Returns the time zone in which the expression is read. */
+  /** Returns the time zone in which the cron expression is evaluated. */
   public ZoneId zone() {
     return zone;
   }
 
-  /** Returns how old a missed due time may be; see {@link #withCatchUp}. */
+  /** Returns how far back missed due times are published; see {@link #withCatchUp}. */
   public Duration catchUp() {
     return catchUp;
   }

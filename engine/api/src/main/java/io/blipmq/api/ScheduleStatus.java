@@ -3,7 +3,7 @@ package io.blipmq.api;
 import java.time.Instant;
 import java.util.Optional;
 
-/** A declared {@link Schedule} and how far it has come. Immutable. */
+/** A declared {@link Schedule} and its progress. Immutable. */
 public final class ScheduleStatus {
   private final Schedule schedule;
   private final Instant next;
@@ -54,12 +54,12 @@ public final class ScheduleStatus {
     return next;
   }
 
-  /** Returns the due time of the last published message; empty if there was none yet. */
+  /** Returns the due time of the last published message, or empty if none has been published. */
   public Optional<Instant> last() {
     return last;
   }
 
-  /** Returns why the due message is refused; the broker tries again every second. */
+  /** Returns why the due message is being refused, if it is. The broker retries every second. */
   public Optional<String> problem() {
     return problem;
   }

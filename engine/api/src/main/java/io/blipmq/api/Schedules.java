@@ -5,42 +5,44 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Declares, lists and deletes recurring jobs. Each due time of a {@link Schedule} gives exactly one
- * message, also across restarts and changes of leader. A broker without a journal forgets its
- * schedules when it ends.
+ * Declares, lists and deletes recurring jobs. A {@link Schedule} publishes exactly one message per
+ * due time, even across restarts and leader changes. A broker without a journal loses its schedules
+ * when it stops.
  *
- * <p>Every method waits for the broker and throws a {@link BlipException} if it refuses.
- * Thread-safe.
+ * <p>Every method waits for the broker and throws a {@link BlipException} if the request is
+ * refused. Instances are thread-safe.
  */
 public interface Schedules {
   /**
-   * Creates a schedule, or replaces the one of that name. Declaring an equal schedule changes
-   * nothing, so every instance of a program can declare its schedules when it starts. A new
-   * schedule, and one whose expression or zone has changed, is first due after now.
+   * Creates a schedule, or replaces the schedule with the same name. Declaring an identical
+   * schedule has no effect, so every instance of a program can declare its schedules at startup. A
+   * schedule that is new, or whose expression or zone has changed, starts with the next due time in
+   * the future.
    *
    * @return whether anything changed
-   * @throws BlipException.TopicNotFound if the topic does not exist and may not be created on use
-   * @throws BlipException.TooLarge if the message is larger than the broker allows
-   * @throws BlipException.QueueFull if there is no memory for it
+   * @throws BlipException.TopicNotFound if the topic does not exist and automatic creation is
+   *     turned off
+   * @throws BlipException.TooLarge if the message exceeds the broker's size limit
+   * @throws BlipException.QueueFull if the broker has no memory left for the schedule
    */
   boolean declare(Schedule schedule);
 
   /**
-   * Deletes a schedule. Its published messages stay.
+   * Deletes a schedule. Messages that it has already published remain.
    *
-   * @return false if there is no schedule of that name
+   * @return false if there is no such schedule
    */
   boolean delete(String name);
 
-  /** Returns the schedule of that name. */
+  /** Returns the schedule with the given name, if it exists. */
   Optional<ScheduleStatus> find(String name);
 
   /**
-   * Returns a page of schedules, sorted by name. A page also ends at about 1 MiB, so only an empty
-   * page is the end of the list.
+   * Returns a page of schedules, sorted by name. A page is also limited to about 1 MiB, so only an
+   * empty page marks the end of the list.
    *
-   * @param after the last name of the page before; empty for the first page
-   * @param max the most schedules to return, at least 1
+   * @param after the last name on the previous page, or an empty string for the first page
+   * @param max the maximum number of schedules to return, at least 1
    */
   List<ScheduleStatus> list(String after, int max);
 

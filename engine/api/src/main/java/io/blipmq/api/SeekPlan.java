@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** What moving a group would do: see {@link Admin#previewSeek}. Immutable. */
+/** The effect that a seek would have on a group; see {@link Admin#previewSeek}. Immutable. */
 public final class SeekPlan {
   private final long again;
   private final long skipped;
@@ -18,7 +18,7 @@ public final class SeekPlan {
     this.positions = List.copyOf(positions);
   }
 
-  /** Creates one; for implementations of {@link Admin}. */
+  /** Creates an instance. Intended for implementations of {@link Admin}. */
   public static SeekPlan of(
       long again, long skipped, List<Optional<Instant>> from, List<Long> positions) {
     return new SeekPlan(again, skipped, from, positions);
@@ -34,7 +34,7 @@ public final class SeekPlan {
     return skipped;
   }
 
-  /** Returns for each partition when the next message was created; empty where there is none. */
+  /** Returns the creation time of the next message in each partition; empty if there is none. */
   public List<Optional<Instant>> from() {
     return from;
   }

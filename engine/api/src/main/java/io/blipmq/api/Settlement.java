@@ -4,9 +4,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** What a consumer says of deliveries it got at QoS 1, or of a partition as a whole. */
+/**
+ * A consumer's instruction to acknowledge, retry or reject QoS 1 deliveries, or to commit an
+ * offset; see {@link Consumer#settle}.
+ */
 public sealed interface Settlement {
-  /** Acknowledges each of these deliveries. */
+  /** Acknowledges the given deliveries. */
   record Accept(List<Delivery> deliveries) implements Settlement {
     public Accept {
       deliveries = List.copyOf(deliveries);
@@ -14,15 +17,16 @@ public sealed interface Settlement {
   }
 
   /**
-   * Acknowledges everything that this consumer got from the same topic and partition up to and
-   * including this delivery.
+   * Acknowledges the given delivery and all earlier ones that this consumer received from the same
+   * topic and partition.
    */
   record AcceptThrough(Delivery last) implements Settlement {}
 
   /**
-   * Gives deliveries back for another attempt.
+   * Returns deliveries to the subscription for another attempt.
    *
-   * @param delay how long to wait first: zero is at once, empty is the subscription's backoff
+   * @param delay the time before the next attempt; zero retries immediately, and empty uses the
+   *     subscription's backoff
    */
   record Retry(List<Delivery> deliveries, Optional<Duration> delay) implements Settlement {
     public Retry {
@@ -32,23 +36,26 @@ public sealed interface Settlement {
       }
     }
 
-    /** Another attempt at once. */
+    /** Returns a settlement that retries immediately. */
     public static Retry now(List<Delivery> deliveries) {
       return new Retry(deliveries, Optional.of(Duration.ZERO));
     }
 
-    /** Another attempt after the given time. */
+    /** Returns a settlement that retries after the given delay. */
     public static Retry after(List<Delivery> deliveries, Duration delay) {
       return new Retry(deliveries, Optional.of(delay));
     }
 
-    /** Another attempt after the subscription's retry backoff. */
+    /** Returns a settlement that retries after the subscription's backoff. */
     public static Retry withBackoff(List<Delivery> deliveries) {
       return new Retry(deliveries, Optional.empty());
     }
   }
 
-  /** Gives up on deliveries: they go to the dead-letter topic, or are discarded, as configured. */
+  /**
+   * Rejects deliveries without further retries. Depending on the broker's configuration, they
+   * become dead letters or are discarded.
+   */
   record Reject(List<Delivery> deliveries) implements Settlement {
     public Reject {
       deliveries = List.copyOf(deliveries);
@@ -56,14 +63,14 @@ public sealed interface Settlement {
   }
 
   /**
-   * Settles everything in a partition before an offset, see {@link Consumer#commit(long)}.
+   * Settles all messages before an offset in one partition; see {@link Consumer#commit(long)}.
    *
-   * @param topic the topic; empty for the one that was subscribed to, where that is no pattern
-   * @param partition the partition, or {@link #ONLY}
-   * @param offset the first one that stays unsettled
+   * @param topic the name of the topic; may be empty unless the consumer subscribed to a pattern
+   * @param partition the partition number, or {@link #ONLY}
+   * @param offset the first offset that this commit does not settle
    */
   record Commit(String topic, int partition, long offset) implements Settlement {
-    /** The one partition that there is; refused if there are several. */
+    /** Stands for the consumer's only partition. The commit fails if it reads several. */
     public static final int ONLY = -1;
 
     public Commit {

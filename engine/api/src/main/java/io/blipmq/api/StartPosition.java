@@ -5,16 +5,17 @@ import java.time.ZoneId;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Where a subscription starts, or is moved to. */
+/** A position at which a subscription starts, or to which it seeks. */
 public sealed interface StartPosition {
-  /** The oldest message that is still kept. */
+  /** The oldest message that the topic still has. */
   record Earliest() implements StartPosition {}
 
-  /** Only what is published from now on. */
+  /** The end of the topic: only messages published from now on are delivered. */
   record Latest() implements StartPosition {}
 
   /**
-   * That offset, in each partition; the oldest kept message if it is gone, the end if it is beyond.
+   * The given offset in each partition. If that message is gone, the oldest remaining message is
+   * used; an offset beyond the end is treated as the end.
    */
   record Offset(long offset) implements StartPosition {
     public Offset {
@@ -24,7 +25,7 @@ public sealed interface StartPosition {
     }
   }
 
-  /** The first kept message created at or after that time. */
+  /** The first available message created at or after the given time. */
   record Time(Instant time) implements StartPosition {
     private static final Instant FIRST = Instant.ofEpochMilli(Long.MIN_VALUE);
     private static final Instant LAST = Instant.ofEpochMilli(Long.MAX_VALUE);
@@ -38,18 +39,19 @@ public sealed interface StartPosition {
   }
 
   /**
-   * The first message that the subscription has not settled, in each partition. A new subscription
-   * has settled nothing: a named one starts at earliest, an unnamed one at latest.
+   * The first unsettled message in each partition. A new subscription has no committed position, so
+   * by default a new group starts at {@link Earliest}, and a subscription without a group at {@link
+   * Latest}.
    */
   record LastCommitted() implements StartPosition {}
 
   /**
-   * The position that a text names: {@code earliest}, {@code latest}, {@code committed}, {@code
-   * offset:5}, or {@code time:} with a time that {@link Units#time(String, ZoneId)} reads. {@code
-   * =} does for the colon.
+   * Parses a position: {@code earliest}, {@code latest}, {@code committed}, an offset such as
+   * {@code offset:5}, or {@code time:} followed by a time that {@link Units#time(String, ZoneId)}
+   * accepts. An equals sign may replace the colon.
    *
-   * @param zone that of times and days without one
-   * @throws BlipException.InvalidRequest if it names none
+   * @param zone the time zone for times and dates that do not specify one
+   * @throws BlipException.InvalidRequest if the text is not a valid position
    */
   static StartPosition parse(String text, ZoneId zone) {
     String[] parts = text.split("[:=]", 2);
@@ -71,7 +73,7 @@ public sealed interface StartPosition {
                 + " time:2026-01-31T10:00:00Z (or milliseconds since 1970)"));
   }
 
-  /** The text that {@link #parse} reads as this position. */
+  /** Returns this position in the form that {@link #parse} accepts. */
   default String text() {
     return switch (this) {
       case Earliest ignored -> "earliest";

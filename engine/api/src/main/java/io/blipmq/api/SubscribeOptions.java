@@ -8,21 +8,24 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a consumer subscribes. Immutable; the {@code with…} methods give changed copies. What is left
- * out takes the broker's configured default. A group's start, capacity, overflow policy and filter
- * stay as its first consumer set them, until the last consumer has left. An ack deadline, retries
- * or backoff set here are stored with the group and apply to all its consumers at once.
+ * Options for subscribing. Instances are immutable; the {@code with…} methods return modified
+ * copies.
+ *
+ * <p>Options that are not set take the broker's configured defaults. A group keeps the start
+ * position, capacity, overflow policy and filter of its first consumer until its last consumer
+ * leaves. An ack deadline, retry limit or backoff set here is stored with the group and applies to
+ * all its consumers immediately.
  */
 public final class SubscribeOptions {
-  /** Credit unless set: messages on the way to a consumer and not yet settled. */
+  /** The default prefetch, in messages; see {@link #withPrefetch}. */
   public static final int DEFAULT_PREFETCH = 1_024;
 
-  /** How long {@link Consumer#listen} extends the ack deadline of a delivery, unless set. */
+  /** The default for how long {@link Consumer#listen} keeps extending an ack deadline. */
   public static final Duration DEFAULT_MAX_PROCESSING_TIME = Duration.ofHours(1);
 
   private static final int MAX_PRIORITIES = 64;
 
-  /** The longest filter, in characters. */
+  /** The maximum length of a filter, in characters. */
   public static final int MAX_FILTER_LENGTH = 4_096;
 
   private static final long NO_LIMIT = Long.MAX_VALUE;
@@ -47,17 +50,20 @@ public final class SubscribeOptions {
 
   private SubscribeOptions() {}
 
-  /** A subscription of this consumer's own; starts at latest and ends with the consumer. */
+  /**
+   * Returns options for a subscription without a group. By default it receives only new messages,
+   * and it ends with its consumer.
+   */
   public static SubscribeOptions unnamed() {
     return UNNAMED;
   }
 
   /**
-   * The named subscription (consumer group) of that name. It continues at its last committed
-   * position; a new one starts at the earliest message that is still kept.
+   * Returns options for joining a consumer group. An existing group resumes at its committed
+   * position. By default, a new group starts at the earliest message that the topic still has.
    *
-   * @throws BlipException.InvalidRequest if the name is not 1 to 255 characters without control
-   *     characters or {@code /}
+   * @throws BlipException.InvalidRequest if the name is empty, is longer than 255 characters, or
+   *     contains {@code /} or a control character
    */
   public static SubscribeOptions group(String name) {
     if (name.isEmpty()
@@ -72,7 +78,8 @@ public final class SubscribeOptions {
   }
 
   /**
-   * Deliveries get the lower of this and the message's own; {@link QoS#AT_LEAST_ONCE} unless set.
+   * Sets the maximum QoS of deliveries. A message is delivered at the lower of this level and its
+   * own. The default is {@link QoS#AT_LEAST_ONCE}.
    */
   public SubscribeOptions withQos(QoS qos) {
     SubscribeOptions copy = copy();
@@ -80,21 +87,26 @@ public final class SubscribeOptions {
     return copy;
   }
 
-  /** Where a subscription that is new starts; an existing one stays where it is. */
+  /** Sets where a new subscription starts. This does not move an existing group. */
   public SubscribeOptions from(StartPosition start) {
     SubscribeOptions copy = copy();
     copy.start = start;
     return copy;
   }
 
-  /** How many messages it may fall behind in memory before the overflow policy applies, from 1. */
+  /**
+   * Sets how many messages the subscription may fall behind in memory before its overflow policy
+   * applies. Must be at least 1.
+   */
   public SubscribeOptions withCapacity(int messages) {
     SubscribeOptions copy = copy();
     copy.capacity = atLeast("capacity", messages, 1);
     return copy;
   }
 
-  /** What happens at the capacity. */
+  /**
+   * Sets the policy that applies when the backlog reaches its {@linkplain #withCapacity capacity}.
+   */
   public SubscribeOptions withOverflow(OverflowPolicy policy) {
     SubscribeOptions copy = copy();
     copy.overflow = policy;
@@ -102,9 +114,9 @@ public final class SubscribeOptions {
   }
 
   /**
-   * Sets how long a consumer may work on a delivery before it is offered again. {@link
-   * Consumer#listen} does not extend a deadline set here, unless {@link #withMaxProcessingTime}
-   * says so.
+   * Sets how long a consumer may work on a delivery before it is redelivered. Must be positive.
+   * {@link Consumer#listen} extends a deadline set here only if {@link #withMaxProcessingTime} is
+   * also set.
    */
   public SubscribeOptions withAckDeadline(Duration deadline) {
     SubscribeOptions copy = copy();
@@ -114,7 +126,8 @@ public final class SubscribeOptions {
 
   /**
    * Sets how long {@link Consumer#listen} keeps extending the ack deadline while the listener runs.
-   * It does not shorten the deadline.
+   * Must be positive, and never shortens the deadline. The default is one hour, or no extension if
+   * {@link #withAckDeadline} is set.
    */
   public SubscribeOptions withMaxProcessingTime(Duration limit) {
     SubscribeOptions copy = copy();
@@ -123,10 +136,10 @@ public final class SubscribeOptions {
   }
 
   /**
-   * Makes a consumer of a pattern take from these topics in this order: it gets a message of a
-   * later topic only when the earlier ones have none ready. Topics that are not named come last.
+   * Sets the order in which a pattern consumer prefers its topics. It receives from a later topic
+   * only when the earlier ones have no message ready. Topics that are not listed come last.
    *
-   * @throws BlipException.InvalidRequest if one is no topic name, or there are more than 64
+   * @throws BlipException.InvalidRequest if a topic name is invalid, or more than 64 are given
    */
   public SubscribeOptions withPriority(String... topics) {
     if (topics.length > MAX_PRIORITIES) {
@@ -138,14 +151,20 @@ public final class SubscribeOptions {
     return copy;
   }
 
-  /** How often a message is offered again before it becomes a dead letter; 0 is never. */
+  /**
+   * Sets how many times a failed message is retried before it becomes a dead letter. With 0, it is
+   * never retried.
+   */
   public SubscribeOptions withMaxRetries(int retries) {
     SubscribeOptions copy = copy();
     copy.maxRetries = atLeast("retries", retries, 0);
     return copy;
   }
 
-  /** The wait before the second attempt; doubles with each further one, capped, with jitter. */
+  /**
+   * Sets the delay before the first retry. Must be positive. The delay doubles with each further
+   * retry, up to a maximum, and random jitter is added.
+   */
   public SubscribeOptions withRetryBackoff(Duration backoff) {
     SubscribeOptions copy = copy();
     copy.retryBackoff = positive("retry backoff", backoff);
@@ -153,10 +172,12 @@ public final class SubscribeOptions {
   }
 
   /**
-   * Credit: the most messages on the way to this consumer and not yet settled. With 0 it gets none,
-   * and only moves its group, commits, and sees where it stands. Unless it is set, a remote
-   * consumer of a group fetches ahead only what it handles in a moment, up to {@value
-   * #DEFAULT_PREFETCH}.
+   * Sets the maximum number of unsettled messages that this consumer holds, including those in
+   * transit. With 0, the consumer receives nothing, but can still seek, commit and read its
+   * positions.
+   *
+   * <p>By default, a remote consumer of a group fetches ahead only as many messages as it can
+   * handle promptly, up to {@value #DEFAULT_PREFETCH}.
    */
   public SubscribeOptions withPrefetch(int messages) {
     SubscribeOptions copy = copy();
@@ -166,11 +187,14 @@ public final class SubscribeOptions {
   }
 
   /**
-   * Only messages that match, the others count as settled: conditions joined by {@code &&}, each
-   * {@code key} or {@code header.<name>}, one of {@code ==}, {@code !=}, {@code ^=} (begins with),
-   * and a text in single quotes, for example {@code key == 'eu' && header.kind ^= 'order.'}.
+   * Delivers only messages that match a filter; all others count as settled.
    *
-   * @throws BlipException.InvalidRequest if it has more than {@value #MAX_FILTER_LENGTH} characters
+   * <p>A filter is one or more conditions joined by {@code &&}. Each condition compares {@code key}
+   * or {@code header.<name>} with a single-quoted string, using {@code ==}, {@code !=} or {@code
+   * ^=} (starts with). For example: {@code key == 'eu' && header.kind ^= 'order.'}.
+   *
+   * @throws BlipException.InvalidRequest if the filter is longer than {@value #MAX_FILTER_LENGTH}
+   *     characters
    */
   public SubscribeOptions withFilter(String filter) {
     if (filter.length() > MAX_FILTER_LENGTH) {
@@ -187,9 +211,9 @@ public final class SubscribeOptions {
   }
 
   /**
-   * The most deliveries that this consumer gets in all, from 1, those that come again included. No
-   * more than these are ever on the way to it. Once it has taken the last one it receives nothing
-   * any more, as if it had been closed, and can still settle.
+   * Limits the total number of deliveries to this consumer, including redeliveries. Must be at
+   * least 1. The broker never sends more than that. After the last delivery, the consumer behaves
+   * as if it were closed, except that it can still settle.
    */
   public SubscribeOptions withLimit(long deliveries) {
     if (deliveries < 1) {
@@ -201,10 +225,12 @@ public final class SubscribeOptions {
   }
 
   /**
-   * Only these partitions, of each topic that has them. The other consumers of a group get what
-   * this one leaves; if none reads a partition, its messages wait.
+   * Restricts this consumer to the given partitions, in each topic that has them. In a group, the
+   * remaining partitions are left to other consumers; messages wait in any partition that no
+   * consumer reads.
    *
-   * @param numbers from 0; none at all for every partition, which is so unless set
+   * @param numbers zero-based partition numbers; pass none to read all partitions, which is the
+   *     default
    */
   public SubscribeOptions withPartitions(int... numbers) {
     for (int number : numbers) {
@@ -218,45 +244,47 @@ public final class SubscribeOptions {
     return copy;
   }
 
-  /** The name, or empty for a subscription of the consumer's own. */
+  /** Returns the name of the group, or empty for a subscription without a group. */
   public Optional<String> group() {
     return Optional.ofNullable(group);
   }
 
+  /** Returns the maximum QoS of deliveries. */
   public QoS qos() {
     return qos;
   }
 
-  /** Empty: last committed, see {@link StartPosition.LastCommitted}. */
+  /** Returns the start position; empty is equivalent to {@link StartPosition.LastCommitted}. */
   public Optional<StartPosition> start() {
     return Optional.ofNullable(start);
   }
 
-  /** 0: the broker's default. */
+  /** Returns the capacity in messages, or 0 if the default applies. */
   public int capacity() {
     return capacity;
   }
 
-  /** Empty: the broker's default. */
+  /** Returns the overflow policy, or empty if the default applies. */
   public Optional<OverflowPolicy> overflow() {
     return Optional.ofNullable(overflow);
   }
 
-  /** Zero: the broker's default. */
+  /** Returns the ack deadline, or zero if it is not set. */
   public Duration ackDeadline() {
     return ackDeadline;
   }
 
-  /** −1: the broker's default. */
+  /** Returns the maximum number of retries, or -1 if it is not set. */
   public int maxRetries() {
     return maxRetries;
   }
 
-  /** Zero: the broker's default. */
+  /** Returns the delay before the first retry, or zero if it is not set. */
   public Duration retryBackoff() {
     return retryBackoff;
   }
 
+  /** Returns the prefetch, in messages. */
   public int prefetch() {
     return prefetch;
   }
@@ -278,17 +306,17 @@ public final class SubscribeOptions {
     return priority;
   }
 
-  /** Empty: every message. */
+  /** Returns the filter, or an empty string if there is none. */
   public String filter() {
     return filter;
   }
 
-  /** {@code Long.MAX_VALUE}: none. */
+  /** Returns the maximum number of deliveries, or {@code Long.MAX_VALUE} if there is no limit. */
   public long limit() {
     return limit;
   }
 
-  /** In their order; empty: all. */
+  /** Returns the selected partitions in ascending order, or an empty list for all partitions. */
   public List<Integer> partitions() {
     return partitions;
   }

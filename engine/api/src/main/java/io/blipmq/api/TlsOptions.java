@@ -4,12 +4,13 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * How a connection is encrypted: TLS 1.3 or 1.2, and the broker's certificate must be for the host
- * of the address. Immutable; all files are PEM and are read when a client is opened.
+ * TLS options for a connection. The client uses TLS 1.3 or 1.2 and requires the broker's
+ * certificate to match the host name. All files are in PEM format and are read when the client is
+ * opened. Instances are immutable.
  *
- * @param trust whose certificates are trusted; empty for those that Java trusts
- * @param certificate the client's own, with those that sign it, where the broker wants one
- * @param key its private key, not encrypted
+ * @param trust the certificates to trust; if empty, the JVM's default trust store is used
+ * @param certificate the client's certificate chain, if the broker requires one
+ * @param key the unencrypted private key of the client's certificate
  */
 public record TlsOptions(Optional<Path> trust, Optional<Path> certificate, Optional<Path> key) {
   public TlsOptions {
@@ -19,17 +20,17 @@ public record TlsOptions(Optional<Path> trust, Optional<Path> certificate, Optio
     }
   }
 
-  /** What Java trusts, and no certificate of one's own. */
+  /** Returns options that use the JVM's default trust store and no client certificate. */
   public static TlsOptions defaults() {
     return new TlsOptions(Optional.empty(), Optional.empty(), Optional.empty());
   }
 
-  /** Trusts the certificates of that file, or what they sign, and no others. */
+  /** Trusts only the certificates in the given file and those signed by them. */
   public TlsOptions withTrust(Path file) {
     return new TlsOptions(Optional.of(file), certificate, key);
   }
 
-  /** Shows a certificate. */
+  /** Sets the client certificate and its private key. */
   public TlsOptions withCertificate(Path file, Path keyFile) {
     return new TlsOptions(trust, Optional.of(file), Optional.of(keyFile));
   }

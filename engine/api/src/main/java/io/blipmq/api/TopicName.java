@@ -3,22 +3,26 @@ package io.blipmq.api;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The rules for names and patterns of topics. A name is 1 to {@value #MAX_BYTES} bytes of UTF-8,
- * levels separated by {@code /}, without {@code +}, {@code #} or NUL; those that begin with {@code
- * $} are the broker's own. In a pattern a level may be {@code +} (any one level), and the last one
- * {@code #} (all the rest, none included). Patterns that do not begin with {@code $} match no name
- * that does.
+ * Validates and matches topic names and patterns.
+ *
+ * <p>A name is 1 to {@value #MAX_BYTES} bytes of UTF-8, with levels separated by {@code /}. It must
+ * not contain {@code +}, {@code #} or NUL. Names that start with {@code $} are reserved for the
+ * broker.
+ *
+ * <p>In a pattern, any level may be {@code +}, which matches exactly one level, and the last level
+ * may be {@code #}, which matches zero or more levels. A name that starts with {@code $} is matched
+ * only by patterns that also start with {@code $}.
  */
 public final class TopicName {
-  /** The longest name, in bytes of UTF-8. */
+  /** The maximum length of a name, in bytes of UTF-8. */
   public static final int MAX_BYTES = 1_024;
 
   private TopicName() {}
 
   /**
-   * Returns the name if it is one.
+   * Checks that a topic name is valid and returns it.
    *
-   * @throws BlipException.InvalidRequest if not, with the reason
+   * @throws BlipException.InvalidRequest if the name is invalid
    */
   public static String check(String name) {
     checkText(name);
@@ -30,9 +34,10 @@ public final class TopicName {
   }
 
   /**
-   * Returns the pattern if it is one; every name is a pattern that matches itself.
+   * Checks that a pattern is valid and returns it. Every name is also a pattern that matches
+   * itself.
    *
-   * @throws BlipException.InvalidRequest if not, with the reason
+   * @throws BlipException.InvalidRequest if the pattern is invalid
    */
   public static String checkPattern(String pattern) {
     checkText(pattern);
@@ -48,12 +53,12 @@ public final class TopicName {
     return pattern;
   }
 
-  /** Whether a valid pattern has wildcards. */
+  /** Returns whether a valid pattern contains wildcards. */
   public static boolean isPattern(String pattern) {
     return pattern.endsWith("#") || pattern.indexOf('+') >= 0;
   }
 
-  /** Whether a valid pattern matches a valid name. */
+  /** Returns whether a valid pattern matches a valid name. */
   public static boolean matches(String pattern, String name) {
     if (name.startsWith("$") != pattern.startsWith("$")) {
       return false;

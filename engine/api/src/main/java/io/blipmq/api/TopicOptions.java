@@ -4,17 +4,18 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How a topic is made.
+ * Options for creating or altering a topic.
  *
- * @param partitions 1 to {@value #MAX_PARTITIONS}; fixed for the topic's life
- * @param retention what is kept at the most, subscriptions or not; where empty, the broker's
- *     default keeps the last messages for late subscribers, and beside them whatever a subscription
- *     still needs
- * @param whenFull what happens when the retention's messages or bytes are reached
- * @param defaultTtl the time to live of messages that have none; zero for the broker's default
- * @param capacity messages that the topic's subscriptions may fall behind in memory, unless they
- *     say otherwise; 0 for the broker's default. Subscriptions to patterns have the broker's
- * @param overflow what happens then, likewise; empty for the broker's default
+ * @param partitions the number of partitions, 1 to {@value #MAX_PARTITIONS}; it cannot be changed
+ *     later
+ * @param retention the limits on what the topic keeps, regardless of its subscriptions. If empty,
+ *     the topic keeps everything that a subscription still needs, plus the broker's default history
+ *     for late subscribers.
+ * @param whenFull what happens when the retention's message or byte limit is reached
+ * @param defaultTtl the time to live for messages that have none, or zero for the broker's default
+ * @param capacity how many messages a subscription may fall behind in memory unless it sets its own
+ *     capacity, or 0 for the broker's default. Pattern subscriptions do not use the topic's value.
+ * @param overflow the overflow policy for those subscriptions, or empty for the broker's default
  */
 public record TopicOptions(
     int partitions,
@@ -23,7 +24,7 @@ public record TopicOptions(
     Duration defaultTtl,
     int capacity,
     Optional<OverflowPolicy> overflow) {
-  /** The most partitions a topic can have. */
+  /** The maximum number of partitions in a topic. */
   public static final int MAX_PARTITIONS = 1_024;
 
   public TopicOptions {
@@ -48,41 +49,53 @@ public record TopicOptions(
     }
   }
 
-  /** One partition; the broker's retention, TTL, capacity and overflow policy. */
+  /**
+   * Returns options for one partition, with the broker's default retention, time to live, capacity
+   * and overflow policy.
+   */
   public static TopicOptions defaults() {
     return new TopicOptions(
         1, Optional.empty(), WhenFull.EVICT_OLDEST, Duration.ZERO, 0, Optional.empty());
   }
 
+  /** Sets the number of partitions, from 1 to {@value #MAX_PARTITIONS}. */
   public TopicOptions withPartitions(int partitions) {
     return new TopicOptions(partitions, retention, whenFull, defaultTtl, capacity, overflow);
   }
 
-  /** Keeps so much; what {@link #whenFull} says stays. */
+  /** Sets the retention, leaving {@link #whenFull} unchanged. */
   public TopicOptions withRetention(Retention retention) {
     return withRetention(retention, whenFull);
   }
 
-  /** Keeps so much, and does that when its messages or bytes are reached. */
+  /**
+   * Sets the retention and what happens when its message or byte limit is reached.
+   *
+   * @throws BlipException.InvalidRequest if {@code whenFull} is {@code BLOCK} or {@code FAIL} and
+   *     the retention limits neither messages nor bytes
+   */
   public TopicOptions withRetention(Retention retention, WhenFull whenFull) {
     return new TopicOptions(
         partitions, Optional.of(retention), whenFull, defaultTtl, capacity, overflow);
   }
 
-  /** Keeps what the broker's default keeps. */
+  /** Selects the broker's default retention, and resets {@link #whenFull} to its default. */
   public TopicOptions withDefaultRetention() {
     return new TopicOptions(
         partitions, Optional.empty(), WhenFull.EVICT_OLDEST, defaultTtl, capacity, overflow);
   }
 
+  /** Sets the time to live for messages that have none. Zero selects the broker's default. */
   public TopicOptions withDefaultTtl(Duration ttl) {
     return new TopicOptions(partitions, retention, whenFull, ttl, capacity, overflow);
   }
 
+  /** Sets the default capacity of the topic's subscriptions. Zero selects the broker's default. */
   public TopicOptions withCapacity(int messages) {
     return new TopicOptions(partitions, retention, whenFull, defaultTtl, messages, overflow);
   }
 
+  /** Sets the default overflow policy of the topic's subscriptions. */
   public TopicOptions withOverflow(OverflowPolicy policy) {
     return new TopicOptions(
         partitions, retention, whenFull, defaultTtl, capacity, Optional.of(policy));

@@ -7,11 +7,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that a topic has beside its {@link TopicOptions}. Immutable; the {@code with…}
- * methods return changed copies.
+ * Topic settings in addition to {@link TopicOptions}. Instances are immutable; the {@code with…}
+ * methods return modified copies.
  *
- * <p>As a change, it alters the settings that it has and leaves the others. Read from a topic, it
- * has those that differ from their defaults.
+ * <p>{@link Admin#alterTopic} changes only the settings that an instance contains. An instance
+ * returned by {@link Admin#topicSettings} contains those that differ from their defaults.
  */
 public final class TopicSettings {
   private static final TopicSettings NONE = new TopicSettings(Map.of());
@@ -28,9 +28,10 @@ public final class TopicSettings {
   }
 
   /**
-   * Reads the form of {@link #toMap}, and skips names that this version does not know.
+   * Returns the settings in a map of the form that {@link #toMap} returns. Unknown names are
+   * ignored.
    *
-   * @throws BlipException.InvalidRequest if a value is not in its range
+   * @throws BlipException.InvalidRequest if a value is out of range
    */
   public static TopicSettings of(Map<String, String> values) {
     TopicSettings read = NONE;
@@ -54,7 +55,9 @@ public final class TopicSettings {
     return value(TopicSetting.TIMESTAMPS).equals("broker");
   }
 
-  /** Returns these settings with the changes applied; a change to the default removes a setting. */
+  /**
+   * Returns these settings with the changes applied. Settings changed to their default are removed.
+   */
   public TopicSettings with(TopicSettings changes) {
     Map<String, String> all = new TreeMap<>(values);
     all.putAll(changes.values);
@@ -76,12 +79,12 @@ public final class TopicSettings {
     return values.getOrDefault(setting.name(), setting.defaultValue());
   }
 
-  /** Returns whether it has no setting. */
+  /** Returns whether this instance contains no settings. */
   public boolean isEmpty() {
     return values.isEmpty();
   }
 
-  /** Returns the settings as text, under the names that they have in the HTTP API. */
+  /** Returns the settings as strings, keyed by their names in the HTTP API. */
   public Map<String, String> toMap() {
     return Collections.unmodifiableMap(values);
   }

@@ -3,18 +3,18 @@ package io.blipmq.api;
 import java.util.List;
 
 /**
- * What a topic has done since the broker started, and holds now.
+ * Statistics of one topic: its current state, and its activity since the broker started.
  *
- * @param name the topic's name
- * @param options how it was made or altered
- * @param partitions its partitions, in the order of their numbers
- * @param publishers connections that have published to it and are open, and 1 for the program that
- *     the broker is in, if it has; of a connection that publishes to very many topics, only about
- *     the last 64 know
- * @param delayed messages that are not visible yet
- * @param drops what its subscriptions did not get
- * @param rates how fast messages go
- * @param subscriptions its subscriptions, those of patterns that match it included
+ * @param name the name of the topic
+ * @param options the current options of the topic
+ * @param partitions the statistics of each partition, in partition order
+ * @param publishers the number of open connections that have published to the topic, plus 1 if the
+ *     program that embeds the broker has. A connection that publishes to very many topics is
+ *     counted only for about the last 64.
+ * @param delayed the number of delayed messages that are not yet visible
+ * @param drops the messages that the topic's subscriptions missed, by reason
+ * @param rates the recent publish and delivery rates
+ * @param subscriptions the topic's subscriptions, including those to matching patterns
  */
 public record TopicStats(
     String name,
@@ -30,17 +30,17 @@ public record TopicStats(
     subscriptions = List.copyOf(subscriptions);
   }
 
-  /** Messages kept now for late subscribers. */
+  /** Returns the number of messages currently kept for late subscribers. */
   public long depth() {
     return partitions.stream().mapToLong(PartitionStats::depth).sum();
   }
 
-  /** Memory that its messages take. */
+  /** Returns the memory used by the topic's messages, in bytes. */
   public long bytes() {
     return partitions.stream().mapToLong(PartitionStats::bytes).sum();
   }
 
-  /** Messages accepted, also before a restart where they were journaled. */
+  /** Returns the number of messages accepted, including journaled ones from before a restart. */
   public long published() {
     return partitions.stream().mapToLong(PartitionStats::published).sum();
   }

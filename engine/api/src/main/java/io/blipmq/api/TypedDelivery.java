@@ -7,8 +7,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message as one consumer of a {@link TypedConsumer} got it. Its payload is read when its value
- * is asked for, once; metadata costs nothing. Any thread.
+ * A message as delivered to a {@link TypedConsumer}. The payload is decoded on the first call to
+ * {@link #value}, and the result is cached; reading metadata does not decode it. Instances are
+ * thread-safe.
  */
 public final class TypedDelivery<T> {
   private final Delivery delivery;
@@ -20,16 +21,16 @@ public final class TypedDelivery<T> {
     this.format = format;
   }
 
-  /** A delivery whose payload is in that format. */
+  /** Returns a typed view of a delivery that decodes its payload with the given format. */
   public static <T> TypedDelivery<T> of(Delivery delivery, Format<T> format) {
     return new TypedDelivery<>(delivery, format);
   }
 
   /**
-   * What was published.
+   * Returns the decoded value.
    *
-   * @throws BlipException.BadPayload if the payload cannot be read, each time; the message stays to
-   *     be settled
+   * @throws BlipException.BadPayload on every call, if the payload cannot be decoded; the delivery
+   *     must still be settled
    */
   public T value() {
     T known = value;
@@ -58,37 +59,39 @@ public final class TypedDelivery<T> {
     }
   }
 
-  /** The delivery as it is, for settling it and for its bytes. */
+  /**
+   * Returns the underlying delivery, for use in a {@link Settlement} or to read the raw payload.
+   */
   public Delivery delivery() {
     return delivery;
   }
 
-  /** The topic it was published to; with a pattern subscription the concrete one. */
+  /** Returns the topic that the message was published to, which is never a pattern. */
   public String topic() {
     return delivery.topic();
   }
 
-  /** The partition, 0 for topics with one. */
+  /** Returns the partition, which is 0 if the topic has only one. */
   public int partition() {
     return delivery.partition();
   }
 
-  /** The position in the partition, from 0. */
+  /** Returns the zero-based position of the message in its partition. */
   public long offset() {
     return delivery.offset();
   }
 
-  /** 1 for the first delivery to this subscription, see {@link Delivery#attempt}. */
+  /** Returns the attempt number, starting at 1; see {@link Delivery#attempt}. */
   public int attempt() {
     return delivery.attempt();
   }
 
-  /** The message's key, if it has one. */
+  /** Returns the key of the message, if any. */
   public Optional<String> key() {
     return delivery.key();
   }
 
-  /** The message's headers, those that describe the payload included. */
+  /** Returns the headers of the message, including those that describe the payload. */
   public Headers headers() {
     return delivery.headers();
   }

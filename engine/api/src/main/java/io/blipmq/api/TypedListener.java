@@ -1,12 +1,14 @@
 package io.blipmq.api;
 
-/** Handles values, see {@link TypedConsumer#listen}. Called by several threads at a time. */
+/**
+ * Handles deliveries for {@link TypedConsumer#listen}. May be called by several threads at once.
+ */
 @FunctionalInterface
 public interface TypedListener<T> {
   /**
-   * Handles one delivery. When it returns the delivery is acknowledged, unless it was settled in
-   * the meantime; when it throws, which asking a bad payload for its value does, the delivery is
-   * given back, for another attempt after the subscription's retry backoff.
+   * Handles one delivery. If this method returns normally, the delivery is acknowledged, unless it
+   * has already been settled. If it throws, the delivery is retried after the subscription's retry
+   * backoff. Note that {@link TypedDelivery#value} throws if the payload cannot be decoded.
    */
   // Whatever an application's work may throw means the same here: it has failed.
   void handle(TypedDelivery<T> delivery) throws Exception;

@@ -8,52 +8,54 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Durations, sizes and times as people and programs write them. The command line, the configuration
- * and HTTP all read them here. Case and spaces do not matter. Text that could mean two things is
- * refused with the cause: a number without a unit, for example, unless the name of the setting has
- * the unit, as {@code ack_deadline_ms} has. Stateless.
+ * Parses and formats durations, sizes and times. The command line, the configuration and the HTTP
+ * API all use these methods.
+ *
+ * <p>Parsing ignores case and spaces. Ambiguous text is rejected with an explanation. For example,
+ * a number without a unit is rejected unless the name of the setting includes the unit, as {@code
+ * ack_deadline_ms} does.
  */
 public final class Units {
   private Units() {}
 
   /**
-   * Reads a duration such as {@code 500ms}, {@code 1.5m}, {@code 5 min}, {@code 2 days}, {@code
-   * 1h30m}, {@code PT30S}, {@code 01:30:00} or {@code 0}. A year has 365 days. Fractions of a
+   * Parses a duration such as {@code 500ms}, {@code 1.5m}, {@code 5 min}, {@code 2 days}, {@code
+   * 1h30m}, {@code PT30S}, {@code 01:30:00} or {@code 0}. A year is 365 days. Fractions of a
    * millisecond are dropped.
    *
-   * @throws BlipException.InvalidRequest if it is something else, has no unit, or has months
+   * @throws BlipException.InvalidRequest if the text is not a duration, has no unit, or uses months
    */
   public static Duration duration(String text) {
     return Duration.ofMillis(Quantities.millis(text, false));
   }
 
   /**
-   * Reads a number of bytes such as {@code 100B}, {@code 64K}, {@code 1.5 MB}, {@code 2Gi}, {@code
-   * 1TiB} or {@code 0}. Each unit is 1,024 times the one before it, however it is spelled.
+   * Parses a size such as {@code 100B}, {@code 64K}, {@code 1.5 MB}, {@code 2Gi}, {@code 1TiB} or
+   * {@code 0}, and returns it in bytes. All units are powers of 1,024, however they are spelled.
    *
-   * @throws BlipException.InvalidRequest if it is something else, or has no unit
+   * @throws BlipException.InvalidRequest if the text is not a size, or has no unit
    */
   public static long bytes(String text) {
     return Quantities.bytes(text, false);
   }
 
   /**
-   * Reads a point in time: ISO 8601 with a {@code T} or a space, a day, what {@code date}, HTTP and
-   * JavaScript print, milliseconds since 1970, or seconds since 1970 as {@code @1896080400}. A
-   * local time that occurs twice is the first of the two; one that the clock skips is moved forward
-   * by the length of the gap.
+   * Parses a point in time. The accepted forms are ISO 8601 with a {@code T} or a space, a date
+   * alone, the formats printed by {@code date}, HTTP and JavaScript, milliseconds since the epoch,
+   * and seconds since the epoch written as {@code @1896080400}.
    *
-   * @param zone the zone of a time that names none
-   * @throws BlipException.InvalidRequest if it is something else, or a number that looks like
-   *     seconds or a date
+   * <p>A local time that occurs twice resolves to the earlier instant. A local time that the clock
+   * skips is moved forward by the length of the gap.
+   *
+   * @param zone the time zone to use if the text does not specify one
+   * @throws BlipException.InvalidRequest if the text is not a time, or is a plain number that looks
+   *     like seconds or a date
    */
   public static Instant time(String text, ZoneId zone) {
     return readTime(text, zone);
   }
 
-  /**
-   * Reads a point in time as {@link #time(String, ZoneId)} does, but refuses one without a zone.
-   */
+  /** Like {@link #time(String, ZoneId)}, but rejects a time that does not specify its zone. */
   public static Instant time(String text) {
     return readTime(text, null);
   }
@@ -65,9 +67,10 @@ public final class Units {
   }
 
   /**
-   * The text as a plain number in the unit that the setting's name has: {@code 30s} is {@code
-   * 30000} for {@code ack_deadline_ms}, {@code 64M} is {@code 67108864} for {@code max_bytes}.
-   * Everything else stays as it is; {@link #problem} says why.
+   * Converts text to a plain number in the unit that a setting's name ends with. For example,
+   * {@code 30s} becomes {@code 30000} for {@code ack_deadline_ms}, and {@code 64M} becomes {@code
+   * 67108864} for {@code max_bytes}. Text that cannot be converted is returned unchanged; {@link
+   * #problem} gives the reason.
    */
   public static String inUnitOf(String name, String text) {
     try {
@@ -78,8 +81,8 @@ public final class Units {
   }
 
   /**
-   * Says why {@link #inUnitOf} cannot read the text, and what to write instead. Empty if it can, or
-   * if the name has no unit.
+   * Returns why {@link #inUnitOf} cannot convert the text, and what to write instead. Returns empty
+   * if the text can be converted, or if the name has no unit.
    */
   public static Optional<String> problem(String name, String text) {
     try {
@@ -98,7 +101,7 @@ public final class Units {
     return lower.endsWith("_bytes") ? Long.toString(Quantities.bytes(text, true)) : text;
   }
 
-  /** The duration in the largest unit that gives a whole number, such as {@code 90s}. */
+  /** Formats a duration in the largest unit that gives a whole number, such as {@code 90s}. */
   public static String text(Duration duration) {
     long seconds = duration.getSeconds();
     if (duration.getNano() >= 1_000_000 && Math.abs(seconds) < Quantities.MAX_MILLIS / 1_000) {
@@ -113,7 +116,7 @@ public final class Units {
     return seconds % 86_400 != 0 ? seconds / 3_600 + "h" : seconds / 86_400 + "d";
   }
 
-  /** The size in the largest unit that gives a whole number, such as {@code 64M}. */
+  /** Formats a size in the largest unit that gives a whole number, such as {@code 64M}. */
   public static String text(long bytes) {
     int unit = bytes == 0 ? 0 : Math.min(Long.numberOfTrailingZeros(bytes) / 10, 4);
     return (bytes >> (10 * unit)) + "BKMGT".substring(unit, unit + 1);

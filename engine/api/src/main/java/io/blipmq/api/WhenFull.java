@@ -1,20 +1,21 @@
 package io.blipmq.api;
 
 /**
- * What happens when a topic holds as many messages or bytes as its {@link Retention} allows. For
- * {@link #BLOCK} and {@link #FAIL} a message counts until every subscription of the topic has read
- * it, and if there is none, until one has: nothing that somebody has still to read is lost to make
- * room.
+ * Determines what happens when a topic reaches the message or byte limit of its {@link Retention}.
+ *
+ * <p>With {@link #BLOCK} and {@link #FAIL}, unread messages are never evicted to make space. A
+ * message counts towards the limit until every subscription of the topic has read it. If there are
+ * no subscriptions, it counts until a future one reads it.
  */
 public enum WhenFull {
-  /** The oldest messages leave, read or not. */
+  /** The oldest messages are evicted, whether or not they have been read. */
   EVICT_OLDEST,
-  /** Publishers wait for room, up to their deadline. */
+  /** Publishers wait for space until their deadline. */
   BLOCK,
-  /** Publishers get {@link BlipException.QueueFull} at once. */
+  /** Publishers get {@link BlipException.QueueFull} immediately. */
   FAIL;
 
-  /** The name as the command line writes it, for example {@code evict_oldest}. */
+  /** Returns the name used on the command line, such as {@code evict_oldest}. */
   public String text() {
     return name().toLowerCase(java.util.Locale.ROOT);
   }

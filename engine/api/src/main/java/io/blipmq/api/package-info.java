@@ -1,5 +1,6 @@
 /**
- * The interface of BlipMQ, the same for a broker inside the program and for one behind a socket.
+ * The Java API of BlipMQ, for both embedded and remote brokers. Start with {@link
+ * io.blipmq.api.BlipMQ}.
  *
  * <pre>
  *   BlipMQ.open()      ──▶ embedded broker (blipmq-core)   ┐
@@ -7,21 +8,21 @@
  *   BlipMQ.connect(…)  ──▶ remote broker  (blipmq-client)  ┘      └────▶ Topics (create, delete, statistics)
  * </pre>
  *
- * <p>{@link io.blipmq.api.Consumer} has all styles of reading; a broker implements a few of them,
- * and the others are made of these here: {@code Puller} takes deliveries while somebody wants them,
- * for publishers and for listeners.
- *
- * <p>This is a package of types: values ({@link io.blipmq.api.Message}, {@link
- * io.blipmq.api.Delivery}, the options), the interfaces that a broker implements, and one sealed
- * family of exceptions ({@link io.blipmq.api.BlipException}). Implementations are found with {@link
+ * <p>The package consists of value types (such as {@link io.blipmq.api.Message}, {@link
+ * io.blipmq.api.Delivery} and the options), the interfaces that a broker implements, and one sealed
+ * family of exceptions, {@link io.blipmq.api.BlipException}. Implementations are found with {@link
  * java.util.ServiceLoader} through {@link io.blipmq.api.spi.BrokerProvider}.
  *
- * <p>{@link io.blipmq.api.TypedTopic} and {@link io.blipmq.api.TypedConsumer} are thin wrappers
- * that carry values in place of bytes, in the formats of {@link io.blipmq.api.codec}.
+ * <p>{@link io.blipmq.api.Consumer} offers several ways to receive messages. A broker implements
+ * only a few basic ones; this package builds iterators, publishers and listeners on top of them.
  *
- * <p>Unless a type says otherwise its values are immutable and its interfaces may be used by any
- * number of threads, virtual ones included. A blocking call parks its caller and ends early, with
- * {@link InterruptedException} where the signature has it, when the thread is interrupted.
+ * <p>{@link io.blipmq.api.TypedTopic} and {@link io.blipmq.api.TypedConsumer} are thin wrappers
+ * that carry objects instead of bytes, using the formats of {@link io.blipmq.api.codec}.
+ *
+ * <p>Unless noted otherwise, value types are immutable, and interfaces are safe for use by any
+ * number of threads, including virtual threads. A blocking method parks the calling thread. If the
+ * thread is interrupted, the method returns early or, if it declares {@link InterruptedException},
+ * throws it.
  */
 @NullMarked
 package io.blipmq.api;

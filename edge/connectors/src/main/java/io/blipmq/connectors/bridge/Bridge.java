@@ -30,11 +30,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Moves messages between this program's broker and another one, until it is closed. Any thread.
+ * Forwards messages between a local and a remote broker until it is closed. Instances are
+ * thread-safe.
  *
- * <p>Each message arrives at least once, and those of one topic and key in order. While the other
- * broker is away, messages wait in the journal of the one that they come from. When something
- * fails, the bridge lets go of everything and begins again with what has not been confirmed.
+ * <p>Each message arrives at least once, and messages with the same topic and key stay in order.
+ * While the destination is unreachable, messages wait in the journal of the source broker. After a
+ * failure, the bridge disconnects, reconnects, and resends everything that was not confirmed.
  */
 public final class Bridge implements AutoCloseable {
   private static final Logger LOG = Logger.of(Bridge.class);
@@ -94,10 +95,10 @@ public final class Bridge implements AutoCloseable {
   }
 
   /**
-   * Begins to forward what is published from now on, or, if there has been a bridge of that name,
-   * from where it was. Does not wait for the other broker.
+   * Starts a bridge, without waiting for the remote broker. A new bridge forwards messages
+   * published from now on. If a bridge with this name has run before, it resumes where it left off.
    *
-   * @throws BlipException if the local broker refuses the groups
+   * @throws BlipException if the local broker refuses to create the bridge's groups
    */
   public static Bridge start(BlipMQ local, BridgeOptions options) {
     return start(local, options, MqttOptions.defaults());
@@ -114,7 +115,7 @@ public final class Bridge implements AutoCloseable {
     return bridge;
   }
 
-  /** How it is doing. */
+  /** Returns the current state and counters of this bridge. */
   public BridgeStats stats() {
     Optional<String> reason = failure.or(() -> outage);
     return new BridgeStats(
@@ -126,14 +127,15 @@ public final class Bridge implements AutoCloseable {
   }
 
   /**
-   * Returns the problems that the bridge has even while it is connected: a text for people by a
-   * stable code, such as {@code session-lost} or {@code subscription-refused}.
+   * Returns the current warnings, which can occur even while the bridge is connected. The keys are
+   * stable codes, such as {@code session-lost} or {@code subscription-refused}, and the values are
+   * human-readable descriptions.
    */
   public Map<String, String> warnings() {
     return Collections.unmodifiableMap(warnings.current());
   }
 
-  /** Returns how often an MQTT broker no longer had the bridge's session. */
+  /** Returns how many times the MQTT broker has lost the bridge's session. */
   public long sessionsLost() {
     return session.map(mqtt -> mqtt.lost.get()).orElse(0L);
   }
@@ -355,8 +357,9 @@ public final class Bridge implements AutoCloseable {
   }
 
   /**
-   * Lets go of both brokers, and does not wait for one that is only being connected to. What is on
-   * its way may arrive again when it is started again. Idempotent.
+   * Stops forwarding and disconnects, without waiting for a connection attempt in progress. The
+   * local broker stays open. Messages in transit may arrive a second time when the bridge is next
+   * started. Closing it again has no effect.
    */
   @Override
   public void close() {

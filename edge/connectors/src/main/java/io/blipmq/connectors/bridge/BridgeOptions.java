@@ -5,12 +5,14 @@ import io.blipmq.api.TopicName;
 import java.util.List;
 
 /**
- * What a bridge connects.
+ * The remote broker and the topics of a bridge.
  *
- * @param name unlike that of any other bridge to the same broker: it names the groups on both sides
- *     and the session of MQTT, and marks what has passed, so that it does not come back
- * @param out patterns of topics that go to the other broker
- * @param in patterns of topics that come from there
+ * @param name the name of the bridge: 1 to 64 letters, digits, {@code .}, {@code _} or {@code -}.
+ *     It must differ from that of every other bridge to the same broker, because it names the
+ *     groups on both sides and the MQTT session, and marks forwarded messages to prevent loops.
+ * @param remote the remote broker
+ * @param out the patterns of topics to send to the remote broker
+ * @param in the patterns of topics to receive from the remote broker
  */
 public record BridgeOptions(String name, Remote remote, List<String> out, List<String> in) {
   public BridgeOptions {
@@ -28,7 +30,7 @@ public record BridgeOptions(String name, Remote remote, List<String> out, List<S
     in.forEach(TopicName::checkPattern);
   }
 
-  /** The group of each side that holds the position. */
+  /** Returns the name of the group that tracks the bridge's position on each side. */
   public String group() {
     return "bridge-" + name;
   }

@@ -3,13 +3,13 @@ package io.blipmq.connectors.bridge;
 import java.util.Optional;
 
 /**
- * How a bridge is doing. How far behind it is, its groups say.
+ * The state and counters of a bridge. For its backlog, see the lag of its groups.
  *
- * @param connected whether the other broker is there
- * @param sent messages that the other broker has confirmed
- * @param received messages that the local broker has confirmed
- * @param refused messages that one of them can't take, for example because they are too large
- * @param failure why the last connection ended or could not be made; empty while there is one
+ * @param connected whether the bridge is connected to the remote broker
+ * @param sent the number of messages confirmed by the remote broker
+ * @param received the number of messages confirmed by the local broker
+ * @param refused the number of messages refused by either broker, for example as too large
+ * @param failure why the last connection ended or could not be established; empty while connected
  */
 public record BridgeStats(
     boolean connected, long sent, long received, long refused, Optional<String> failure) {}

@@ -6,7 +6,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
-/** How a bridge speaks to an MQTT broker. Immutable; the {@code with…} methods return copies. */
+/**
+ * Options for a bridge to an MQTT broker. Instances are immutable; the {@code with…} methods return
+ * modified copies.
+ */
 public final class MqttOptions {
   private static final MqttOptions DEFAULTS = new MqttOptions();
   private static final long MAX_SESSION_SECONDS = 0xFFFF_FFFFL;
@@ -18,21 +21,24 @@ public final class MqttOptions {
   private int maxRate;
   private Duration sessionExpiry = Duration.ofDays(7);
 
-  /** A version of the protocol. */
+  /** An MQTT protocol version. */
   public enum Version {
-    /** Carries topics and payloads, but no keys, headers or time to live. */
+    /** MQTT 3.1.1, which carries topics and payloads, but not keys, headers or times to live. */
     V3_1_1,
     V5
   }
 
   private MqttOptions() {}
 
-  /** MQTT 5 over TCP, or 3.1.1 if the broker answers that it does not support version 5. */
+  /**
+   * Returns the defaults: MQTT 5 over TCP, falling back to 3.1.1 if the broker reports that it does
+   * not support version 5.
+   */
   public static MqttOptions defaults() {
     return DEFAULTS;
   }
 
-  /** Uses only this version. */
+  /** Uses only the given protocol version, without a fallback. */
   public MqttOptions withVersion(Version version) {
     MqttOptions copy = copy();
     copy.version = version;
@@ -46,7 +52,7 @@ public final class MqttOptions {
     return copy;
   }
 
-  /** Connects by WebSocket, to a path such as {@code /mqtt}, which may have a query. */
+  /** Connects over WebSocket to a path such as {@code /mqtt}, which may include a query. */
   public MqttOptions withWebSocket(String path) {
     MqttOptions copy = copy();
     copy.webSocketPath =
@@ -54,14 +60,17 @@ public final class MqttOptions {
     return copy;
   }
 
-  /** Names this application protocol in the TLS handshake (ALPN). */
+  /** Sets the application protocol to offer in the TLS handshake (ALPN). */
   public MqttOptions withAlpn(String protocol) {
     MqttOptions copy = copy();
     copy.alpn = checked(protocol, "[!-~]{1,255}", "an ALPN name has 1 to 255 ASCII characters");
     return copy;
   }
 
-  /** Publishes at most so many messages a second, for brokers that do not report their limit. */
+  /**
+   * Limits the number of messages published per second, for brokers that do not report their own
+   * limit. Must be at least 1.
+   */
   public MqttOptions withMaxRate(int perSecond) {
     if (perSecond < 1) {
       throw new BlipException.InvalidRequest("the rate is " + perSecond + "; use 1 or more");
@@ -71,7 +80,10 @@ public final class MqttOptions {
     return copy;
   }
 
-  /** Sets how long an MQTT 5 broker should keep messages for an absent bridge; 7 days if unset. */
+  /**
+   * Sets how long an MQTT 5 broker keeps the bridge's session and messages while the bridge is
+   * disconnected. Must be at least one second; the default is 7 days.
+   */
   public MqttOptions withSessionExpiry(Duration expiry) {
     if (expiry.toSeconds() < 1 || expiry.toSeconds() > MAX_SESSION_SECONDS) {
       throw new BlipException.InvalidRequest(
@@ -82,26 +94,32 @@ public final class MqttOptions {
     return copy;
   }
 
+  /** Returns the protocol version, or empty if it is negotiated. */
   public Optional<Version> version() {
     return Optional.ofNullable(version);
   }
 
+  /** Returns the client identifier, or empty for the default. */
   public Optional<String> clientId() {
     return Optional.ofNullable(clientId);
   }
 
+  /** Returns the WebSocket path, or empty if WebSocket is not used. */
   public Optional<String> webSocketPath() {
     return Optional.ofNullable(webSocketPath);
   }
 
+  /** Returns the ALPN protocol name, if it is set. */
   public Optional<String> alpn() {
     return Optional.ofNullable(alpn);
   }
 
+  /** Returns the maximum number of messages per second, if it is set. */
   public OptionalInt maxRate() {
     return maxRate == 0 ? OptionalInt.empty() : OptionalInt.of(maxRate);
   }
 
+  /** Returns the session expiry interval. */
   public Duration sessionExpiry() {
     return sessionExpiry;
   }

@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /** The broker at the other end of a bridge. */
 public sealed interface Remote {
-  /** A BlipMQ daemon or cluster; needs blipmq-client. */
+  /** A BlipMQ daemon or cluster. Requires blipmq-client. */
   record Blip(ConnectOptions options) implements Remote {
     @Override
     public String toString() {
@@ -16,11 +16,11 @@ public sealed interface Remote {
   }
 
   /**
-   * Any broker that speaks MQTT; see {@link MqttOptions} for versions and WebSocket. Its text shows
-   * no password.
+   * An MQTT broker; see {@link MqttOptions} for protocol versions and WebSocket. The string form
+   * omits the password.
    *
-   * @param port usually 1883, with TLS 8883
-   * @param tls how the connection is encrypted; empty where it is not
+   * @param port the port, usually 1883, or 8883 with TLS
+   * @param tls the TLS options, or empty for an unencrypted connection
    */
   record Mqtt(
       String host,
@@ -36,15 +36,17 @@ public sealed interface Remote {
       }
     }
 
-    /** One without TLS and without a password. */
+    /** Returns the broker at the given address, without TLS or credentials. */
     public static Mqtt at(String host, int port) {
       return new Mqtt(host, port, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
+    /** Returns a copy that connects with TLS. */
     public Mqtt withTls(TlsOptions options) {
       return new Mqtt(host, port, Optional.of(options), user, password);
     }
 
+    /** Returns a copy that logs in with the given user name and password. */
     public Mqtt withLogin(String user, String password) {
       return new Mqtt(host, port, tls, Optional.of(user), Optional.of(password));
     }

@@ -1,6 +1,5 @@
 /**
- * Bridges: topics that two brokers share, one of them BlipMQ, the other BlipMQ too or any MQTT
- * broker.
+ * Bridges, which share topics between a BlipMQ broker and another BlipMQ or MQTT broker.
  *
  * <pre>
  *   Bridge ─┬─ out: a local group ─▶ Forwarder ─▶ BlipSink, or MqttPublisher ── Throttle
@@ -9,9 +8,9 @@
  *           └─ BridgeState, Warnings
  * </pre>
  *
- * <p>A message on its way stays in the journal of the broker that it comes from until the other one
- * has confirmed it. So a bridge stores no messages, and goes on where it was after the end of any
- * of the three.
+ * <p>A message stays in the journal of its source broker until the destination has confirmed it.
+ * The bridge itself stores no messages, and resumes where it left off after it or either broker
+ * restarts.
  */
 @NullMarked
 package io.blipmq.connectors.bridge;

@@ -9,17 +9,17 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Where a webhook's messages go, and how. Immutable.
+ * The destination of a webhook and the options for its requests. Immutable.
  *
- * @param url {@code https://…} or {@code http://…}
- * @param keys each message has a signature of each: two while the receiver changes from one to the
- *     other; none sends without a signature
- * @param headers sent with each request, for example {@code authorization}; they replace the
- *     webhook's own {@code user-agent} and the message's {@code content-type}
- * @param concurrency the most requests at a time, from 1
- * @param timeout how long a request may take in all
- * @param allowPrivate whether the host may have a private, loopback or link-local address
- * @param tls for {@code https}: whom to trust, and a client certificate
+ * @param url an {@code https://} or {@code http://} URL
+ * @param keys the signing keys; each request carries one signature per key. Use two while the
+ *     receiver rotates its key, or none to send unsigned requests.
+ * @param headers additional headers for each request, such as {@code authorization}; they override
+ *     the webhook's {@code user-agent} and the message's {@code content-type}
+ * @param concurrency the maximum number of concurrent requests, at least 1
+ * @param timeout the total time allowed for one request
+ * @param allowPrivate whether the host may resolve to a private, loopback or link-local address
+ * @param tls the trusted certificates and the client certificate for {@code https}
  */
 public record Endpoint(
     URI url,
@@ -60,29 +60,36 @@ public record Endpoint(
     headers.forEach(Endpoint::check);
   }
 
-  /** Signed with that key; 8 requests at a time, each for 15 seconds, to public addresses only. */
+  /**
+   * Returns an endpoint whose requests are signed with the given key. Defaults: 8 concurrent
+   * requests, a timeout of 15 seconds, and public addresses only.
+   */
   public static Endpoint of(URI url, SigningKey key) {
     return new Endpoint(
         url, List.of(key), Map.of(), 8, Duration.ofSeconds(15), false, TlsOptions.defaults());
   }
 
+  /** Sets the additional headers for each request, replacing any set before. */
   public Endpoint withHeaders(Map<String, String> headers) {
     return new Endpoint(url, keys, headers, concurrency, timeout, allowPrivate, tls);
   }
 
+  /** Sets the maximum number of concurrent requests. Must be at least 1. */
   public Endpoint withConcurrency(int requests) {
     return new Endpoint(url, keys, headers, requests, timeout, allowPrivate, tls);
   }
 
+  /** Sets the total time allowed for one request. Must be at least one millisecond. */
   public Endpoint withTimeout(Duration timeout) {
     return new Endpoint(url, keys, headers, concurrency, timeout, allowPrivate, tls);
   }
 
-  /** May have a private, loopback or link-local address too. */
+  /** Allows the host to resolve to a private, loopback or link-local address. */
   public Endpoint withPrivateAddresses() {
     return new Endpoint(url, keys, headers, concurrency, timeout, true, tls);
   }
 
+  /** Sets the trusted certificates and the client certificate. Requires an {@code https} URL. */
   public Endpoint withTls(TlsOptions tls) {
     return new Endpoint(url, keys, headers, concurrency, timeout, allowPrivate, tls);
   }
@@ -112,7 +119,10 @@ public record Endpoint(
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
   }
 
-  /** Without the path and the query, which may hold a secret. */
+  /**
+   * Returns the scheme, host and port. The path and query are omitted because they may contain a
+   * secret.
+   */
   @Override
   public String toString() {
     return url.getScheme() + "://" + url.getRawAuthority();

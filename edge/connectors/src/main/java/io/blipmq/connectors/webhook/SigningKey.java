@@ -10,9 +10,10 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * A secret that a webhook shares with its receiver. Its text does not show it. Immutable.
+ * A secret that a webhook shares with its receiver. The string form does not reveal it. Immutable.
  *
- * @see <a href="https://github.com/standard-webhooks/standard-webhooks">the specification</a>
+ * @see <a href="https://github.com/standard-webhooks/standard-webhooks">the Standard Webhooks
+ *     specification</a>
  */
 public final class SigningKey {
   private static final String PREFIX = "whsec_";
@@ -27,9 +28,9 @@ public final class SigningKey {
   }
 
   /**
-   * The key of a text, {@code whsec_} and 24 to 64 bytes in base64.
+   * Parses a key: {@code whsec_} followed by 24 to 64 bytes in Base64.
    *
-   * @throws BlipException.InvalidRequest if it is none
+   * @throws BlipException.InvalidRequest if the text is not a valid key
    */
   public static SigningKey of(String text) {
     byte[] secret;
@@ -44,7 +45,7 @@ public final class SigningKey {
     return new SigningKey(secret);
   }
 
-  /** The text of a new random key. */
+  /** Generates a random key and returns it in the form that {@link #of} accepts. */
   public static String generate() {
     byte[] secret = new byte[32];
     new SecureRandom().nextBytes(secret);

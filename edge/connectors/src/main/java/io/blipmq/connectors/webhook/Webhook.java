@@ -25,12 +25,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Sends each message of a group to an HTTP server, until it is closed. Any thread.
+ * Sends each message of a group to an HTTP server until it is closed. Instances are thread-safe.
  *
- * <p>A status from 200 to 299 acknowledges the message. Anything else is a failed attempt: the
- * group's backoff, retries and dead letters apply, and the messages of one key stay in order. After
- * 429, 502 or 504 the whole webhook pauses. No attempt is counted for 429 or 503 with {@code
- * Retry-After}, nor for 410, which stops the webhook. Messages at QoS 0 are sent once.
+ * <p>A 2xx response acknowledges the message. Anything else is a failed attempt, to which the
+ * group's backoff, retries and dead letters apply; messages with the same key stay in order. After
+ * a 429, 502 or 504, the whole webhook pauses. A 429 or 503 with {@code Retry-After} does not count
+ * as an attempt. Neither does a 410, which stops the webhook. QoS 0 messages are sent only once.
  */
 public final class Webhook implements AutoCloseable {
   private static final Logger LOG = Logger.of(Webhook.class);
@@ -88,15 +88,16 @@ public final class Webhook implements AutoCloseable {
   }
 
   /**
-   * Joins the group and sends what it has.
+   * Joins the group and starts sending its messages.
    *
-   * <p>A new group retries 20 times and first after a second, unless the options say otherwise. A
-   * group without a {@linkplain GroupSettings#retryBackoffMax longest backoff} gets 12 hours.
+   * <p>Unless the options specify otherwise, a new group retries 20 times, starting after one
+   * second. If the group has no {@linkplain GroupSettings#retryBackoffMax maximum backoff}, it is
+   * set to 12 hours.
    *
-   * @param topicOrPattern what to send, see {@link BlipMQ#subscribe}
-   * @param group with a name; its filter, retries and backoff are those of the webhook
-   * @throws BlipException.InvalidRequest if the options have no group, if the files for TLS can't
-   *     be used, or as {@link BlipMQ#subscribe} does
+   * @param topicOrPattern the topics to send; see {@link BlipMQ#subscribe}
+   * @param group options that name a group; their filter, retries and backoff apply to the webhook
+   * @throws BlipException.InvalidRequest if the options name no group, if the TLS files cannot be
+   *     used, or for the reasons given in {@link BlipMQ#subscribe}
    */
   public static Webhook start(
       BlipMQ broker, String topicOrPattern, SubscribeOptions group, Endpoint endpoint) {
@@ -133,7 +134,7 @@ public final class Webhook implements AutoCloseable {
             .withRetryBackoffMax(LONGEST_BACKOFF));
   }
 
-  /** How it is doing. */
+  /** Returns the current state and counters of this webhook. */
   public WebhookStats stats() {
     return new WebhookStats(delivered.sum(), failed.sum(), gone.or(() -> failure), pausedUntil);
   }
@@ -264,7 +265,7 @@ public final class Webhook implements AutoCloseable {
     failed.increment();
   }
 
-  /** Waits for the requests on their way, and leaves the group. Idempotent. */
+  /** Waits for requests in progress and leaves the group. Closing it again has no effect. */
   @Override
   public void close() {
     closed.complete(null);

@@ -4,12 +4,12 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * How a webhook is doing. How far behind it is, its group says.
+ * The state and counters of a webhook. For its backlog, see the lag of its group.
  *
- * @param delivered requests that the server has accepted
- * @param failed requests that it has not
- * @param failure why the last request failed; empty if it did not
- * @param pausedUntil when the server wants the next request; empty if it takes them
+ * @param delivered the number of requests that the server accepted
+ * @param failed the number of requests that failed
+ * @param failure why the last request failed; empty if it succeeded
+ * @param pausedUntil when the webhook resumes after a pause; empty if it is not paused
  */
 public record WebhookStats(
     long delivered, long failed, Optional<String> failure, Optional<Instant> pausedUntil) {}

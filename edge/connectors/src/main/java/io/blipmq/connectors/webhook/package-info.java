@@ -1,6 +1,6 @@
 /**
- * Webhooks: each message of a group as an HTTP request, signed as <a
- * href="https://www.standardwebhooks.com">Standard Webhooks</a> has it.
+ * Webhooks, which send each message of a group as an HTTP request, signed according to <a
+ * href="https://www.standardwebhooks.com">Standard Webhooks</a>.
  *
  * <pre>
  *   group ─▶ Webhook ─── a listener of the group, on virtual threads
@@ -10,8 +10,8 @@
  *                    └─ PublicAddresses
  * </pre>
  *
- * <p>Retries, backoff, order and dead letters are those of the group. A server that asks for a
- * pause or a stop gets it from the whole webhook.
+ * <p>Retries, backoff, ordering and dead letters are handled by the group. If the server asks for a
+ * pause or a stop, the whole webhook pauses or stops.
  */
 @NullMarked
 package io.blipmq.connectors.webhook;

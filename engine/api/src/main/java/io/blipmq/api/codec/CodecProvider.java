@@ -4,23 +4,24 @@ import java.lang.reflect.Type;
 import java.util.Optional;
 
 /**
- * Where {@link Codec#json}, {@link Compression#zstd} and the like come from: found with {@link
- * java.util.ServiceLoader}, asked in the order in which it finds them. Applications do not use this
- * interface.
+ * Supplies the implementations behind {@link Codec#json}, {@link Compression#zstd} and similar
+ * methods. Providers are found with {@link java.util.ServiceLoader} and tried in the order in which
+ * it returns them. Applications do not use this interface.
  */
 public interface CodecProvider {
   /**
-   * The codec of a media type for values of a type, or empty if this provider has none of that
-   * media type.
+   * Returns a codec for the given media type and Java type, or empty if this provider does not
+   * support the media type.
    *
-   * @throws IllegalArgumentException if it has, and cannot write values of that type
+   * @throws IllegalArgumentException if the media type is supported but the Java type is not
    */
   Optional<Codec<?>> codec(String contentType, Type type);
 
   /**
-   * The content coding of that name and level, or empty if this provider has none of that name.
+   * Returns the named content coding at the given level, or empty if this provider does not support
+   * it.
    *
-   * @throws IllegalStateException if a library that it needs is missing; the message names it
+   * @throws IllegalStateException if a required library is missing; the message names the library
    */
   Optional<ContentCoding> coding(String name, int level);
 }

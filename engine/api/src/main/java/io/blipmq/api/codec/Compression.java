@@ -3,11 +3,11 @@ package io.blipmq.api.codec;
 import java.util.Optional;
 
 /**
- * Compression as a {@link ContentCoding}: what is smaller than a threshold, or does not become
- * smaller, stays as it is.
+ * A {@link ContentCoding} that compresses payloads. A payload is left uncompressed if it is below a
+ * threshold, or if compression does not make it smaller.
  */
 public final class Compression implements ContentCoding {
-  /** Below so many bytes nothing is compressed, unless another threshold is set. */
+  /** The default size, in bytes, below which payloads are not compressed. */
   public static final int DEFAULT_THRESHOLD_BYTES = 256;
 
   static final String GZIP = "gzip";
@@ -24,32 +24,36 @@ public final class Compression implements ContentCoding {
     this.thresholdBytes = thresholdBytes;
   }
 
-  /** The JDK's gzip at level 6. */
+  /** Returns gzip compression at level 6, using the JDK's implementation. */
   public static Compression gzip() {
     return gzip(GZIP_DEFAULT_LEVEL);
   }
 
-  /** The JDK's gzip at a level from 1, the fastest, to 9, the smallest. */
+  /** Returns gzip compression at a level from 1 (fastest) to 9 (smallest). */
   public static Compression gzip(int level) {
     return new Compression(new GzipCoding(inRange(GZIP, level, 1, 9)), DEFAULT_THRESHOLD_BYTES);
   }
 
-  /** Zstandard (RFC 8878) at level 3. */
+  /** Returns Zstandard (RFC 8878) compression at level 3. */
   public static Compression zstd() {
     return zstd(ZSTD_DEFAULT_LEVEL);
   }
 
   /**
-   * Zstandard (RFC 8878) at a level from −7, the fastest, to 22, the smallest.
+   * Returns Zstandard (RFC 8878) compression at a level from -7 (fastest) to 22 (smallest).
    *
-   * @throws IllegalStateException if blipmq-codecs or zstd-jni is not on the class or module path
+   * @throws IllegalStateException if blipmq-codecs or zstd-jni is not on the class path or module
+   *     path
    */
   public static Compression zstd(int level) {
     inRange(ZSTD, level, -7, 22);
     return new Compression(CodecProviders.coding(ZSTD, level), DEFAULT_THRESHOLD_BYTES);
   }
 
-  /** The same, but what is smaller than that stays as it is; 0 tries it with everything. */
+  /**
+   * Returns a copy that leaves payloads below the given size uncompressed. With 0, compression is
+   * attempted for every payload.
+   */
   public Compression withThresholdBytes(int bytes) {
     return new Compression(algorithm, inRange("threshold", bytes, 0, Integer.MAX_VALUE));
   }

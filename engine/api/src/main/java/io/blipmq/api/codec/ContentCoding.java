@@ -1,34 +1,40 @@
 package io.blipmq.api.codec;
 
 /**
- * A step between a codec's bytes and the payload, undone by whoever reads it: compression,
- * encryption, signing (RFC 9110, section 8.4, calls it so). Any thread, at the same time.
+ * A reversible transformation of a codec's output, such as compression, encryption or signing. The
+ * term comes from RFC 9110, section 8.4. Implementations must be thread-safe.
  *
- * <p>Which codings were applied, in which order, travels with the message, so that a consumer
- * undoes just these. It knows gzip and zstd by itself; any other must be in its {@link Format}.
+ * <p>Each message records which codings were applied and in which order, so that a consumer can
+ * reverse exactly those. Consumers recognize gzip and zstd automatically; any other coding must be
+ * part of their {@link Format}.
  */
 public interface ContentCoding {
-  /** The name that travels: 1 to 255 letters, digits, {@code .}, {@code -} and {@code _}. */
+  /**
+   * Returns the name recorded in messages: 1 to 255 letters, digits, {@code .}, {@code -} or {@code
+   * _}.
+   */
   String name();
 
   /**
-   * The bytes coded, or the very same array where coding them is not worth it; the coding is then
-   * not named in the message.
+   * Returns the encoded bytes. To skip this coding for a payload, return the argument itself; the
+   * message then does not list the coding.
    */
   byte[] encode(byte[] bytes);
 
   /**
-   * The bytes as they were.
+   * Returns the original bytes.
    *
-   * @param maxBytes the most bytes to give; what would be more is refused before it is there
-   * @throws RuntimeException of any kind if these bytes are not what {@link #encode} gives, or if
-   *     they become more than {@code maxBytes}
+   * @param maxBytes the maximum size of the result; implementations must fail before they produce
+   *     more
+   * @throws RuntimeException of any kind, if the bytes were not produced by {@link #encode} or the
+   *     result would exceed {@code maxBytes}
    */
   byte[] decode(byte[] bytes, int maxBytes);
 
   /**
-   * Whether a consumer that has this coding refuses messages without it. True for what protects:
-   * otherwise somebody who can publish could leave it away. False unless overridden.
+   * Returns whether a consumer with this coding refuses messages that lack it. The default is
+   * false. Codings that encrypt or sign should return true, because otherwise any publisher could
+   * bypass them.
    */
   default boolean required() {
     return false;

@@ -1,19 +1,19 @@
 package io.blipmq.api.codec;
 
-/** How a message says what its payload is. */
+/** Determines how a message declares the format of its payload. */
 public enum Description {
   /**
-   * In the message's headers {@code content-type} and, with codings, {@code content-encoding}; the
-   * payload is nothing but the value. The default.
+   * The format is declared in the {@code content-type} header and, if codings were applied, the
+   * {@code content-encoding} header. The payload contains only the value. This is the default.
    */
   HEADERS,
 
   /**
-   * In a few bytes in front of the payload, for readers and protocols without headers; the layout
-   * is in docs/codecs.md.
+   * The format is declared in a short prefix of the payload, for clients and protocols without
+   * headers. See docs/codecs.md for the layout.
    */
   ENVELOPE,
 
-  /** Not at all: readers know. Only without content codings. */
+  /** The format is not declared, so consumers must know it. Not allowed with content codings. */
   NONE
 }

@@ -1,11 +1,11 @@
 package io.blipmq.api.codec;
 
 /**
- * A value as it goes into a message.
+ * An encoded value, ready to be put into a message.
  *
- * @param payload the bytes; who has them does not change them
- * @param contentType the value of the header {@code content-type}, empty for no such header
- * @param contentEncoding the value of the header {@code content-encoding}, empty for no such header
+ * @param payload the bytes, which must not be modified
+ * @param contentType the {@code content-type} header, or an empty string for none
+ * @param contentEncoding the {@code content-encoding} header, or an empty string for none
  */
 @SuppressWarnings("ArrayRecordComponent") // handed on at once, never compared
 public record Encoded(byte[] payload, String contentType, String contentEncoding) {}

@@ -8,15 +8,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How values of one type travel: the codec, the content codings behind it, and how the message says
- * so. Immutable; the {@code with…} methods give changed copies. Any thread.
+ * Defines how values of one type are encoded in messages: a codec, the content codings applied to
+ * its output, and how messages declare both. Instances are immutable and thread-safe; the {@code
+ * with…} methods return modified copies.
  *
- * <p>Reading goes by what a message says of itself, in its headers or in an envelope, and falls
- * back on this format's codec where it says nothing. So writers may change their format before
- * readers know of it.
+ * <p>Decoding follows the format that a message declares in its headers or envelope, and falls back
+ * to this format's codec if the message declares none. Publishers can therefore change their format
+ * before consumers are updated.
  */
 public final class Format<T> {
-  /** The most bytes that a payload may decode to, unless set. */
+  /** The default for {@link #withMaxDecodedBytes}, 16 MiB. */
   public static final int DEFAULT_MAX_DECODED_BYTES = 16 << 20;
 
   private final Codec<T> codec;
@@ -43,13 +44,16 @@ public final class Format<T> {
     this.maxDecodedBytes = maxDecodedBytes;
   }
 
-  /** What the codec gives, described in headers. */
+  /** Returns a format that uses the given codec without codings, and declares it in headers. */
   public static <T> Format<T> of(Codec<T> codec) {
     checkName("content type", codec.contentType(), "/+.-");
     return new Format<>(codec, List.of(), Description.HEADERS, DEFAULT_MAX_DECODED_BYTES);
   }
 
-  /** The same with these codings, in this order, in place of those it had; none takes them away. */
+  /**
+   * Returns a copy that applies the given codings in order, instead of the current ones. Pass none
+   * to remove them.
+   */
   public Format<T> with(ContentCoding... codings) {
     for (ContentCoding coding : codings) {
       checkName("content coding", coding.name(), ".-_");
@@ -57,12 +61,15 @@ public final class Format<T> {
     return new Format<>(codec, List.of(codings), description, maxDecodedBytes);
   }
 
-  /** The same, described in that way. */
+  /** Returns a copy whose messages declare their format in the given way. */
   public Format<T> describedBy(Description description) {
     return new Format<>(codec, codings, description, maxDecodedBytes);
   }
 
-  /** The same, refusing payloads that codings turn into more than that, from 1. */
+  /**
+   * Returns a copy that refuses payloads that content codings expand to more than the given size,
+   * which must be at least 1.
+   */
   public Format<T> withMaxDecodedBytes(int bytes) {
     if (bytes < 1) {
       throw new IllegalArgumentException("at most " + bytes + " bytes decoded; use 1 or more");
@@ -70,23 +77,25 @@ public final class Format<T> {
     return new Format<>(codec, codings, description, bytes);
   }
 
+  /** Returns the codec. */
   public Codec<T> codec() {
     return codec;
   }
 
-  /** In the order in which they are applied. */
+  /** Returns the content codings in the order in which they are applied. */
   public List<ContentCoding> codings() {
     return codings;
   }
 
+  /** Returns how messages declare their format. */
   public Description description() {
     return description;
   }
 
   /**
-   * A value as payload and description.
+   * Encodes a value as a payload and the headers that describe it.
    *
-   * @throws RuntimeException whatever the codec or a coding throws
+   * @throws RuntimeException if the codec or a coding throws it
    */
   @SuppressWarnings(
       "ReferenceEquality") // the very same array is a coding's way to say: not worth it
@@ -112,12 +121,12 @@ public final class Format<T> {
   }
 
   /**
-   * The value in {@code array[start, start + length)}.
+   * Decodes the value in {@code array[start, start + length)}.
    *
-   * @param contentType the header {@code content-type}, or null where there is none
-   * @param contentEncoding the header {@code content-encoding}, or null where there is none
-   * @throws MalformedPayloadException if these bytes are not what they say they are, or not what
-   *     this format reads
+   * @param contentType the {@code content-type} header, or null if there is none
+   * @param contentEncoding the {@code content-encoding} header, or null if there is none
+   * @throws MalformedPayloadException if the bytes do not match the declared format, or if this
+   *     format cannot decode them
    */
   public T decode(
       byte[] array,

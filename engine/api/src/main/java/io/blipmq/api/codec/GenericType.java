@@ -5,16 +5,16 @@ import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
 
 /**
- * Names a generic type where a class literal cannot: {@code new GenericType<List<Order>>() {}}. A
- * super type token, as Neal Gafter described it.
+ * Captures a generic type, which a class literal cannot express: {@code new
+ * GenericType<List<Order>>() {}}. This is a super type token, as described by Neal Gafter.
  */
 public abstract class GenericType<T> {
   private final Type type;
 
   /**
-   * For an anonymous subclass.
+   * Captures the type argument of an anonymous subclass.
    *
-   * @throws IllegalArgumentException if the type is left out or is itself a variable
+   * @throws IllegalArgumentException if the type argument is missing or is a type variable
    */
   protected GenericType() {
     if (!(getClass().getGenericSuperclass() instanceof ParameterizedType own)
@@ -26,7 +26,7 @@ public abstract class GenericType<T> {
     type = own.getActualTypeArguments()[0];
   }
 
-  /** The type between the angle brackets. */
+  /** Returns the captured type. */
   public final Type type() {
     return type;
   }

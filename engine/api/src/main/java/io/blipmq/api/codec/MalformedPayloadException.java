@@ -1,6 +1,6 @@
 package io.blipmq.api.codec;
 
-/** These bytes are not what they should be, or not what the reader can read. */
+/** Thrown when a payload is corrupt or in a format that the consumer cannot decode. */
 public final class MalformedPayloadException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -12,7 +12,7 @@ public final class MalformedPayloadException extends RuntimeException {
     super(message, cause);
   }
 
-  /** For content codings whose result would go beyond its limit. */
+  /** Returns the exception for a content coding to throw when its output would exceed the limit. */
   public static MalformedPayloadException tooLarge(int maxBytes) {
     return new MalformedPayloadException(
         "decodes to more than "

@@ -3,10 +3,10 @@ package io.blipmq.api.codec;
 import java.util.Optional;
 
 /**
- * Stands for "no bytes": typed topics hand the object over in the message itself, see {@link
- * Codec#reference}.
+ * A marker codec that makes typed topics pass objects by reference instead of encoding them; see
+ * {@link Codec#reference}.
  *
- * @param <T> what is handed over
+ * @param <T> the type of the objects
  */
 public final class ReferenceCodec<T> implements Codec<T> {
   private final Optional<Class<T>> type;
@@ -16,9 +16,9 @@ public final class ReferenceCodec<T> implements Codec<T> {
   }
 
   /**
-   * The object as what this codec's consumers expect.
+   * Casts an object to the type that this codec's consumers expect.
    *
-   * @throws MalformedPayloadException if it is of another type
+   * @throws MalformedPayloadException if the object has a different type
    */
   @SuppressWarnings("unchecked") // without a type the caller of Codec.reference() vouches for it
   public T cast(Object reference) {

@@ -1,21 +1,23 @@
 /**
- * How values become payloads and payloads values: codecs, content codings (compression, encryption)
- * and the description that travels with the bytes, so that whoever reads them knows what they are.
+ * Converts values to payloads and back. A {@link io.blipmq.api.codec.Format} combines a codec,
+ * optional content codings (compression, encryption), and a description that travels with the bytes
+ * and tells consumers how to decode them.
  *
  * <pre>
  *   value ──Codec──▶ bytes ──ContentCoding …──▶ bytes ──Description──▶ payload and headers
  *         ◀─────────────────────── Format.decode ───────────────────────
  * </pre>
  *
- * <p>Knows nothing of topics and brokers; {@link io.blipmq.api} builds typed topics on it. Strings,
- * bytes, references and gzip are here; JSON, MessagePack, CBOR, the compact binary layout of
- * records and zstd come from the artifact blipmq-codecs, which {@link
- * io.blipmq.api.codec.CodecProvider} finds. The layouts are in docs/codecs.md, for readers in any
- * language.
+ * <p>This package is independent of topics and brokers; {@link io.blipmq.api} builds typed topics
+ * on it. It implements strings, bytes, references and gzip. JSON, MessagePack, CBOR, the compact
+ * binary layout for records and zstd come from the blipmq-codecs artifact, through {@link
+ * io.blipmq.api.codec.CodecProvider}. The layouts are specified in docs/codecs.md for consumers in
+ * other languages.
  *
- * <p>Everything here is immutable and used by any number of threads, and asks the same of what is
- * plugged in. Wrong arguments are {@link java.lang.IllegalArgumentException}s; bytes that cannot be
- * read are one {@link io.blipmq.api.codec.MalformedPayloadException}, whatever is wrong with them.
+ * <p>All types are immutable and thread-safe, and custom codecs and codings must be too. Invalid
+ * arguments cause an {@link java.lang.IllegalArgumentException}. Bytes that cannot be decoded
+ * always cause a {@link io.blipmq.api.codec.MalformedPayloadException}, whatever is wrong with
+ * them.
  */
 @NullMarked
 package io.blipmq.api.codec;

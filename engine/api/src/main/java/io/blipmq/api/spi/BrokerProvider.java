@@ -7,21 +7,23 @@ import io.blipmq.api.EmbeddedOptions;
 import java.util.Optional;
 
 /**
- * An implementation of {@link BlipMQ}, found with {@link java.util.ServiceLoader}. A provider
- * answers the calls it can serve and leaves the others empty.
+ * Provides an implementation of {@link BlipMQ}. Providers are found with {@link
+ * java.util.ServiceLoader}, and return empty from the methods that they do not support.
  */
 public interface BrokerProvider {
-  /** A broker inside this process, or empty if this provider is not the embedded one. */
+  /** Opens an embedded broker, or returns empty if this provider does not support that. */
   default Optional<BlipMQ> open(EmbeddedOptions options) {
     return Optional.empty();
   }
 
-  /** Like {@link #open(EmbeddedOptions)}; empty if this provider does not support the settings. */
+  /** Opens an embedded broker, or returns empty if this provider does not support the settings. */
   default Optional<BlipMQ> open(EmbeddedOptions options, BrokerSettings settings) {
     return Optional.empty();
   }
 
-  /** A connection to a broker elsewhere, or empty if this provider does not speak that scheme. */
+  /**
+   * Connects to a remote broker, or returns empty if this provider does not support the address.
+   */
   default Optional<BlipMQ> connect(ConnectOptions options) {
     return Optional.empty();
   }

@@ -4,12 +4,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What brokers and clients log to: SLF4J if the program has it, otherwise nothing. A program that
- * does not log must not get SLF4J with a broker, because SLF4J would then complain on standard
- * error. The patterns are SLF4J's. Any thread.
+ * The logger used by brokers and clients. It forwards to SLF4J if the program has it, and otherwise
+ * discards everything. BlipMQ does not bring in SLF4J itself, because SLF4J prints a warning to
+ * standard error in programs without a logging backend. Patterns use SLF4J's syntax. Instances are
+ * thread-safe.
  */
 public interface Logger {
-  /** The logger of a class, which has its name. */
+  /** Returns the logger named after the given class. */
   static Logger of(Class<?> type) {
     try {
       return Slf4jLogger.of(type);
@@ -18,21 +19,24 @@ public interface Logger {
     }
   }
 
-  /** Something failed that should not, and the broker can't mend it. */
+  /** Logs an unexpected failure that the broker cannot recover from by itself. */
   void error(String pattern, @Nullable Object... arguments);
 
-  /** Something that an operator should look at. */
+  /** Logs a condition that an operator should look at. */
   void warn(String pattern, @Nullable Object... arguments);
 
-  /** Something worth a line in the log of a daemon. */
+  /** Logs a routine event that belongs in the daemon's log. */
   void info(String pattern, @Nullable Object... arguments);
 
-  /** An event with pairs, whose values strangers may have chosen: layouts escape them. */
+  /**
+   * Logs an event with key-value pairs at info level. The values may be untrusted, because log
+   * layouts escape them.
+   */
   void infoPairs(String event, Map<String, ?> pairs);
 
-  /** Whether anybody reads {@link #info}. */
+  /** Returns whether the info level is enabled. */
   boolean isInfoEnabled();
 
-  /** Something for whoever looks for a fault. */
+  /** Logs details for troubleshooting. */
   void debug(String pattern, @Nullable Object... arguments);
 }

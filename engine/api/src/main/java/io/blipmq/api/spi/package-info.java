@@ -1,6 +1,7 @@
 /**
- * How a broker implementation makes itself known to {@link io.blipmq.api.BlipMQ}: the embedded one
- * by {@code open}, the remote one by {@code connect}. Applications do not use this package.
+ * The interfaces through which broker implementations plug into {@link io.blipmq.api.BlipMQ}: the
+ * embedded broker provides {@code open}, and the client provides {@code connect}. Applications do
+ * not use this package.
  */
 @NullMarked
 package io.blipmq.api.spi;
