@@ -31,7 +31,10 @@ public final class DeadLetterSelection {
   public static DeadLetterSelection of(Collection<Long> offsets) {
     if (offsets.isEmpty() || offsets.size() > MAX_OFFSETS) {
       throw new BlipException.InvalidRequest(
-          offsets.size() + " letters are named; name 1 to " + MAX_OFFSETS + ", or select all");
+          offsets.size()
+              + " dead letters selected; give 1 to "
+              + MAX_OFFSETS
+              + " offsets, or select all");
     }
     offsets.forEach(StartPosition.Offset::new); // refuses a negative one
     return new DeadLetterSelection(Set.copyOf(offsets), "");

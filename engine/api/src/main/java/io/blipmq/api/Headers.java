@@ -68,7 +68,7 @@ public final class Headers implements Iterable<Headers.Header> {
     for (int i = 0; i < pairs.length; i += 2) {
       checkName(pairs[i]);
       if (!names.add(pairs[i])) {
-        throw new BlipException.InvalidRequest("header " + pairs[i] + " is there twice");
+        throw new BlipException.InvalidRequest("header " + pairs[i] + " appears more than once");
       }
     }
     return new Headers(pairs);

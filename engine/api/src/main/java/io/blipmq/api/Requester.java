@@ -104,7 +104,8 @@ public final class Requester implements AutoCloseable {
     if (!space.tryAcquire()) {
       return CompletableFuture.failedFuture(
           new BlipException.QueueFull(
-              MAX_WAITING + " requests are waiting for an answer; let some of them end first"));
+              MAX_WAITING
+                  + " requests are waiting for a reply; try again when some have completed"));
     }
     byte[] unique =
         ByteBuffer.allocate(ID_BYTES + Long.BYTES).put(id).putLong(sent.getAndIncrement()).array();

@@ -70,7 +70,9 @@ public final class SubscribeOptions {
         || name.length() > 255
         || name.chars().anyMatch(c -> c == '/' || Character.isISOControl(c))) {
       throw new BlipException.InvalidRequest(
-          "subscription name \"" + name + "\"; use 1 to 255 characters, no / and no control ones");
+          "subscription name \""
+              + name
+              + "\"; use 1 to 255 characters, and no / or control characters");
     }
     SubscribeOptions options = new SubscribeOptions();
     options.group = name;

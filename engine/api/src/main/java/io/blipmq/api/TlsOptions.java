@@ -16,7 +16,7 @@ public record TlsOptions(Optional<Path> trust, Optional<Path> certificate, Optio
   public TlsOptions {
     if (certificate.isPresent() != key.isPresent()) {
       throw new BlipException.InvalidRequest(
-          "a client's certificate and its key belong together; give both or none");
+          "a client certificate and its key must be set together; give both or neither");
     }
   }
 

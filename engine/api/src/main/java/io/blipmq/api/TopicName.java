@@ -28,7 +28,7 @@ public final class TopicName {
     checkText(name);
     if (isPattern(name) || name.indexOf('#') >= 0 || name.indexOf('+') >= 0) {
       throw new BlipException.InvalidRequest(
-          "topic " + name + " holds + or #, which only patterns of subscriptions may");
+          "topic " + name + " contains + or #; wildcards are allowed only in subscriptions");
     }
     return name;
   }
@@ -101,7 +101,7 @@ public final class TopicName {
           "topic of " + bytes + " bytes; a name has at most " + MAX_BYTES);
     }
     if (name.indexOf('\0') >= 0) {
-      throw new BlipException.InvalidRequest("topic holds the character NUL; leave it out");
+      throw new BlipException.InvalidRequest("topic contains a NUL character; remove it");
     }
   }
 }

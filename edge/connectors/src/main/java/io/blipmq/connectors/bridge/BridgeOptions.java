@@ -20,11 +20,11 @@ public record BridgeOptions(String name, Remote remote, List<String> out, List<S
     in = List.copyOf(in);
     if (!name.matches("[A-Za-z0-9._-]{1,64}")) {
       throw new BlipException.InvalidRequest(
-          "a bridge's name has 1 to 64 letters, digits, \".\", \"_\" and \"-\"");
+          "a bridge's name must have 1 to 64 letters, digits, \".\", \"_\" and \"-\"");
     }
     if (out.isEmpty() && in.isEmpty()) {
       throw new BlipException.InvalidRequest(
-          "bridge " + name + " has no topics; give it patterns to send out or to take in");
+          "bridge " + name + " has no topics; give it at least one \"out\" or \"in\" pattern");
     }
     out.forEach(TopicName::checkPattern);
     in.forEach(TopicName::checkPattern);

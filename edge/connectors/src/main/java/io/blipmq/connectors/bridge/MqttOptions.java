@@ -48,7 +48,7 @@ public final class MqttOptions {
   /** Sets the client identifier, which is {@code bridge-<name>} by default. */
   public MqttOptions withClientId(String id) {
     MqttOptions copy = copy();
-    copy.clientId = checked(id, "\\P{Cc}{1,1024}", "a client id has 1 to 1,024 characters");
+    copy.clientId = checked(id, "\\P{Cc}{1,1024}", "a client id must have 1 to 1,024 characters");
     return copy;
   }
 
@@ -56,14 +56,15 @@ public final class MqttOptions {
   public MqttOptions withWebSocket(String path) {
     MqttOptions copy = copy();
     copy.webSocketPath =
-        checked(path, "/[!-~]*", "a WebSocket's path begins with / and is encoded as in a URL");
+        checked(path, "/[!-~]*", "a WebSocket's path must begin with / and be URL-encoded");
     return copy;
   }
 
   /** Sets the application protocol to offer in the TLS handshake (ALPN). */
   public MqttOptions withAlpn(String protocol) {
     MqttOptions copy = copy();
-    copy.alpn = checked(protocol, "[!-~]{1,255}", "an ALPN name has 1 to 255 ASCII characters");
+    copy.alpn =
+        checked(protocol, "[!-~]{1,255}", "an ALPN name must have 1 to 255 ASCII characters");
     return copy;
   }
 

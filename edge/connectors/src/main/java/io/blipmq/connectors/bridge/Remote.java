@@ -32,7 +32,7 @@ public sealed interface Remote {
     public Mqtt {
       if (host.isEmpty() || port < 1 || port > 65_535) {
         throw new BlipException.InvalidRequest(
-            "an MQTT broker has a host and a port from 1 to 65535, got port " + port);
+            "an MQTT broker needs a host and a port from 1 to 65535, got port " + port);
       }
     }
 

@@ -40,22 +40,22 @@ public record Endpoint(
     String scheme = String.valueOf(url.getScheme()).toLowerCase(Locale.ROOT);
     if (!List.of("https", "http").contains(scheme) || url.getRawAuthority() == null) {
       throw new BlipException.InvalidRequest(
-          "a webhook's URL is https://host/path, or http://host/path where nobody listens in");
+          "a webhook's URL must be https://host/path, or http://host/path on a trusted network");
     }
     if (url.getRawAuthority().contains("@") || url.getRawFragment() != null) {
       throw new BlipException.InvalidRequest(
-          "a webhook's URL has no user and no fragment; put credentials into the header"
-              + " authorization");
+          "a webhook's URL must not have a user or a fragment; put credentials in the"
+              + " authorization header");
     }
     var ignored = Authority.of(url);
     if (scheme.equals("http") && !tls.equals(TlsOptions.defaults())) {
-      throw new BlipException.InvalidRequest("a webhook with files for TLS needs an https:// URL");
+      throw new BlipException.InvalidRequest("a webhook with TLS files needs an https:// URL");
     }
     if (concurrency < 1) {
       throw new BlipException.InvalidRequest("concurrency is " + concurrency + "; use 1 or more");
     }
     if (timeout.isNegative() || timeout.toMillis() == 0) {
-      throw new BlipException.InvalidRequest("a webhook's timeout is more than zero");
+      throw new BlipException.InvalidRequest("a webhook's timeout must be at least 1 ms");
     }
     headers.forEach(Endpoint::check);
   }
@@ -101,7 +101,7 @@ public record Endpoint(
       throw new BlipException.InvalidRequest(
           "a webhook can't send the header "
               + (HttpText.isName(name) ? name : "of that name")
-              + (taken ? "; it sets that itself" : "; use visible ASCII characters"));
+              + (taken ? "; the webhook sets it automatically" : "; use visible ASCII characters"));
     }
   }
 

@@ -54,7 +54,7 @@ public final class SigningKey {
 
   private static BlipException refused(String got) {
     return new BlipException.InvalidRequest(
-        "a webhook's secret is whsec_ and the base64 of %d to %d random bytes, got %s; \"echo whsec_$(openssl rand -base64 32)\" makes one"
+        "a webhook's secret must be whsec_ followed by the base64 of %d to %d random bytes, got %s; \"echo whsec_$(openssl rand -base64 32)\" makes one"
             .formatted(LEAST_BYTES, MOST_BYTES, got));
   }
 

@@ -102,7 +102,8 @@ public final class Webhook implements AutoCloseable {
   public static Webhook start(
       BlipMQ broker, String topicOrPattern, SubscribeOptions group, Endpoint endpoint) {
     if (group.group().isEmpty()) {
-      throw new BlipException.InvalidRequest("a webhook needs a group, to go on where it was");
+      throw new BlipException.InvalidRequest(
+          "a webhook needs a group to keep track of its position");
     }
     int requests = endpoint.concurrency();
     SubscribeOptions options =

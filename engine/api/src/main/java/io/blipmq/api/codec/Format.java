@@ -33,10 +33,10 @@ public final class Format<T> {
     }
     if (!codings.isEmpty() && description == Description.NONE) {
       throw new IllegalArgumentException(
-          "nobody could read " + codings + " without a description; use HEADERS or ENVELOPE");
+          "content codings " + codings + " require a description; use HEADERS or ENVELOPE");
     }
     if (!codings.isEmpty() && codec instanceof ReferenceCodec<T>) {
-      throw new IllegalArgumentException("Codec.reference() makes no bytes to apply codings to");
+      throw new IllegalArgumentException("Codec.reference() does not support content codings");
     }
     this.codec = codec;
     this.codings = codings;
@@ -72,7 +72,7 @@ public final class Format<T> {
    */
   public Format<T> withMaxDecodedBytes(int bytes) {
     if (bytes < 1) {
-      throw new IllegalArgumentException("at most " + bytes + " bytes decoded; use 1 or more");
+      throw new IllegalArgumentException("maximum decoded size is " + bytes + "; use 1 or more");
     }
     return new Format<>(codec, codings, description, bytes);
   }
@@ -218,7 +218,7 @@ public final class Format<T> {
     Optional<ContentCoding> known = Compression.reading(name);
     return known.orElseThrow(() ->
         new MalformedPayloadException(
-            "the payload is coded with " + name + "; give the format that content coding"));
+            "the payload is coded with " + name + "; add that coding to the consumer's format"));
   }
 
   /** [RFC 9110, 8.4]: names in the order in which they were applied; identity says nothing. */

@@ -21,7 +21,7 @@ public abstract class GenericType<T> {
         || own.getRawType() != GenericType.class
         || own.getActualTypeArguments()[0] instanceof TypeVariable<?>) {
       throw new IllegalArgumentException(
-          "say which type, directly: new GenericType<List<Order>>() {}");
+          "subclass GenericType directly, with a concrete type: new GenericType<List<Order>>() {}");
     }
     type = own.getActualTypeArguments()[0];
   }

@@ -39,7 +39,7 @@ public final class ReferenceCodec<T> implements Codec<T> {
 
   @Override
   public byte[] encode(T value) {
-    throw new UnsupportedOperationException("Codec.reference() makes no bytes; use a typed topic");
+    throw new UnsupportedOperationException("Codec.reference() cannot encode; use a typed topic");
   }
 
   @Override
