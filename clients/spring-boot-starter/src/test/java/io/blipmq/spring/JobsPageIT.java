@@ -52,7 +52,7 @@ final class JobsPageIT {
   @Test
   @Timeout(180)
   void eachWorkerGivesItsReasonExtendsTheDeadlineAndFinishesItsJobAtSigterm() throws Exception {
-    start("python", "worker.py");
+    start("python worker.py", "worker.py");
     start("javascript", "worker.mjs");
     start("java worker", "Worker.java");
     start("java application", "WorkerApplication.java");

@@ -1,27 +1,41 @@
 package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.Settlement;
+import io.blipmq.server.config.ServerConfig;
+import io.blipmq.testkit.daemon.Ports;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Somebody follows the README, then the pages of docs/, then runs the examples, all with one
@@ -37,6 +51,11 @@ final class DocumentationSystemTest {
   private static final Set<String> EMBEDDED =
       Set.of("BackPressure", "EmbeddedWithJournal", "ExactlyOnce");
 
+  /** A key whose file the broker reads when it loads its configuration. */
+  private static final Pattern NAMED_FILE =
+      Pattern.compile(
+          "(?m)^((?:password_file|acl_file|tls_ca|tls_certificate|tls_key) *= *)\".*?\"");
+
   @TempDir private Path folder;
 
   /** In the order in which they are read. */
@@ -47,7 +66,6 @@ final class DocumentationSystemTest {
     try (Stream<Path> docs = Files.list(ROOT.resolve("docs"))) {
       docs.filter(page -> page.toString().endsWith(".md"))
           .filter(page -> !page.endsWith("performance.md")) // takes hours, and machines of its own
-          .filter(page -> !page.endsWith("cluster.md")) // has brokers of its own
           .sorted()
           .forEach(pages::add);
     }
@@ -57,16 +75,15 @@ final class DocumentationSystemTest {
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES) // each command has a limit of its own
   void everythingWorksOneAfterTheOther() throws Exception {
-    for (String program : List.of("bash", "curl", "jq", "mosquitto_sub")) {
+    for (String program :
+        List.of("bash", "curl", "jq", "mosquitto_sub", "openssl", "python3", "redis-cli")) {
       assumeTrue(Programs.exists(program, "--version"), program + " is not installed");
     }
     Path home = Files.createDirectory(folder.resolve("home"));
     moveIn(home);
     try (Daemon daemon = Daemon.in(Files.createDirectory(folder.resolve("daemon"))).start()) {
       DocumentationReader reader = new DocumentationReader(home, daemon.port());
-      for (Path page : pages()) {
-        reader.follow(DocumentedPage.read(page));
-      }
+      assertAll(pages().stream().map(page -> () -> reader.follow(DocumentedPage.read(page))));
       for (String example : examples()) {
         assertThat(run(example, daemon.port()))
             .as(example)
@@ -84,6 +101,65 @@ final class DocumentationSystemTest {
     }
   }
 
+  @Test
+  void configurationsAreValid() throws IOException {
+    Path empty = Files.createFile(folder.resolve("empty"));
+    Path file = folder.resolve("blipmq.toml");
+    for (Path page : pages()) {
+      for (String toml : DocumentedPage.snippets(page, "toml")) {
+        Files.writeString(file, NAMED_FILE.matcher(toml).replaceAll("$1'" + empty + "'"));
+        assertThatCode(() -> ServerConfig.load(Optional.of(file), Map.of(), Map.of()))
+            .as("%s:%n%s", page, toml)
+            .doesNotThrowAnyException();
+      }
+    }
+  }
+
+  /** For those that no command runs, such as the scripts of web pages. */
+  @ParameterizedTest
+  @CsvSource({"javascript, node, --check, script.mjs", "python, python3, -mpy_compile, script.py"})
+  void scriptsHaveNoSyntaxErrors(String language, String program, String option, String name)
+      throws Exception {
+    assumeTrue(Programs.exists(program, "--version"), program + " is not installed");
+    for (Path page : pages()) {
+      for (String script : DocumentedPage.snippets(page, language)) {
+        Files.writeString(folder.resolve(name), script);
+        try (Terminal terminal = Terminal.open(folder, Map.of())) {
+          Terminal.Answer answer = terminal.run(String.join(" ", program, option, name));
+          assertThat(answer.exitCode()).as("%s: %s", page, answer.text()).isZero();
+        }
+      }
+    }
+  }
+
+  @Test
+  void theEmbeddedBrokerReceivesOnItsPort() throws Exception {
+    int port = Ports.reserve();
+    UnaryOperator<String> adapt =
+        source ->
+            source
+                .replace("7878", String.valueOf(port))
+                .replace("\"data\"", "\"" + folder.resolve("data") + "\"");
+    assertThat(DocumentedJava.compile(ROOT.resolve("docs/embedding.md"), folder, adapt)).isEmpty();
+    FutureTask<Boolean> program =
+        new FutureTask<>(() -> {
+          DocumentedJava.run(folder, 0);
+          return true;
+        });
+    Thread thread = Thread.ofPlatform().daemon().start(program);
+    ConditionFactory patiently = await().atMost(Duration.ofMinutes(1)).ignoreExceptions();
+    try (BlipMQ client =
+        patiently.until(() -> BlipMQ.connect("127.0.0.1:" + port), connected -> true)) {
+      client.topic("sensors/cellar").publish("21.5");
+      patiently.until(
+          () -> client.topics().describe("sensors/cellar").subscriptions().getFirst().lag() == 0);
+    } finally {
+      thread.interrupt();
+      thread.join();
+    }
+    assertThatThrownBy(program::get).hasRootCauseInstanceOf(InterruptedException.class);
+  }
+
   /** What the reader has: the command, and the files that the pages speak of. */
   private static void moveIn(Path home) throws Exception {
     Files.createDirectories(home.resolve(".local/bin"));
@@ -91,8 +167,9 @@ final class DocumentationSystemTest {
     // With -v, because a terminal gets those words too.
     String java =
         "'" + java() + "' -XX:+UseSerialGC '" + String.join("' '", QuickStart.commandFlags()) + "'";
+    String nodes = " '-Dblipmq.daemon=-XX:+UseSerialGC -XX:TieredStopAtLevel=1'"; // of the demo
     Files.writeString(
-        command, "#!/bin/sh\nexec " + java + " -jar '" + Daemon.jar() + "' -v \"$@\"\n");
+        command, "#!/bin/sh\nexec " + java + nodes + " -jar '" + Daemon.jar() + "' -v \"$@\"\n");
     assertThat(command.toFile().setExecutable(true)).isTrue();
     Files.write(home.resolve("photo.jpg"), new byte[] {(byte) 0xff, (byte) 0xd8, 0, '\n'});
     Files.writeString(home.resolve("app.log"), "started\nready\n");

@@ -1,14 +1,20 @@
 package io.blipmq.system;
 
+import io.blipmq.api.BlipMQ;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
 import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import javax.tools.JavaCompiler;
 import javax.tools.SimpleJavaFileObject;
@@ -34,22 +40,32 @@ final class DocumentedJava {
 
   /** What all pages take for granted, and what one of them does. */
   private static final String GIVEN =
-      "BlipMQ broker; Message message; byte[] bytes; MeterRegistry registry;";
+      """
+      class Given {
+        BlipMQ broker;
+        Message message = Message.of("two hats");
+        byte[] bytes = {1, 2};
+        MeterRegistry registry = new io.micrometer.core.instrument.simple.SimpleMeterRegistry();
+        Given(BlipMQ broker) { this.broker = broker; }
+      }
+      class Page extends Given {
+      Page(BlipMQ broker) { super(broker); }
+      """;
 
   private static final Map<String, String> GIVEN_ON =
       Map.of(
           "library.md",
           """
-          Consumer billing; Topic orders;
+          Topic orders = broker.topic("orders");
+          Consumer billing = orders.subscribe("billing");
           void bill(Delivery order) {}
           void sent(long offset) {}
           void slowDown() {}
           """,
           "codecs.md",
           """
-          TypedTopic<Order> orders; TypedConsumer<Order> billing; TypedDelivery<Order> delivery;
-          Order order; Order large;
-          void handle(Order order) {}
+          TypedTopic<Order> orders = broker.topic("orders", Codec.json(Order.class));
+          Order order = new Order("ann", 4_990);
           """);
 
   /** A class with a main method, which a block runs. */
@@ -61,10 +77,10 @@ final class DocumentedJava {
   /**
    * Compiles a page's Java into a folder.
    *
-   * @param broker the address of the broker that runs, in place of the usual one
+   * @param adapt changes the source, for example to use another port
    * @return what the compiler complains about, with the source; empty if it does not
    */
-  static String compile(Path page, Path classes, String broker) {
+  static String compile(Path page, Path classes, UnaryOperator<String> adapt) {
     StringBuilder imports = new StringBuilder(IMPORTS);
     StringBuilder members = new StringBuilder();
     List<String> methods = new ArrayList<>();
@@ -91,10 +107,7 @@ final class DocumentedJava {
     }
     String given = GIVEN_ON.getOrDefault(String.valueOf(page.getFileName()), "");
     String source =
-        (imports
-                + ("class Page {\n" + GIVEN + "\n" + given + members)
-                + (String.join("", methods) + "}\n"))
-            .replace("localhost:7878", broker);
+        adapt.apply(imports + GIVEN + given + members + String.join("", methods) + "}\n");
 
     StringWriter errors = new StringWriter();
     JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
@@ -109,6 +122,18 @@ final class DocumentedJava {
         compiler.getTask(errors, null, null, options, null, List.of(new Source(source))).call();
 
     return compiled ? "" : page + "\n" + errors + "\n" + source;
+  }
+
+  /** Runs one block of a compiled page. Its {@code broker} is a new one in memory. */
+  static void run(Path classes, int number) throws IOException, ReflectiveOperationException {
+    try (var loader = new URLClassLoader(new URL[] {classes.toUri().toURL()});
+        BlipMQ broker = BlipMQ.open()) {
+      Constructor<?> constructor = loader.loadClass("Page").getDeclaredConstructor(BlipMQ.class);
+      constructor.setAccessible(true);
+      Method block = constructor.getDeclaringClass().getDeclaredMethod("block" + number);
+      block.setAccessible(true);
+      block.invoke(constructor.newInstance(broker));
+    }
   }
 
   static List<String> blocks(Path page) {

@@ -5,14 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The Java in the documentation compiles, see {@link DocumentedJava}. */
+/** The Java in the documentation compiles, and runs if it needs no port: {@link DocumentedJava}. */
 final class DocumentedJavaTest {
   private static final Path ROOT = Path.of("..", "..");
+
+  /** The pages whose Java needs nothing but a broker in memory. */
+  private static final Set<String> SELF_CONTAINED =
+      Set.of("codecs.md", "events.md", "library.md", "monitoring.md");
 
   @TempDir private Path classes;
 
@@ -26,7 +32,14 @@ final class DocumentedJavaTest {
 
   @ParameterizedTest
   @MethodSource("pages")
-  void compiles(Path page) {
-    assertThat(DocumentedJava.compile(page, classes, "localhost:7878")).isEmpty();
+  void compilesAndRuns(Path page) throws Exception {
+    assertThat(DocumentedJava.compile(page, classes, source -> source)).isEmpty();
+    if (SELF_CONTAINED.contains(String.valueOf(page.getFileName()))) {
+      List<String> blocks = DocumentedJava.blocks(page);
+      assertThat(blocks).noneMatch(block -> block.contains("BlipMQ.connect("));
+      for (int number = 0; number < blocks.size(); number++) {
+        DocumentedJava.run(classes, number);
+      }
+    }
   }
 }

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -21,6 +22,10 @@ import java.util.regex.Pattern;
  *
  *   ```console background          a command that runs on in a terminal of its own
  *
+ *   &lt;!--stop--&gt;                    ends those commands; otherwise the end of the page does
+ *
+ *   ```python worker.py            a file for later commands, in any language
+ *
  *   ```java                        a program, if it connects to a broker
  * </pre>
  *
@@ -30,10 +35,14 @@ record DocumentedPage(Path file, List<Block> blocks, List<String> others) {
   private static final Pattern FENCED =
       Pattern.compile("^```(.*)\\n((?s:.*?))^```$", Pattern.MULTILINE);
 
+  private static final String STOP = "<!--stop-->";
+  private static final Pattern NAMED = Pattern.compile("\\w+ ([\\w-]+\\.\\w+)");
+
   /** {@code ./blipmq start} is the one that the test does itself. */
   private static final Pattern COMMAND =
       Pattern.compile(
-          "^ +(\\$ )?(\\./)?(blipmq|curl|mosquitto_\\w+) (?!start\\b).*", Pattern.MULTILINE);
+          "^ +(\\$ )?(\\./)?(blipmq|curl|mosquitto_\\w+|redis-cli) (?!start\\b).*",
+          Pattern.MULTILINE);
 
   /** A command, and what the page shows below it; its figures count, unless only roughly. */
   record Step(String command, String shown, boolean roughly) {
@@ -57,12 +66,16 @@ record DocumentedPage(Path file, List<Block> blocks, List<String> others) {
 
     record Background(Step step) implements Block {}
 
+    record Stop() implements Block {}
+
+    record File(String name, String content) implements Block {}
+
     /** The number is that among the Java blocks of the page, from 0. */
     record Program(int number) implements Block {}
   }
 
   static DocumentedPage read(Path file) throws IOException {
-    String text = Files.readString(file);
+    String text = Files.readString(file).replace(STOP, "```stop\n```");
     List<Block> blocks = new ArrayList<>();
     int java = 0;
     for (MatchResult fenced : FENCED.matcher(text).results().toList()) {
@@ -72,6 +85,7 @@ record DocumentedPage(Path file, List<Block> blocks, List<String> others) {
         case "console roughly" -> blocks.add(new Block.Commands(steps(content, true)));
         case "console background" ->
             blocks.add(new Block.Background(steps(content, false).getFirst()));
+        case "stop" -> blocks.add(new Block.Stop());
         case "java" -> {
           if (content.contains("BlipMQ.connect(\"localhost")) {
             blocks.add(new Block.Program(java));
@@ -79,13 +93,26 @@ record DocumentedPage(Path file, List<Block> blocks, List<String> others) {
           java++;
         }
         default -> {
-          // To be read.
+          Matcher named = NAMED.matcher(fenced.group(1));
+          if (named.matches()) {
+            blocks.add(new Block.File(named.group(1), content));
+          }
         }
       }
     }
     String rest = FENCED.matcher(text).replaceAll("");
     List<String> others = COMMAND.matcher(rest).results().map(MatchResult::group).toList();
     return new DocumentedPage(file, blocks, others);
+  }
+
+  /** Returns the contents of a page's blocks in one language, with or without a file name. */
+  static List<String> snippets(Path file, String language) throws IOException {
+    return FENCED
+        .matcher(Files.readString(file))
+        .results()
+        .filter(fenced -> (fenced.group(1) + " ").startsWith(language + " "))
+        .map(fenced -> fenced.group(2))
+        .toList();
   }
 
   private static List<Step> steps(String content, boolean roughly) {

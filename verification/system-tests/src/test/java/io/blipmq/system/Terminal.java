@@ -9,11 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 
 /** A shell, with the commands that somebody types into it, and what they print. One thread. */
 final class Terminal implements AutoCloseable {
   private static final Duration LONG = Duration.ofSeconds(60);
+  private static final Duration POLL = Duration.ofMillis(10);
 
   private final Process shell;
   private final Path printed;
@@ -49,12 +51,23 @@ final class Terminal implements AutoCloseable {
   /** Types a command, and waits for its end. */
   Answer run(String command) throws IOException {
     type(command);
-    Awaitility.await(command)
-        .atMost(LONG)
-        .until(() -> printed().chars().filter(unit -> unit == 0).count() == 2);
+    awaitEnd(command);
     String[] parts = printed().split("\0", -1);
     seen = Files.readString(printed).length();
     return new Answer(parts[0], Integer.parseInt(parts[1]));
+  }
+
+  /** Signals the command that was typed, and waits for its end. */
+  void end(Consumer<ProcessHandle> signal) {
+    shell.children().forEach(signal);
+    awaitEnd("the end of a command in the background");
+  }
+
+  private void awaitEnd(String alias) {
+    Awaitility.await(alias)
+        .pollInterval(POLL)
+        .atMost(LONG)
+        .until(() -> printed().chars().filter(unit -> unit == 0).count() == 2);
   }
 
   /** What has been printed since the last command that was waited for. */
