@@ -20,7 +20,7 @@
   </properties>
 
   <dependencies>
-    <!-- Used if the program has it: docs/decisions/0067-logging-only-where-the-program-logs.md. -->
+    <!-- Used if the program has it: docs/decisions/java-api.md. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * so if there is none; the caller then waits and begins another round. A node that does not lead
  * names the one that does, which is next then, but not twice in a round, and only so many times. So
  * however nodes send a client around, it comes to a wait.
+ *
+ * <p>Connecting to all hosts at once would triple the connections just when a new leader is
+ * busiest.
  */
 final class Dialer {
   private static final WriteBufferWaterMark WATER_MARK =

@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One timer, which is seldom due while nothing is sent: it is moved only by the first frame that
  * follows such a time, and looks for itself how long the other end has been quiet.
+ *
+ * <p>With several hosts, the kernel's keep-alive watches idle connections, because a PING each
+ * second from thousands of clients would load the broker.
  */
 final class Heartbeat {
   private final Connection connection;

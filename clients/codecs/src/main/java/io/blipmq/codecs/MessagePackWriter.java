@@ -12,6 +12,11 @@ import tools.jackson.core.JsonToken;
  * Writes Jackson's tokens as MessagePack, each in its shortest form. What MessagePack has no type
  * for, integers of more than 64 bits and decimals, becomes text, which loses nothing and which
  * Jackson reads back.
+ *
+ * <p>{@code jackson-dataformat-msgpack} is not used, because msgpack-core fails where {@code
+ * sun.misc.Unsafe} is denied, and only a property for the whole process turns that off. A generator
+ * and parser of our own would save the token buffer, at a thousand lines more. Reconsider when
+ * msgpack-core does without Unsafe, or when MessagePack is on a hot path.
  */
 final class MessagePackWriter {
   private static final BigInteger MAX_UNSIGNED = BigInteger.ONE.shiftLeft(64);

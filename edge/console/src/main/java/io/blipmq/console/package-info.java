@@ -8,6 +8,10 @@
  *           ── POST /console/login, key ─▶ BrowserSessions ── a cookie for the browser
  *           ── /api/v1/…, cookie ────────▶ gateway ── whose is it? ──▶ BrowserSessions ──▶ the keys
  * </pre>
+ *
+ * <p>The page loads screens on demand and lists page by page, and draws only the visible rows. The
+ * live tail polls for the latest messages and counts the others by their offsets, so a busy topic
+ * costs no more than a quiet one.
  */
 @NullMarked
 package io.blipmq.console;

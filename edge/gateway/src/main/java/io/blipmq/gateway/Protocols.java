@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 /**
  * Every protocol, in the order in which they look at the first bytes. Immutable.
  *
- * <p>How they tell themselves apart is in docs/protocols.md.
+ * <p>The rules for telling them apart are in docs/decisions/protocols.md.
  */
 final class Protocols {
   private final List<Protocol> all;

@@ -16,6 +16,11 @@ import java.util.ServiceLoader;
  * The libraries by which nodes agree. They are as large as all others together, so they are not on
  * the daemon's class path but in a folder beside it, from which only a node of a cluster loads
  * them.
+ *
+ * <p>So all brokers have the same class path and one start-up cache fits them all; the JVM would
+ * check every further jar at each start. The launcher cannot add them without reading the
+ * configuration, and a separate archive would be a second download. The price is that a node loads
+ * these classes without a cache, until the JVM caches the classes of other loaders.
  */
 final class ClusterLibraries {
   private ClusterLibraries() {}

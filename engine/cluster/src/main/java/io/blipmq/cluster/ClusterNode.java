@@ -32,6 +32,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An engine that has led never follows: what it has appended and nobody committed is in its
  * memory. So the journal is closed, and the next engine is made of it.
+ *
+ * <p>A proposal has no timeout: it is applied, or its engine ends. So nobody is told "not stored"
+ * about a record that the next leader may have. An engine never leads in a term in which an earlier
+ * engine of the same node did; the node leaves the group for a moment instead.
  */
 public final class ClusterNode implements AutoCloseable {
   private static final Logger LOG = Logger.of(ClusterNode.class);

@@ -20,7 +20,12 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
-/** Puts another node's journal in the place of this one's, which is closed. One thread. */
+/**
+ * Puts another node's journal in the place of this one's, which is closed. One thread.
+ *
+ * <p>Every new node copies, even if the leader still has all entries: the journal of a single
+ * broker that founded the cluster is older than the cluster's log.
+ */
 final class JournalCopy implements ClusterNode.Receiver {
   private final Path folder;
 

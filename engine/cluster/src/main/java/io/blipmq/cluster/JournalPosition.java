@@ -5,6 +5,10 @@ import io.blipmq.core.port.LogRecord;
 /**
  * How far a journal has come in the cluster's log, as its records say: {@link LogRecord.Applied}
  * stands before those of each entry. One thread.
+ *
+ * <p>The position is in the journal itself, because a second file would have to be synced in the
+ * right order. If a power cut leaves part of an entry, the rest is added when the entry comes
+ * again.
  */
 final class JournalPosition {
   private LogPosition before = LogPosition.NONE;

@@ -18,6 +18,9 @@ import java.util.stream.Stream;
  * Looks after a node once a second: asks the others how they are, deletes what of the cluster's log
  * nobody needs, refuses messages before a disk is full, and sees when the node has to begin anew.
  * One thread, {@code blipmq-cluster}; what it has found, any may read.
+ *
+ * <p>A leader that is short of disk space hands over the lead. If it only refused messages, one
+ * full disk would stop the cluster.
  */
 final class Supervision {
   private static final Logger LOG = Logger.of(Supervision.class);

@@ -16,6 +16,9 @@ import java.util.Optional;
  * their number follows the engine's and not the publishers'.
  *
  * <p>{@link #offer} may be called by any thread, the rest by the writer alone.
+ *
+ * <p>A queue with an entry object for each record would make garbage, and its atomic operation
+ * would cost as much as the short lock.
  */
 final class AppendQueue {
   private final long limitBytes;

@@ -32,6 +32,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A failure refuses the whole group, takes back what of it was written, and refuses what comes,
  * each by its listener, until the log has recovered. Recovery happens only at an instant when
  * nothing waits, so that no append made before the failures were told slips in after them.
+ *
+ * <p>Writing on the event loop saves a lone publish two wake-ups, which take longer than the write.
+ * A write can block for milliseconds during a sync, so an event loop never writes then. Threads of
+ * a program that embeds the broker never write: an interrupt would close the segment's channel, and
+ * other publishers' callbacks would run under the program's locks.
  */
 final class JournalWriter implements Runnable {
   private static final Logger LOG = Logger.of(JournalWriter.class);

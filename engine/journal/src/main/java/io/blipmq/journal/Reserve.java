@@ -11,6 +11,10 @@ import java.nio.ByteBuffer;
  * A file that holds some of the disk's space. When the disk is full it is given up, and what it
  * held is for the broker's own records alone: what consumers settle, and checkpoints, which give
  * space back. Messages are refused until the disk has room for the reserve again. Any thread.
+ *
+ * <p>It is a file of its own, not spare blocks in a segment, because a checkpoint begins a new
+ * segment. It is made again only when the disk has twice its size, or it would take the space that
+ * the checkpoint needs.
  */
 final class Reserve {
   /** Its file. */

@@ -20,6 +20,13 @@ import java.util.stream.Collectors;
  * The journal's files as they were at one moment. Nothing is copied: what was confirmed does not
  * change any more, so the length of each file is enough, and the {@link Reclaimer} spares what a
  * snapshot holds.
+ *
+ * <p>It has the segments, their indexes and the notes of reclaimed segments, but not the reserve,
+ * the locks or bytes that were set aside as damaged. Holding the files open instead would take a
+ * descriptor for each segment.
+ *
+ * <p>The client compares the SHA-256 of each whole file. That one check resumes an interrupted
+ * backup, updates an old one, and detects the files of another broker.
  */
 final class Snapshot implements LogSnapshot {
   /** Whoever has not read for so long does not come back. */

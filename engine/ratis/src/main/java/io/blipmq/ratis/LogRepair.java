@@ -28,6 +28,11 @@ import java.util.zip.CRC32C;
  * was not applied, and a sector of it is missing or all zeros: that is what a write looks like that
  * was never synced. Any other bad entry is <i>damage</i>: the node may have acknowledged it, and
  * must not vote without it.
+ *
+ * <p>If the disk wrote a later entry and lost an earlier one of the same sync, that counts as
+ * damage. The node then copies the journal, which is safe but needs both other nodes. Rejoining
+ * after every bad entry would leave nobody to join after a common power cut. {@code LogRepairTest}
+ * has Ratis write the segments, and fails if their format changes.
  */
 final class LogRepair {
   private static final Logger LOG = Logger.of(LogRepair.class);

@@ -27,6 +27,11 @@ import org.apache.ratis.server.RaftServer.Division;
  * lost.
  *
  * <p>Runs in a thread of its own, because it may have to wait for long.
+ *
+ * <p>A file {@code raft/member-of-…} says in which cluster the node has been. It speaks for the
+ * whole data folder, so it does not protect segments that somebody puts beside an old {@code raft}.
+ * The node checks it before it asks to be added, because Ratis allows no other change while a node
+ * is joining.
  */
 final class Membership implements Runnable {
   private static final Logger LOG = Logger.of(Membership.class);

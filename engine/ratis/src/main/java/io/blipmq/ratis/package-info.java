@@ -10,6 +10,9 @@
  *                                            │ committed
  *  Applier ◀──────── ReplicatedMachine ◀─────┘ one thread
  * </pre>
+ *
+ * <p>docs/decisions/cluster.md lists the faults of Ratis that this package works around. {@code
+ * OwnServerIT}, {@code RatisReplicatorIT} and {@code JoiningIT} reproduce them.
  */
 @NullMarked
 package io.blipmq.ratis;

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * What is known of a connection, for those who look after the broker. Its event loop says it, any
  * thread reads it: a figure may be a moment old. The counters are written without a fence, so that
  * a read or a write of the socket costs an addition.
+ *
+ * <p>Listing connections thus needs no task on an event loop, and no counting handler in the
+ * pipeline.
  */
 public final class ClientConnection {
   private static final AttributeKey<ClientConnection> KEY =

@@ -14,6 +14,14 @@
  * Everything of a connection runs on its event loop, which never blocks: endpoints answer later, by
  * letters to the connection's mailbox. A connection holds one body and 64 KiB of what was sent
  * ahead; all bodies that are arriving share one budget.
+ *
+ * <p>Netty's own handlers do not fit: {@code HttpObjectAggregator} takes a body before its sender
+ * is known, and {@code CorsHandler} and {@code WebSocketServerProtocolHandler} answer by
+ * themselves, out of turn.
+ *
+ * <p>The metrics port is the same server with other routes and its own event loop, so a probe is
+ * answered while clients keep the broker busy. A connection beyond its limit replaces the oldest
+ * one, so unfinished requests cannot keep a probe out.
  */
 @NullMarked
 package io.blipmq.gateway.http;

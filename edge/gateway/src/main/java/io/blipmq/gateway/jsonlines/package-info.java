@@ -13,6 +13,11 @@
  * A topic is a topic of the engine, an index the engine's offset, and the cache what the engine has
  * kept of the topic. Only what the engine does not know is remembered here, and only in memory:
  * which messages for one subscriber nobody has taken yet.
+ *
+ * <p>A ring of messages for each topic would make the cache exact, but the engine would not account
+ * for its memory, and it would lack the messages of other protocols. A group of the engine cannot
+ * implement delivery to one subscriber: it shares by credit, not at random, and leaves nothing for
+ * subscribers that come later.
  */
 @NullMarked
 package io.blipmq.gateway.jsonlines;

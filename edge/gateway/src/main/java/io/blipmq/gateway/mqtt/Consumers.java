@@ -7,7 +7,8 @@ import io.blipmq.core.subscription.ConsumerState;
 import java.util.Optional;
 
 /**
- * Consumers, without credit, of what sessions are to the engine: docs/decisions/0035. Any thread.
+ * Consumers, without credit, of what sessions are to the engine: docs/decisions/mqtt.md. Any
+ * thread.
  */
 final class Consumers {
   private Consumers() {}

@@ -9,7 +9,14 @@ import io.blipmq.gateway.mqtt.packet.PacketEncoder;
 import io.blipmq.gateway.mqtt.packet.Properties;
 import io.blipmq.gateway.mqtt.packet.ReasonCode;
 
-/** A connection that has its session: what each packet does. On the connection's event loop. */
+/**
+ * A connection that has its session: what each packet does. On the connection's event loop.
+ *
+ * <p>An acknowledgement that does not fit the QoS or state of its message is a protocol error. For
+ * an identifier that is not in use, PUBACK and PUBCOMP are ignored; PUBREC and PUBREL are answered,
+ * in version 5 with 0x92. A client whose maximum packet size cannot hold its CONNACK or SUBACK is
+ * refused with 0x95.
+ */
 final class OpenSession {
   private static final int MOST_PONGS_DUE = 16;
 

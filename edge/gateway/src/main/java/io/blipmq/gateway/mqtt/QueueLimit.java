@@ -19,7 +19,7 @@ import java.util.Optional;
 
 /**
  * Drops the oldest of what waits for a session, or for a group that MQTT clients have made, beyond
- * a limit: docs/decisions/0039. Looks every ten seconds, on a thread of its own.
+ * a limit: docs/decisions/mqtt.md. Looks every ten seconds, on a thread of its own.
  */
 final class QueueLimit extends Timeout {
   private static final Logger LOG = Logger.of(QueueLimit.class);

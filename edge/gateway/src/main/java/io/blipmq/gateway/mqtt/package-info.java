@@ -18,7 +18,7 @@
  * loop, except that the engine posts answers and readiness into its mailbox from any thread. A
  * session goes from one connection to the next through {@link io.blipmq.gateway.mqtt.Sessions},
  * whose lock hands on what the loop before has written. What has to outlive the broker is in the
- * engine: docs/decisions/0035.
+ * engine: docs/decisions/mqtt.md.
  */
 @NullMarked
 package io.blipmq.gateway.mqtt;

@@ -8,6 +8,9 @@ import java.util.regex.Pattern;
 /**
  * On which line each key of a TOML text stands, which Jackson's parser does not tell. Whether the
  * text is TOML at all is left to the parser.
+ *
+ * <p>tomlj reports lines, but it is ten times as large, slows every start, and does not read YAML.
+ * Remove this class when Jackson reports positions.
  */
 final class TomlLines {
   private static final Pattern STRING_OR_COMMENT =

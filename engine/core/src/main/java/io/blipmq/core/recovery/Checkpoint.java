@@ -41,6 +41,9 @@ import java.util.function.Predicate;
  * <p>The end follows when all parts have been confirmed. A delayed message whose release is on its
  * way to the log has another turn before that: if the release is refused, the message is still
  * there. If the log refuses a part, the checkpoint has no end, and another one is begun later.
+ *
+ * <p>Delayed messages, tables and deduplication ids are written again in every checkpoint, so they
+ * hold no segment.
  */
 public final class Checkpoint extends Timeout {
   private static final Logger LOG = Logger.of(Checkpoint.class);

@@ -33,6 +33,10 @@ import java.util.Optional;
  * <p>The log of a cluster's follower goes on for days before the broker is open. So what is settled
  * leaves memory while it is read, and the log's own thread asks meanwhile what is needed of it.
  * That is why what is recovered has the same locks as ever, though nobody else is there yet.
+ *
+ * <p>On a follower, time decides only the age of a configured retention and of deduplication ids.
+ * Everything else that expires or becomes due arrives as a record of the leader. {@code
+ * FollowerPropertyTest} compares a follower with a start from the same log.
  */
 public final class Recovery implements MessageLog.Reader {
   /** Memory is looked for again when what is in use has grown by one part in so many. */

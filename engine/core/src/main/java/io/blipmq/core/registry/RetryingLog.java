@@ -36,6 +36,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Whoever asked for a change waits for the log with {@link #afterRecorded}. On a full disk what
  * is made is refused; what is deleted or altered is not, because that may be what makes room.
+ *
+ * <p>The change itself is made at once, on the caller's thread, so that a publish right behind the
+ * creation of its topic finds it. A refused change is not undone, because the topic may hold QoS 0
+ * messages by then.
  */
 public final class RetryingLog extends Timeout implements MessageLog {
   private static final Logger LOG = Logger.of(RetryingLog.class);

@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The cursors of an {@link ArrivalMerge} all need their next message at once. Their pages are
  * smaller the more of them are behind, and a reader gives up its turn as soon as its page has come.
+ *
+ * <p>All pages together may take an eighth of the memory limit.
  */
 final class BacklogReader extends Timeout implements MessageLog.PageListener {
   private static final Logger LOG = Logger.of(BacklogReader.class);

@@ -17,6 +17,11 @@ import java.util.function.Supplier;
  * <p>A thread that need not wait can {@link #leave} an action to the holder. It checks whether the
  * lock is free after it has left the action, and the holder checks for actions after it has
  * unlocked, so one of them finds it.
+ *
+ * <p>Publishers leave the overflow policy this way, because a consumer holds the lock for a whole
+ * batch and waiting for it halves the throughput. A subscription can therefore exceed its capacity
+ * while one batch is read, so nobody may hold the lock for long. Skipping the policy when the lock
+ * is taken would never drop anything for a busy consumer, and spinning did not help.
  */
 final class DeferringLock {
   private final ReentrantLock lock = new ReentrantLock();

@@ -10,6 +10,11 @@ import org.jspecify.annotations.Nullable;
  * little, at first, after a move, and after a record that the journal has refused; else what has
  * come since the last one. So a record's size does not grow with the number of messages that wait
  * between settled ones. Guarded by the subscription's lock.
+ *
+ * <p>Recovery takes the union of these records, so a repeat does no harm. If damage destroys one,
+ * its messages are delivered again. A bitmap would still grow with the gaps, and writing whole
+ * records at intervals would delay acknowledgements. Checkpoints hold whole records, so many gaps
+ * make them long.
  */
 final class SettledOffsets {
   private final SettledRanges all;

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * reader that is furthest behind and the end; without a reader, what the last one had read does not
  * count. So the retention evicts nothing that someone has still to read: as long as everything is
  * admitted here, {@code next - retention} is not beyond that reader.
+ *
+ * <p>It goes by the readers' positions, not by what they have settled: that is behind the
+ * subscription's lock, which a partition must not take. Credit bounds the difference.
  */
 final class Backpressure {
   private final BrokerTopic topic;

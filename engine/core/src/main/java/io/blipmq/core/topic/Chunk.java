@@ -14,6 +14,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Written by the partition's writer under its lock. A reader may look at slots below the
  * partition's {@code visible} offset, having read that with acquire semantics first: the writer
  * stores a slot, {@code next} and {@code end} before it releases a larger {@code visible}.
+ *
+ * <p>A reader that enters memory must announce its chunk first, and then check under the
+ * partition's lock that the chunk has not been cut off meanwhile. {@code ReadersInMotionTest} hangs
+ * without that check. Reserving the place until the reader arrives would leak memory if it never
+ * does.
  */
 public final class Chunk {
   /** Larger gaps between messages of a page divide it. */

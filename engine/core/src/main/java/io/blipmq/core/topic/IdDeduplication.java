@@ -27,6 +27,11 @@ import java.util.function.Predicate;
  * <p>The record of a message holds its id and the time, so a crash keeps both or neither. An id is
  * in the window before the log answers the next record. So a checkpoint has all ids that were
  * stored before it began, and a start reads the others from their messages.
+ *
+ * <p>The window goes by the broker's time, because clients and bridges can set a creation time that
+ * is days old. QoS 0 is exempt: nobody retries it, and an original in memory must not confirm a
+ * duplicate that asks for the journal. A duplicate appends one small record to learn how durable
+ * its original is.
  */
 public final class IdDeduplication {
   /** What a duplicate takes while it waits for its original. */

@@ -34,6 +34,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Locks.</b> A subscription may call in here while it holds its own lock; the partition never
  * calls a follower or a listener while it holds this one.
+ *
+ * <p><b>A purge</b> sets a floor below which no reader gets an offset. One record holds the floors
+ * of all partitions, so a crash cannot leave half a purge. Moving the groups or emptying the slots
+ * would not last: a restart would read the messages back from the journal.
  */
 public final class Partition {
   /** How often history is let go of within its age, at the most. */

@@ -28,6 +28,14 @@ import java.util.concurrent.locks.ReentrantLock;
  * one order. The journal answers in the order of its appends, and these are made under the lock, so
  * {@code pending} is a queue. If the journal refuses, the slot becomes empty and readers pass over
  * it.
+ *
+ * <p>Empty slots at the end of the partition are reused, unless a checkpoint has recorded them: no
+ * reader has seen them. Otherwise a publisher that retries on a full disk would use up the topic's
+ * retention without storing anything. Refusing before the offset is taken is not possible, because
+ * only a write shows whether the disk has room.
+ *
+ * <p>After a restart, a partition continues beyond every offset that the journal or a group's
+ * position names. Only offsets of QoS 0 messages that no group has settled can be assigned again.
  */
 final class PartitionAppender {
   /** What became of a publication, where there is no first offset to answer. */

@@ -5,6 +5,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * How many publish to a topic: connections that say when they begin and end, and the program that
  * the broker is in, which counts as one. Any thread.
+ *
+ * <p>Topic handles and threads cannot be counted, because they are never closed. Counting recent
+ * publishers would cost every message a clock reading, and the rates show that already.
  */
 public final class PublisherCount {
   private final int topic;

@@ -18,6 +18,9 @@ import java.util.TreeMap;
  * What a start does about the segments before the checkpoint that it reads from. It does not read
  * them, but sets aside what is lost of them like other damage, and finds out which offsets that
  * were. One thread.
+ *
+ * <p>Checkpoints of early format versions have no list of segments; such a journal is not compared
+ * until its next checkpoint.
  */
 final class OlderSegments {
   private static final Logger LOG = Logger.of(OlderSegments.class);

@@ -12,6 +12,8 @@ import java.util.Map;
  * them for lost. A note is made before its segment is deleted, and takes no space, because a full
  * disk is when segments have to go. It stays until no checkpoint that a start may use lists the
  * segment. The reading thread only.
+ *
+ * <p>A record in the log could not replace the note, because a full disk would refuse it.
  */
 public final class Reclaimed {
   private static final String SUFFIX = ".reclaimed";

@@ -11,6 +11,10 @@ import java.nio.ByteBuffer;
  * <p>Preallocated in steps: zeros are written ahead of the records, so that a sync after a record
  * has only the record's own pages to bring to the disk and not the file's size and blocks too.
  * Zeros and not holes, because a hole is filled at the sync.
+ *
+ * <p>The steps keep starts quick and small journals small. Only the policies that sync before they
+ * answer preallocate; the others would write everything twice for nothing. Reusing reclaimed
+ * segments could replace the zeros.
  */
 public final class Segment {
   private static final long FIRST_STEP_BYTES = 256 << 10;
