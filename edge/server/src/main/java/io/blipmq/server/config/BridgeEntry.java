@@ -12,7 +12,7 @@ import java.util.Optional;
 /** A bridge of the configuration. */
 public record BridgeEntry(BridgeOptions options, MqttOptions mqtt) {
   static final String EXPECTED =
-      "[[connectors.bridge]] tables with name, url, out, in and more, or a list of texts as"
+      "[[connectors.bridge]] tables with name, url, out, in and more, or a list of strings like"
           + " \"name=shop;url=blip://cloud.example:7878;out=sales/#;in=prices/#\"";
 
   private static final Map<String, Integer> MQTT_PORTS =

@@ -12,9 +12,9 @@ import java.util.regex.Pattern;
  */
 record KeyEntry(String key, Principal principal) {
   static final String EXPECTED =
-      "[[auth.key]] tables with name, key, publish and subscribe (lists of patterns as"
-          + " \"sensors/7/#\"), watch, manage and anonymous (true or false), or a list of texts as"
-          + " \"name=sensor-7;key=KEY;publish=sensors/7/#;subscribe=commands/7/#\" (in the"
+      "[[auth.key]] tables with name, key, publish and subscribe (lists of patterns like"
+          + " \"sensors/7/#\"), watch, manage and anonymous (true or false), or a list of strings"
+          + " like \"name=sensor-7;key=KEY;publish=sensors/7/#;subscribe=commands/7/#\" (in the"
           + " environment, separated by commas)";
 
   private static final String PLAIN_KEY =

@@ -88,7 +88,8 @@ record KeyType<T>(
 
   static KeyType<HostPort> address() {
     return text(
-        "an address as \"127.0.0.1:7878\", \"localhost\" or \"[::1]:7878\", the port 0 to 65535",
+        "an address like \"127.0.0.1:7878\", \"localhost\" or \"[::1]:7878\", with a port from 0 to"
+            + " 65535",
         HostPort::parse,
         HostPort::toString);
   }
@@ -111,7 +112,7 @@ record KeyType<T>(
 
   /** Files; separated by commas where there is one line only. */
   static KeyType<List<Path>> files() {
-    return list("a list of paths of files", KeyType::path);
+    return list("a list of file paths", KeyType::path);
   }
 
   /** Listeners, as tables or as texts. */
@@ -123,7 +124,7 @@ record KeyType<T>(
                     .map(name -> '"' + name + '"')
                     .collect(Collectors.joining(" or "))
                 + "), tls, anonymous, ignore_unknown_logins and proxy_protocol (true or false), or"
-                + " a list of texts as \"mqtt+tls://0.0.0.0:8883\"",
+                + " a list of strings like \"mqtt+tls://0.0.0.0:8883\"",
             ListenerText::parse);
     return new KeyType<>(
         texts.expected,
@@ -155,7 +156,7 @@ record KeyType<T>(
 
   /** Nodes of the cluster. */
   static KeyType<List<NodeText>> nodes() {
-    return list("a list of nodes as \"n1=10.0.0.1:7900\"", NodeText::parse);
+    return list("a list of nodes like \"n1=10.0.0.1:7900\"", NodeText::parse);
   }
 
   private static <T> KeyType<List<T>> list(String expected, Function<String, Optional<T>> parse) {
@@ -181,7 +182,7 @@ record KeyType<T>(
   /** What a browser says of where a page comes from; {@code *} is any of them. */
   static KeyType<List<String>> origins() {
     return list(
-        "a list of origins as \"https://app.example\" or \"*\"",
+        "a list of origins like \"https://app.example\" or \"*\"",
         text ->
             matching(
                 text.toLowerCase(Locale.ROOT).replaceFirst("/$", ""),
@@ -191,12 +192,12 @@ record KeyType<T>(
   /** Names of machines; {@code *} is any of them. */
   static KeyType<List<String>> hosts() {
     return list(
-        "a list of names without a port as \"broker.example\" or \"*\"",
+        "a list of host names without a port, like \"broker.example\" or \"*\"",
         text -> matching(text, "\\*|[A-Za-z0-9._-]+"));
   }
 
   static KeyType<List<AddressRange>> addressRanges() {
-    return list("a list of IP addresses or ranges as \"10.0.0.0/8\"", AddressRange::parse);
+    return list("a list of IP addresses or ranges like \"10.0.0.0/8\"", AddressRange::parse);
   }
 
   private static Optional<String> matching(String text, String pattern) {
@@ -206,7 +207,7 @@ record KeyType<T>(
   /** Texts that are nobody else's business; separated by commas where there is one line only. */
   static KeyType<List<String>> secrets() {
     return new KeyType<>(
-        "a list of texts of 1 to 1024 bytes (in the environment, separated by commas)",
+        "a list of strings of 1 to 1024 bytes (in the environment, separated by commas)",
         raw -> texts(raw).filter(KeyType::allSecrets),
         text -> Optional.of(split(text)).filter(KeyType::allSecrets),
         list -> list.isEmpty() ? "[]" : "[" + list.size() + " not shown]",

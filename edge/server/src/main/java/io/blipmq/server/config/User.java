@@ -9,8 +9,8 @@ import java.util.List;
 /** A user with a password. Immutable; equal to another one with the same hash and rules. */
 public record User(String name, PasswordHash hash, Rules rules) {
   static final String EXPECTED =
-      "[[auth.user]] tables with name, password_hash, publish and subscribe (lists of patterns as"
-          + " \"home/%u/#\"), or a list of texts as"
+      "[[auth.user]] tables with name, password_hash, publish and subscribe (lists of patterns like"
+          + " \"home/%u/#\"), or a list of strings like"
           + " \"name=anna;password_hash=HASH;publish=home/%u/#\" (in the environment, separated by"
           + " commas)";
 

@@ -29,8 +29,8 @@ public record WebhookEntry(
     Endpoint endpoint,
     Optional<Duration> longestBackoff) {
   static final String EXPECTED =
-      "[[connectors.webhook]] tables with name, topic, url, secret and more, or a list of texts as"
-          + " \"name=crm;topic=orders/#;url=https://crm.example/hook;secret=whsec_…\"";
+      "[[connectors.webhook]] tables with name, topic, url, secret and more, or a list of strings"
+          + " like \"name=crm;topic=orders/#;url=https://crm.example/hook;secret=whsec_…\"";
 
   private static final int CONCURRENCY = 8;
   private static final int MOST_CONCURRENCY = 1_000;

@@ -57,7 +57,7 @@ final class ClusterConfigTest {
         "cluster.node | n4 | n4 is not one of cluster.nodes, which has [n1=127.0.0.1:7901, ",
         "cluster.node | a b | a name of 1 to 64 letters",
         "cluster.node | '' | a name of 1 to 64 letters",
-        "cluster.nodes | n1 | a list of nodes as \"n1=10.0.0.1:7900\"",
+        "cluster.nodes | n1 | a list of nodes like \"n1=10.0.0.1:7900\"",
         "cluster.nodes | n1=127.0.0.1 | a list of nodes",
         "cluster.nodes | n1=127.0.0.1:1,n1=127.0.0.1:2 | the same name or the same address",
         "cluster.nodes | n1=127.0.0.1:1,n2=127.0.0.1:1 | the same name or the same address",

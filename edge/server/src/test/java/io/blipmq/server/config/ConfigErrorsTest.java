@@ -72,7 +72,7 @@ final class ConfigErrorsTest {
         "port = {a = 1} | got a table",
         "port = true | got true",
         "port = 1979-05-27 | got the text \"1979-05-27\"",
-        "bind_addr = 5 | an address as \"127.0.0.1:7878\"",
+        "bind_addr = 5 | an address like \"127.0.0.1:7878\"",
         "bind_addr = \"\" | got the text \"\"",
         "bind_addr = \"127.0.0.1:99999\" | got the text",
         "bind_addr = \"a b\" | got the text",
