@@ -35,8 +35,9 @@ final class ClausesTest {
   /** Where a text or a comment goes on in the next line. */
   private static final Pattern WRAPPED = Pattern.compile(" ?\"\\s*\\+\\s*\" ?|\\s*\\n\\s*\\* ");
 
+  /** One or more clauses that have the same tests, separated by commas. */
   private static final Pattern ROW =
-      Pattern.compile("\\| MQTT-(\\d+\\.\\d+\\.\\d+-\\d+) \\| ([^|]+) \\| ([^|]+) \\|");
+      Pattern.compile("\\| (MQTT-[^|]+) \\| ([^|]+) \\| ([^|]+) \\|");
 
   @Test
   void everyClauseHasTheTestsThatNameItOrAReason() throws IOException {
@@ -68,8 +69,11 @@ final class ClausesTest {
       }
       Matcher row = ROW.matcher(line);
       if (row.matches()) {
-        String before = clauses.put(version + row.group(1), row.group(3));
-        assertThat(before).as("%s is there once", line).isNull();
+        for (String clause : row.group(1).split(", ", -1)) {
+          assertThat(clause).matches("MQTT-\\d+\\.\\d+\\.\\d+-\\d+");
+          String before = clauses.put(version + clause.replace("MQTT-", ""), row.group(3));
+          assertThat(before).as("%s is there once", clause).isNull();
+        }
       }
     }
     return clauses;
