@@ -26,13 +26,14 @@ home=$stage/blipmq-$version
 rm -rf "$stage"
 mkdir -p "$home"/{bin,lib}
 cp "$root/distribution/launcher/"{blipmq,launcher.sh} "$home/bin"
-cp -r "$build/blipmq.jar" "$root/distribution/licenses" "$root/LICENSE" "$home"
+cp -r "$build/blipmq.jar" "$root/distribution/licenses" "$home"
 # The build's folder may have jars of earlier builds, too.
 for jar in $(manifest Class-Path); do
   cp "$build/$jar" "$home/lib"
 done
 cp -r "$build/cluster" "$home"
-changes >"$home/CHANGELOG.md"
+"$root/distribution/manual.sh" "$stage/manual"
+cp -r "$stage/manual/." "$home"
 for jar in "$home"/{lib,cluster}/*.jar; do
   library=$(basename "$jar" .jar)
   [[ $library != blipmq-* ]] || continue
@@ -50,7 +51,8 @@ pack "blipmq-$version.tar.gz" "$stage" "blipmq-$version"
 source "$root/distribution/launcher/launcher.sh"
 find_java
 # What the broker and its libraries use; jlink adds what these need. java.logging is for clusters alone.
-"$java_home/bin/jlink" --add-modules java.base,java.logging,java.management,jdk.net,jdk.unsupported \
+# Jackson needs java.xml to write JSON, as commands do that send a request body.
+"$java_home/bin/jlink" --add-modules java.base,java.logging,java.management,java.xml,jdk.net,jdk.unsupported \
   --strip-debug --no-header-files --no-man-pages --dedup-legal-notices error-if-not-same-content \
   --compress zip-0 --output "$home/runtime"
 links=$(ldd "$home"/runtime/lib/{libjli.so,server/libjvm.so} |

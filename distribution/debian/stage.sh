@@ -11,6 +11,10 @@ files=$stage/debian
 rm -rf "$files" "$stage/control"
 mkdir -p "$files"/{etc/blipmq,usr/bin,usr/lib/systemd/system,usr/share/doc/blipmq}
 cp -r --link "$stage/blipmq-$version-$platform" "$files/usr/lib/blipmq"
+# The archive has the manual beside the program; Debian keeps it apart.
+for entry in "$stage"/manual/*; do
+  mv "$files/usr/lib/blipmq/${entry##*/}" "$files/usr/share/doc/blipmq"
+done
 ln -s ../lib/blipmq/bin/blipmq "$files/usr/bin/blipmq"
 cp "$root/distribution/debian/blipmq.toml" "$files/etc/blipmq"
 cp "$root/distribution/debian/blipmq.service" "$files/usr/lib/systemd/system"

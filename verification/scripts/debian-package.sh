@@ -16,6 +16,8 @@ shift 2
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 # shellcheck source=verification/scripts/broker.sh
 source "$repository/verification/scripts/broker.sh"
+# shellcheck source=verification/scripts/manual.sh
+source "$repository/verification/scripts/manual.sh"
 
 package=$(readlink -f "${1:-$(ls "$repository"/distribution/target/release/blipmq_*.deb)}")
 # Not below $work, which is deleted at the end with all that is mounted there.
@@ -35,6 +37,8 @@ inside() {
 
 # The same package with a higher version.
 dpkg-deb --raw-extract "$package" "$work/next"
+# Checked here, because minimal systems tell dpkg not to install /usr/share/doc.
+expect_manual "$work/next/usr/share/doc/blipmq"
 sed -i 's/^Version: .*/&+next/' "$work/next/DEBIAN/control"
 dpkg-deb -Znone --root-owner-group --build "$work/next" "$root/next.deb" >/dev/null
 rm -rf "$work/next"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The archive of a release on a machine without Java: unpacks it in a chroot that has a shell and the C
 # library and nothing else, starts the broker, publishes, reads, stops, and goes on after a restart.
-# Without root it runs beside what this machine has.
+# Both archives must contain the manual. Without root it runs beside what this machine has.
 #
 #   verification/scripts/release.sh [FOLDER]     FOLDER has the archives; without it they are built first,
 #                                                from what is in clients/cli/target/blipmq
@@ -10,6 +10,8 @@ repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 source "$repository/verification/scripts/broker.sh"
 # shellcheck source=verification/scripts/chroot.sh
 source "$repository/verification/scripts/chroot.sh"
+# shellcheck source=verification/scripts/manual.sh
+source "$repository/verification/scripts/manual.sh"
 
 release=${1:-$work/release}
 if [[ -z ${1:-} ]]; then
@@ -28,12 +30,14 @@ if can_chroot; then
   ln -s "../opt/$home/bin/blipmq" "$work/root/bin/blipmq"
   in_root "$work/root" 0 "$work/blipmq" /bin/blipmq
   blipmq=$work/blipmq
+  expect_manual "$work/root/opt/$home"
 else
   echo "release: no permission for a chroot; the archive runs beside this machine's Java" >&2
   mkdir "$work/opt"
   tar --extract --file "$release"/blipmq-*-linux-*.tar.gz --directory "$work/opt"
   home=$(cd "$work/opt" && echo *)
   blipmq=$work/opt/$home/bin/blipmq
+  expect_manual "$work/opt/$home"
 fi
 
 start first
@@ -43,11 +47,14 @@ stop first
 grep -o 'took_ms=[0-9]*' "$work/first.out" | head -1
 start second
 expect "billing after a restart" "$(seq 61 100)" "$(blip sub orders --group billing --count 40)"
+# A command that sends JSON needs more modules of the runtime than pub and sub do.
+blip seek orders --group billing --to earliest --dry-run >/dev/null
 stop second
 
 # The other archive, with this machine's Java.
 plain=${home%-linux-*}
 tar --extract --file "$release/$plain.tar.gz" --directory "$work"
+expect_manual "$work/$plain"
 expect "--version without a runtime" "$("$blipmq" --version)" "$("$work/$plain/bin/blipmq" --version)"
 
 echo "release: passed ($home)"
