@@ -20,8 +20,7 @@ abstract class Dialect {
     URI target = plan.target();
     if (target.getHost() == null) {
       throw new BlipException.InvalidRequest(
-          "target \"%s\" names no host; write %s://host:port"
-              .formatted(target, target.getScheme()));
+          "target \"%s\" has no host; use %s://host:port".formatted(target, target.getScheme()));
     }
     int port = target.getPort() < 0 ? defaultPort : target.getPort();
     this.plan = plan;

@@ -75,11 +75,11 @@ public final class LatencyChart {
     grid();
     if (result.latency().getTotalCount() > 0) {
       line(result.latency(), "#0969da");
-      legend(0, "#0969da", "until it arrived");
+      legend(0, "#0969da", "time to delivery");
     }
     if (result.confirmLatency().getTotalCount() > 0) {
       line(result.confirmLatency(), "#bc4c00");
-      legend(1, "#bc4c00", "until it was confirmed");
+      legend(1, "#bc4c00", "time to confirmation");
     }
     svg.format("</svg>%n");
   }

@@ -77,7 +77,7 @@ final class MqttDialect extends Dialect {
         more = next < 0;
       }
       if (more && shift == 28) {
-        throw new ProtocolException("the MQTT broker sent a length that has no end");
+        throw new ProtocolException("the MQTT broker sent a malformed packet length");
       }
       if (more || limit - at < length) {
         break;

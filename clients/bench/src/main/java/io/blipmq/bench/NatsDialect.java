@@ -125,8 +125,8 @@ final class NatsDialect extends TextDialect {
     }
     if (line.startsWith("INFO") && confirms() && !line.contains("\"jetstream\":true")) {
       throw new ProtocolException(
-          "this NATS server has no JetStream, without which it confirms nothing; start it with"
-              + " --jetstream, or use --qos 0");
+          "this NATS server has JetStream disabled, so it cannot confirm messages; start"
+              + " it with --jetstream, or use --qos 0");
     }
     if (line.equals("PING")) {
       from.out(6).put(bytes("PONG\r\n"));

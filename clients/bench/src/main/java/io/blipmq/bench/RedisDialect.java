@@ -13,8 +13,8 @@ final class RedisDialect extends TextDialect {
     super(plan, 6379);
     if (confirms() && plan.shape().subscribers() > 0) {
       throw new BlipException.InvalidRequest(
-          "at QoS 1 Redis is published to with XADD, and its streams are not read here; use"
-              + " --subscribers 0, or --qos 0");
+          "at QoS 1 the benchmark publishes to Redis with XADD and does not read the"
+              + " streams; use --subscribers 0, or --qos 0");
     }
   }
 

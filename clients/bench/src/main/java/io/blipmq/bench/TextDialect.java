@@ -43,7 +43,7 @@ abstract class TextDialect extends Dialect {
       }
     }
     if (limit - start > LONGEST_LINE) {
-      throw new ProtocolException("the broker sent a line that has no end");
+      throw new ProtocolException("the broker sent an unterminated line");
     }
     return -1;
   }
@@ -58,7 +58,7 @@ abstract class TextDialect extends Dialect {
       scale *= 10;
     }
     if (scale == 1 || number < 0) {
-      throw new ProtocolException("the broker sent a length that is no number");
+      throw new ProtocolException("the broker sent a length that is not a number");
     }
     return number;
   }

@@ -111,7 +111,7 @@ final class OtherBrokersIT {
 
     assertThatThrownBy(() -> run("nats", new Plan.Shape(1, 1, 1, 64, 1)))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("has no JetStream")
+        .hasMessageContaining("has JetStream disabled")
         .hasMessageContaining("--jetstream");
   }
 

@@ -41,7 +41,7 @@ final class PlanTest {
     refused(
         () -> Dialect.of(plan(URI.create("http://x"), shape, 1, 1)),
         "\"http://x\"; use blip://, mqtt://, nats:// or redis://host:port");
-    refused(() -> Dialect.of(plan(URI.create("mqtt:x"), shape, 1, 1)), "write mqtt://host:port");
+    refused(() -> Dialect.of(plan(URI.create("mqtt:x"), shape, 1, 1)), "use mqtt://host:port");
     refused(() -> Dialect.of(plan(URI.create("redis://x"), shape, 1, 1)), "use --subscribers 0");
   }
 }

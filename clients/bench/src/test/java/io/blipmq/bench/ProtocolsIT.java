@@ -50,7 +50,7 @@ final class ProtocolsIT {
     parsed(
         "nats",
         "INFO {}\r\nMSG a.b 1 16\r\n" + SECOND + "\r\nPING\r\nMSG a 1 x 16\r\n" + FIRST + "\r\n");
-    refused("nats", "MSG a 1 x\r\n\r\n", "no number");
+    refused("nats", "MSG a 1 x\r\n\r\n", "not a number");
     refused("nats", "-ERR 'x'\r\n", "NATS says -ERR 'x'");
   }
 
@@ -63,7 +63,7 @@ final class ProtocolsIT {
             + message.formatted(SECOND)
             + message.formatted(FIRST)
             + "+OK\r\n");
-    refused("redis", "$x\r\n", "no number");
+    refused("redis", "$x\r\n", "not a number");
     refused("redis", "-ERR no\r\n", "Redis says -ERR no");
   }
 
@@ -76,7 +76,7 @@ final class ProtocolsIT {
             + ("0\u0013\0\1a" + SECOND)
             + ("2\u00cd\1\0\1a\0\7" + FIRST + "x".repeat(184))
             + "\u00d0\0");
-    refused("mqtt", "0\u00ff\u00ff\u00ff\u00ff\1", "no end");
+    refused("mqtt", "0\u00ff\u00ff\u00ff\u00ff\1", "malformed packet length");
     refused("mqtt", " \2\0\5", "refused with code 5");
   }
 }

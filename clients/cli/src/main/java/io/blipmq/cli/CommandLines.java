@@ -176,7 +176,7 @@ final class CommandLines {
         .findFirst()
         .orElseThrow(() ->
             new TypeConversionException(
-                "'" + text + "' is none of " + Arrays.stream(constants).map(word).toList()));
+                "'" + text + "' is not one of " + Arrays.stream(constants).map(word).toList()));
   }
 
   private static int usage(ParameterException first, String[] arguments, Blipmq blipmq) {
@@ -191,11 +191,14 @@ final class CommandLines {
     if (error instanceof UnmatchedArgumentException unmatched) {
       String word = unmatched.getUnmatched().getFirst();
       boolean isCommand = !command.getSubcommands().isEmpty() && !word.startsWith("-");
-      text = (isCommand ? "no command '" : "'") + word + (isCommand ? "'" : "' is one too many");
+      text =
+          (isCommand ? "unknown command '" : "'")
+              + word
+              + (isCommand ? "'" : "' is an unexpected argument");
       List<String> suggestions = unmatched.getSuggestions();
       if (unmatched.isUnknownOption() && !word.isEmpty()) {
         // Without its value, which may be an API key.
-        text = "no option '" + word.split("=", 2)[0] + "'";
+        text = "unknown option '" + word.split("=", 2)[0] + "'";
       }
       if (!suggestions.isEmpty()) {
         text += "; did you mean " + String.join(" or ", suggestions) + "?";

@@ -14,10 +14,10 @@ import picocli.CommandLine.UnmatchedArgumentException;
 @Command(
     name = "help",
     helpCommand = true,
-    description = "Shows how a command is used.",
+    description = "Shows help for a command.",
     footer = {"", "Examples:", "  blipmq help sub", "  blipmq help topics create"})
 final class HelpCommand implements Runnable {
-  @Parameters(paramLabel = "<command>", arity = "0..*", description = "The command's name.")
+  @Parameters(paramLabel = "<command>", arity = "0..*", description = "The command name.")
   private List<String> names = new ArrayList<>();
 
   @Spec

@@ -29,7 +29,7 @@ final class HelpPages {
 
   private static final String OWN = "%nOptions:%n";
   private static final String SHARED =
-      "\nOptions of all commands (--addr, --api-key, --tls, --json, ...): blipmq --help\n";
+      "\nFor global options (--addr, --api-key, --tls, --json, ...), see blipmq --help\n";
 
   private HelpPages() {}
 
@@ -37,7 +37,7 @@ final class HelpPages {
   static void layOut(CommandLine root) {
     root.setHelpSectionKeys(SECTIONS);
     layOutAll(root);
-    root.getCommandSpec().usageMessage().optionListHeading("%nOptions of all commands:%n");
+    root.getCommandSpec().usageMessage().optionListHeading("%nGlobal options:%n");
     root.getSubcommands()
         .forEach((name, command) -> {
           if (name.equals("start")) { // it says what the shared ones mean there

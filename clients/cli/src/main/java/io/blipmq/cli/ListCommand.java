@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 /** {@code list} below a command that lists: the same as that command alone. */
 @Command(
     name = "list",
-    description = "Does the same as `${PARENT-COMMAND-FULL-NAME}`.",
+    description = "Same as `${PARENT-COMMAND-FULL-NAME}`.",
     footer = {"", "Example:", "  ${COMMAND-FULL-NAME}"})
 final class ListCommand implements Callable<Integer> {
   private final Callable<Integer> parent;

@@ -26,8 +26,8 @@ public final class Main {
     Shell shell = Shell.ofProcess();
     if (isGarbled(arguments)) {
       Failure.usage(
-              "an argument is not UTF-8, or the locale is not; set LC_ALL=C.UTF-8,"
-                  + " or publish such bytes from standard input, with - or pubfile")
+              "an argument or the locale is not UTF-8; set LC_ALL=C.UTF-8, or publish binary"
+                  + " data with pubfile or from standard input with -")
           .print(shell.err(), false);
       System.exit(ExitCode.USAGE);
     }

@@ -42,15 +42,15 @@ import picocli.CommandLine.Spec;
 final class StartCommand implements Callable<Integer> {
   private static final Map<String, String> DESCRIPTIONS =
       Map.of(
-          "--addr", "Where to listen. Default: 127.0.0.1:7878.",
-          "--json", "Log in JSON, one object on each line.",
-          "--debug", "Log more.",
+          "--addr", "The address to listen on. Default: 127.0.0.1:7878.",
+          "--json", "Log in JSON, one object per line.",
+          "--debug", "Enable debug logging.",
           "--help", "Show this help message and exit.");
 
   private static final String KEYS =
       "set allowed_api_keys in the configuration, or BLIPMQ_ALLOWED_API_KEYS";
   private static final String CERTIFICATES =
-      "set certificates and keys in the table [tls] of the configuration";
+      "set certificates and keys in the [tls] table of the configuration";
 
   private final Daemon daemon;
 

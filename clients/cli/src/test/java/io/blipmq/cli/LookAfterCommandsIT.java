@@ -154,7 +154,8 @@ final class LookAfterCommandsIT {
   void sessionsAndRetainedMessagesAreListedEvenIfThereAreNone() {
     assertThat(run("sessions")).isEmpty();
     assertThat(run("retained --json")).isEmpty();
-    assertThat(run("retained clear # --dry-run")).isEqualTo("0 retained messages would go\n");
+    assertThat(run("retained clear # --dry-run"))
+        .isEqualTo("0 retained messages would be cleared\n");
     Run none = as("root");
     assertThat(none.exit("sessions", "delete", "none")).isEqualTo(ExitCode.USAGE);
     assertThat(none.errText()).contains("there is no session of client none");
@@ -162,7 +163,7 @@ final class LookAfterCommandsIT {
 
   @Test
   void aSingleNodeSaysThatItIsOne() {
-    assertThat(run("cluster")).isEqualTo("a single node, not one of a cluster\n");
+    assertThat(run("cluster")).isEqualTo("this broker is a single node, not part of a cluster\n");
     Run move = as("root");
     assertThat(move.exit("cluster", "move-leader")).isEqualTo(ExitCode.FAILED);
     assertThat(move.errText()).contains("a single node");

@@ -52,7 +52,7 @@ final class OperationsCommandsIT {
   @Test
   void purgeSaysHowManyAndThenDoesIt() {
     assertThat(run("topics purge orders --dry-run"))
-        .isEqualTo("3 messages of topic orders would go\n");
+        .isEqualTo("3 messages of topic orders would be deleted\n");
     assertThat(run("groups")).contains("orders", "billing", " 3 ");
     assertThat(run("topics purge orders --json")).startsWith("{\"messages\":3,");
     assertThat(run("topics purge orders --dry-run")).startsWith("0 messages");
@@ -80,7 +80,7 @@ final class OperationsCommandsIT {
       }
     }
     assertThat(run("seek orders --group billing --to offset:1 --dry-run"))
-        .startsWith("2 messages would come again and 0 be skipped, beginning with one of 20");
+        .startsWith("2 messages would be redelivered and 0 skipped, starting at 20");
   }
 
   @Test

@@ -27,56 +27,56 @@ final class UsageTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "puub a b|no command 'puub'; did you mean pub",
+        "puub a b|unknown command 'puub'; did you mean pub",
         "start --api-key s3cret|--api-key is for clients of a broker; set allowed_api_keys",
         "--api-key s3cret start|--api-key is for clients of a broker; set allowed_api_keys",
         "start --tls|--tls is for clients of a broker; set certificates and keys",
         "start --cert a.pem|--cert is for clients of a broker; set certificates and keys",
         "pub|Missing required parameters: '<topic>', '<message>'",
         "pub a|Missing required parameter: '<message>'",
-        "pub a b c|'c' is one too many; see: blipmq pub --help",
+        "pub a b c|'c' is an unexpected argument; see: blipmq pub --help",
         "pub a b --header foo|should be in KEY=VALUE format but was foo",
         "pub a b -H foo|should be in KEY=VALUE format but was foo",
-        "help subb|no command 'subb'; did you mean sub",
+        "help subb|unknown command 'subb'; did you mean sub",
         "pub a b --qos 2|QoS is 2; use 0 or 1",
         "pub a b --ttl -1|'-1' is no duration; write for example 500ms",
         "pub a b --delay soon|Invalid value for option '--delay': 'soon' is no duration; write",
         "pub a b --ttl 5M|'5M' could be minutes or months",
         "pub a b --ttl 106751991168d|'106751991168d' is too large",
-        "pub a b --partition any|'any' is no partition; use by-key, round-robin, random",
-        "pub a b --partition 1024|'1024' is no partition",
-        "stats --api-kye=s3cret|no option '--api-kye'; did you mean --api-key",
-        "sub a --cuont 3|no option '--cuont'",
-        "pub --oders hi|no option '--oders'",
-        "pub --kye k a|no option '--kye'; see: blipmq pub --help",
-        "seek a --gruop g --to latest|no option '--gruop'; did you mean --group",
+        "pub a b --partition any|'any' is not a partition; use by-key, round-robin, random",
+        "pub a b --partition 1024|'1024' is not a partition",
+        "stats --api-kye=s3cret|unknown option '--api-kye'; did you mean --api-key",
+        "sub a --cuont 3|unknown option '--cuont'",
+        "pub --oders hi|unknown option '--oders'",
+        "pub --kye k a|unknown option '--kye'; see: blipmq pub --help",
+        "seek a --gruop g --to latest|unknown option '--gruop'; did you mean --group",
         "sub a --count 0|--count is 0; use 1 or more",
         "sub a --prefetch 0|--prefetch is 0; use 1 or more",
         "sub a --partitions 0,1024|partition 1024; use 0 to 1023",
         "sub a --wait -1s|'-1s' is no duration",
         "sub a --from x|'x' is no position; use earliest",
-        "sub a --format xml|'xml' is none of [text, topic, json, raw]",
+        "sub a --format xml|'xml' is not one of [text, topic, json, raw]",
         "sub a --group x/y|subscription name \"x/y\"; use 1 to 255 characters",
         "unsub a|Missing required option: '--group=NAME'",
         "seek a --group g|Missing required option: '--to=WHERE'",
         "seek a --group g --to never|'never' is no position; use earliest",
         "seek a --group g --to time:1896094800|looks like seconds since 1970",
         "pub a b --at 20300131|looks like a date",
-        "pub a - --encoding ansi|'ansi' is no known encoding",
+        "pub a - --encoding ansi|'ansi' is not a known encoding",
         "resend a|Missing required option: '--group=NAME'",
-        "wal|no command; use one of ls, verify, dump, repair, export, help",
+        "wal|missing command; use one of ls, verify, dump, repair, export, help",
         "wal ls|Missing required parameter: '<folder>'",
-        "wal dump x --type y|'y' is none of [publish, delay,",
-        "wal dump x --payload y|'y' is none of [none, text, base64]",
+        "wal dump x --type y|'y' is not one of [publish, delay,",
+        "wal dump x --payload y|'y' is not one of [none, text, base64]",
         "wal dump x --limit 0|--limit is 0; use 1 or more",
         "bench --msg-size 7|msg-size is 7; use 16 to",
-        "bench --qos 0 --wal|QoS 0 messages never get to a journal",
+        "bench --qos 0 --wal|QoS 0 messages are never written to the journal",
         "bench --qos 1 --wal --target blip://x|--wal is for a broker in this process",
-        "bench --fsync always|how the journal of --wal is kept; add --wal",
-        "bench --addr x|bench loads what --target names",
+        "bench --fsync always|--fsync and --wal-dir require a journal; add --wal",
+        "bench --addr x|bench does not use --addr; use --target",
         "bench --report x.pdf|use a name that ends in .svg or .html",
         "bench --target http://x|use blip://, mqtt://, nats:// or redis://host:port",
-        "completion fish|'fish' is none of [bash, zsh]",
+        "completion fish|'fish' is not one of [bash, zsh]",
       })
   void wrongUsageEndsWithTwoAndOneLineThatSaysWhatToDo(String arguments, String message) {
     refused(arguments, message);
@@ -92,14 +92,15 @@ final class UsageTest {
         "topics create a --retain-bytes 5P|'5P' is no size; write for example 100B, 64K",
         "topics create a --retain-bytes 9999999999999G|'9999999999999G' is too large",
         "topics create a --retain-messages -1|retention of -1 messages",
-        "topics create a --when-full wait|'wait' is none of [evict_oldest, block, fail]",
+        "topics create a --when-full wait|'wait' is not one of [evict_oldest, block, fail]",
         "topics create a --when-full block|give its retention a number of messages",
-        "topics create a --overflow x|'x' is none of [drop_oldest, drop_new, block, fail, default]",
+        "topics create a --overflow x|'x' is not one of [drop_oldest, drop_new, block, fail,"
+            + " default]",
         "cluster add n4|\"n4\": write name=host:port, for example n4=10.0.0.4:7900",
-        "topics alter a|nothing to change; name at least one option",
-        "topics alter a --partitions 2|no option '--partitions'",
-        "topics delete a b|'b' is one too many; see: blipmq topics delete --help",
-        "topics remove a|no command 'remove'; did you mean create? See: blipmq topics --help",
+        "topics alter a|nothing to change; specify at least one option",
+        "topics alter a --partitions 2|unknown option '--partitions'",
+        "topics delete a b|'b' is an unexpected argument; see: blipmq topics delete --help",
+        "topics remove a|unknown command 'remove'; did you mean create? See: blipmq topics --help",
       })
   void soDoesWrongUsageOfTheCommandsForTopics(String arguments, String message) {
     refused(arguments, message);
@@ -111,7 +112,7 @@ final class UsageTest {
       value = {
         "explain --offset 3|--offset needs a topic",
         "explain orders --partition 1|--partition needs --offset",
-        "explain orders --memory|--memory is a question by itself",
+        "explain orders --memory|--memory cannot be combined with another question",
       })
   void soDoesAQuestionThatExplainCannotAnswer(String arguments, String message) {
     refused(arguments, message);
@@ -145,7 +146,7 @@ final class UsageTest {
   void namesAllCommandsWhereNoneIsGiven() {
     refused(
         "",
-        "no command; use one of "
+        "missing command; use one of "
             + commands("", Run.with(broker).commandLine())
                 .filter(command -> !command.isEmpty() && !command.contains(" "))
                 .collect(Collectors.joining(", ")));

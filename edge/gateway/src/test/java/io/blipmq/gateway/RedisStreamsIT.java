@@ -174,8 +174,8 @@ final class RedisStreamsIT {
       assertThat(running.broker().explainer().topic("s").findings())
           .extracting(Finding::why)
           .contains(
-              "2 messages wait. Its consumers hold 1 unacknowledged message, the oldest for 10"
-                  + " minutes.");
+              "2 messages are waiting. Its consumers hold 1 unacknowledged message, the oldest for"
+                  + " 10 minutes.");
     }
   }
 

@@ -159,11 +159,11 @@ final class Connectors implements AutoCloseable, Check {
     return new Finding(
             "webhook-fails",
             Severity.WARNING,
-            "The webhook " + entry.name() + " does not deliver",
+            "The webhook " + entry.name() + " is not delivering",
             "The last request to %s failed: %s. %d requests were accepted, %d failed."
                 .formatted(entry.endpoint(), reason, stats.delivered(), stats.failed()),
-            "Look at the log of that server. Messages that fail too often become dead letters,"
-                + " which you can send back to the webhook.")
+            "Check that server's log. Messages that fail too often become dead letters,"
+                + " which you can resend to the webhook.")
         .about(entry.topic(), entry.group().group().orElse(""));
   }
 
@@ -172,10 +172,12 @@ final class Connectors implements AutoCloseable, Check {
         "bridge-disconnected",
         Severity.WARNING,
         "The bridge " + entry.options().name() + " has no connection",
-        "%s is not there: %s. %d messages were sent and %d received since the start."
+        ("%s is unreachable: %s. %d messages were sent and %d received since the broker"
+                + " started.")
             .formatted(
                 entry.target(), stats.failure().orElse(CONNECTING), stats.sent(), stats.received()),
-        "Messages wait until it is back. Check the address, the login and the network.");
+        "Messages wait until the connection is restored. Check the address, the"
+            + " credentials and the network.");
   }
 
   /** Waits for requests on their way. */

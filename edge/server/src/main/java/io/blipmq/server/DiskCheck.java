@@ -40,9 +40,9 @@ record DiskCheck(Path journal, LongUnaryOperator enough) implements Check {
                 "disk-almost-full",
                 Severity.WARNING,
                 "The journal's disk is almost full",
-                "%s are free on the disk that holds %s. Without space, publishes with QoS 1 are refused."
+                "%s is free on the disk that holds %s. When it is full, QoS 1 messages are refused."
                     .formatted(Amounts.bytes(free), journal),
-                "Make space there, or set wal.max_bytes to what the journal may take."));
+                "Free up disk space, or limit the journal's size with wal.max_bytes."));
       }
     } catch (IOException e) {
       // Whether the journal can be used is its own check.

@@ -35,10 +35,10 @@ record ListenerCheck(
             new Finding(
                 "metrics-off",
                 Severity.WARNING,
-                "There are no metrics",
-                "Another program had %s when the broker started."
+                "Metrics are unavailable",
+                "Another program was using %s when the broker started."
                     .formatted(NetUtil.toSocketAddressString(address)),
-                "Set metrics.port to a free one, and start the broker again.")));
+                "Set metrics.port to a free port, and restart the broker.")));
     String open =
         clients.stream()
             .filter(each -> !each.getAddress().isLoopbackAddress())
@@ -49,8 +49,8 @@ record ListenerCheck(
           new Finding(
               "open-to-everybody",
               Severity.WARNING,
-              "Everybody who reaches the broker may use it",
-              "It listens on %s and demands no API keys.".formatted(open),
+              "Anyone who can reach the broker can use it",
+              "It listens on %s and does not require API keys.".formatted(open),
               "Set auth.allowed_api_keys, or listen on 127.0.0.1."));
     }
   }

@@ -26,15 +26,13 @@ record SegmentExplainer(Broker broker, Optional<Journal> journal)
             .findFirst()
             .orElseThrow(() ->
                 new BlipException.InvalidRequest(
-                    "the journal has no segment "
-                        + file
-                        + "; see /api/v1/journal for those it has"));
+                    "the journal has no segment " + file + "; /api/v1/journal lists its segments"));
     String title = "%s takes %s".formatted(file, Amounts.bytes(segment.bytes()));
     List<Finding> found = new ArrayList<>();
     if (segment.active()) {
       found.add(
           new Finding(
-              "segment-active", Severity.INFO, title, "The journal still writes to it.", ""));
+              "segment-active", Severity.INFO, title, "The journal is still writing to it.", ""));
     }
     for (SegmentHolder holder : broker.segmentHolders(Set.of(segment.firstRecord()))) {
       found.add(held(title, holder));
@@ -45,9 +43,9 @@ record SegmentExplainer(Broker broker, Optional<Journal> journal)
               "segment-kept",
               Severity.INFO,
               title,
-              "No group has still to settle anything in it. It is there for groups that come later,"
-                  + " or for the next start, and goes by itself when it is too old or space is"
-                  + " short.",
+              "No group has unsettled messages in it. It is kept for future groups or for"
+                  + " the next start, and is deleted automatically when it is too old or space"
+                  + " runs low.",
               ""));
     }
     return found;
@@ -60,17 +58,17 @@ record SegmentExplainer(Broker broker, Optional<Journal> journal)
               "segment-held",
               Severity.INFO,
               title,
-              "Topic %s keeps messages in it, as its retention says or as dead letters."
+              "Topic %s keeps messages in it, because of its retention or as dead letters."
                   .formatted(holder.topic()),
-              "Shorten the topic's retention, or deal with its dead letters.")
+              "Shorten the topic's retention, or resend or discard its dead letters.")
           .about(holder.topic());
     }
     return new Finding(
             "segment-held",
             Severity.INFO,
             title,
-            "Group %s of %s has still to settle messages in it.".formatted(group, holder.topic()),
-            "Consume them, or delete the group if nobody needs it any more.")
+            "Group %s of %s has unsettled messages in it.".formatted(group, holder.topic()),
+            "Consume them, or delete the group if it is no longer needed.")
         .about(holder.topic(), group)
         .with(new Action.ExplainGroup(holder.topic(), group));
   }

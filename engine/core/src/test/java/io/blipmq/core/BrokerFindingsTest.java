@@ -65,7 +65,7 @@ final class BrokerFindingsTest {
     assertThat(stuck.severity()).isEqualTo(Severity.ERROR);
     assertThat(stuck.topic()).isEqualTo("orders");
     assertThat(stuck.group()).isEqualTo("billing");
-    assertThat(stuck.why()).contains("2 messages wait").contains("for 1 minute");
+    assertThat(stuck.why()).contains("2 messages are waiting").contains("for 1 minute");
     reader.ack(got.getFirst());
     assertThat(findings(engine)).isEmpty();
   }
@@ -97,7 +97,7 @@ final class BrokerFindingsTest {
     engine.publish("orders", "a");
     Finding left = only(engine);
     assertThat(left.code()).isEqualTo("group-without-consumers");
-    assertThat(left.why()).contains("1 message waits").contains("2 minutes");
+    assertThat(left.why()).contains("1 message is waiting").contains("2 minutes");
     assertThat(left.remedy()).startsWith("Start its consumers");
     assertThat(left.actions())
         .containsExactly(
@@ -163,7 +163,7 @@ final class BrokerFindingsTest {
     reader.ackAll(got);
     Finding missed = only(engine);
     assertThat(missed.code()).isEqualTo("messages-missed");
-    assertThat(missed.why()).contains("3 messages because subscriptions were behind");
+    assertThat(missed.why()).contains("3 messages because their backlog reached its capacity");
     engine.advance(Duration.ofMinutes(6));
     assertThat(findings(engine)).isEmpty();
   }

@@ -36,12 +36,13 @@ final class GroupExplanationTest {
     reader.poll();
     engine.advance(Duration.ofSeconds(10));
     assertThat(group()).extracting(Finding::code).containsExactly("group-busy", "consumer");
-    assertThat(group().getFirst().why()).startsWith("5 messages wait.");
+    assertThat(group().getFirst().why()).startsWith("5 messages are waiting.");
     assertThat(group().getLast().title())
         .isEqualTo("10.0.0.7:1234 holds 2 unacknowledged messages");
     assertThat(group().getLast().why())
         .isEqualTo(
-            "It has had the oldest for 10 seconds, and takes no more until it settles some.");
+            "It has held the oldest for 10 seconds, and will receive no more until it settles"
+                + " some.");
   }
 
   /** Receives one message as a request over HTTP does. */
@@ -81,14 +82,14 @@ final class GroupExplanationTest {
     assertThat(group())
         .extracting(Finding::title)
         .containsExactly(
-            "Group billing of orders is being delivered",
+            "Group billing of orders is making progress",
             "7 consumers hold 7 unacknowledged messages");
 
     engine.advance(Duration.ofSeconds(31));
     requests.forEach(Engine.Reader::close);
 
     assertThat(group()).extracting(Finding::code).containsExactly("group-stuck");
-    assertThat(group().getFirst().remedy()).contains("acknowledge what they receive");
+    assertThat(group().getFirst().remedy()).contains("acknowledge their messages");
     assertThat(request().poll()).isEmpty();
     assertThat(engine.broker.explainer().broker().findings())
         .extracting(Finding::code)
@@ -104,7 +105,7 @@ final class GroupExplanationTest {
     assertThat(engine.broker.explainer().broker().findings())
         .extracting(Finding::code)
         .containsExactly("group-paused");
-    assertThat(group().getFirst().why()).startsWith("1 message waits");
+    assertThat(group().getFirst().why()).startsWith("1 message is waiting");
     engine.broker.admin().resume("orders", "billing");
     assertThat(group().getFirst().code()).isEqualTo("group-moving");
   }

@@ -59,7 +59,8 @@ final class MessageExplanationTest {
               engine.advance(Duration.ofSeconds(12));
             },
             "message-in-flight",
-            "10.0.0.7:1234 got it 12 seconds ago; 1st delivery. It is taken back in 18 seconds."),
+            "10.0.0.7:1234 received it 12 seconds ago; 1st delivery. Its ack deadline expires in 18"
+                + " seconds."),
         state(
             "acknowledged",
             engine -> {
@@ -77,7 +78,7 @@ final class MessageExplanationTest {
               reader.poll();
             },
             "message-delivered",
-            "acknowledged where that is asked for"),
+            "acknowledged if the subscription requires that"),
         state(
             "given back",
             engine -> {
@@ -87,7 +88,7 @@ final class MessageExplanationTest {
               engine.advance(Duration.ofSeconds(2));
             },
             "message-waits-for-retry",
-            "It was delivered once and came back; the next delivery is in 7 seconds."),
+            "It was delivered once without success; the next delivery is in 7 seconds."),
         new State(
             "behind its key",
             1,
@@ -111,8 +112,8 @@ final class MessageExplanationTest {
               engine.advance(Duration.ofMinutes(3));
             },
             "message-waits",
-            "It is the next one to be delivered. 1 message waits, and nobody has been there to"
-                + " consume for 3 minutes."),
+            "It is the next one to be delivered. 1 message is waiting, and no consumer has been"
+                + " connected for 3 minutes."),
         new State(
             "consumers are busy",
             2,
@@ -122,8 +123,8 @@ final class MessageExplanationTest {
               reader.poll();
             },
             "message-waits",
-            "1 message is before it. 3 messages wait. Its consumers have 1 unacknowledged message"
-                + " and take no more until they acknowledge some."),
+            "1 message is ahead of it. 3 messages are waiting. Its consumers hold 1"
+                + " unacknowledged message and will receive no more until they acknowledge some."),
         state(
             "rejected",
             engine -> {
@@ -134,7 +135,7 @@ final class MessageExplanationTest {
               engine.settle();
             },
             "message-dead-letter",
-            "A consumer has rejected it. It is in $dlq/t/g."),
+            "A consumer rejected it. It is in $dlq/t/g."),
         state(
             "out of retries",
             engine -> {
@@ -144,7 +145,8 @@ final class MessageExplanationTest {
               reader.nack(reader.poll().getFirst(), 0);
             },
             "message-dead-letter",
-            "It was delivered as often as it may be, and never acknowledged. The last attempt"
+            "It used up its delivery attempts without being acknowledged."
+                + " The last attempt"
                 + " failed in the worker. It is in $dlq/t/g."),
         state(
             "filtered out, read",
@@ -153,7 +155,7 @@ final class MessageExplanationTest {
               engine.publish("t", Engine.keyed("k", "m"));
             },
             "message-filtered",
-            "It does not match the filter"),
+            "does not match the subscription's filter"),
         state(
             "expired",
             engine -> {
@@ -163,7 +165,7 @@ final class MessageExplanationTest {
               reader.poll();
             },
             "message-expired",
-            "Its time to live was over"),
+            "Its time to live ran out"),
         state(
             "dropped for the capacity",
             engine -> {
@@ -173,7 +175,7 @@ final class MessageExplanationTest {
               reader.poll();
             },
             "message-dropped",
-            "It was behind by its capacity"),
+            "The backlog had reached its capacity"),
         state(
             "evicted by the retention",
             engine -> {
@@ -184,7 +186,7 @@ final class MessageExplanationTest {
               engine.advance(Duration.ofSeconds(2));
             },
             "message-evicted",
-            "The topic's retention let go of it"),
+            "The topic's retention limit removed it"),
         state(
             "before the group",
             engine -> {
@@ -201,7 +203,7 @@ final class MessageExplanationTest {
               reader.consumer.seek(new StartPosition.Latest());
             },
             "message-skipped",
-            "Somebody has moved the group"),
+            "The group was moved"),
         state(
             "not published yet",
             engine -> {
@@ -209,7 +211,7 @@ final class MessageExplanationTest {
               engine.publish("t", Message.builder("m").delay(Duration.ofHours(1)).build());
             },
             "message-not-published",
-            "The next message of partition 0 gets offset 0. 1 delayed message"));
+            "The next message in partition 0 will get offset 0. 1 delayed message"));
   }
 
   @ParameterizedTest

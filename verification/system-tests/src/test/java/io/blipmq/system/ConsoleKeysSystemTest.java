@@ -66,7 +66,7 @@ final class ConsoleKeysSystemTest {
           .checkAccess()
           .fill("API key", "wrong")
           .press("Log in")
-          .see("does not know this key")
+          .see("This key is not valid")
           .fill("API key", "s3cret-all")
           .press("Log in")
           .see("Messages per second")
@@ -87,14 +87,14 @@ final class ConsoleKeysSystemTest {
           .press("Revoke")
           .fill("Type sensor", "sensor")
           .press("Revoke")
-          .see("sensor is revoked")
+          .see("sensor was revoked")
           .press("Log out")
           .fill("API key", "s3cret-reader")
           .press("Log in")
           .see("may not manage the broker")
           .checkAccess()
           .fill("Topic", "orders")
-          .press("Show its messages")
+          .press("Show messages")
           .see("two hats");
       assertThat(window.shows("Purge")).isFalse();
 
@@ -126,12 +126,12 @@ final class ConsoleKeysSystemTest {
           ConsoleWindow.open(browser, daemon.port())
               .see("read only")
               .go("topics/orders?tab=messages")
-              .see("The console shows no payloads here");
+              .see("Payloads are hidden in this console");
       assertThat(window.shows("Purge") || window.shows("two hats")).isFalse();
 
-      window.go("").see("Everything works");
+      window.go("").see("No problems found");
       daemon.kill();
-      window.see("The broker does not answer").see("Offline").seeNoMore("Everything works");
+      window.see("The broker is not responding").see("Offline").seeNoMore("No problems found");
     }
   }
 }

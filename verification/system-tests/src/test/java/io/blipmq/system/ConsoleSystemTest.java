@@ -88,7 +88,7 @@ final class ConsoleSystemTest {
         .see("This broker is a single node")
         .checkAccess()
         .go("settings")
-        .fill("Name or meaning", "fsync")
+        .fill("Name or description", "fsync")
         .see("wal.fsync_policy")
         .checkAccess();
   }
@@ -101,7 +101,7 @@ final class ConsoleSystemTest {
         .fill("Name", "shop/orders")
         .fill("Partitions", "2")
         .press("Create")
-        .see("Nobody reads this topic")
+        .see("No subscribers")
         .press("Change")
         .fill("Time to live", "60")
         .press("Save")
@@ -122,7 +122,7 @@ final class ConsoleSystemTest {
         .press("Delete")
         .fill("Type shop/orders", "shop/orders")
         .press("Delete")
-        .see("shop/orders is deleted")
+        .see("shop/orders was deleted")
         .go("audit")
         .see("topic.purged")
         .see("topic.deleted")
@@ -179,7 +179,7 @@ final class ConsoleSystemTest {
         .press("Keep it")
         .press("Cancel")
         .press("Delete the message")
-        .see("Nothing is delayed");
+        .see("No delayed messages");
     assertThat(broker.topics().describe("reminders").published()).isEqualTo(1);
   }
 
@@ -273,7 +273,7 @@ final class ConsoleSystemTest {
         .press("Save")
         .see("Ack deadline\n90s")
         .press("Move")
-        .see("2 messages come again")
+        .see("2 messages will be redelivered")
         .checkAccess()
         .press("Move")
         .see("reports has been moved")
@@ -281,11 +281,11 @@ final class ConsoleSystemTest {
         // Not the finding's "Resume it", which may be there first and asks before it does so.
         .see("Resume\nMove")
         .press("Resume")
-        .see("reports goes on")
+        .see("reports was resumed")
         .press("Delete")
         .fill("Type reports", "reports")
         .press("Delete")
-        .see("The group reports is deleted");
+        .see("The group reports was deleted");
   }
 
   @Test
@@ -303,11 +303,11 @@ final class ConsoleSystemTest {
           .press("Edit a copy")
           .see("Every group of mail gets this copy")
           .checkAccess()
-          .press("send it back")
+          .press("resend it")
           .see("third")
           .checkAccess()
-          .press("Send back")
-          .see("sent back");
+          .press("Resend")
+          .see("resent");
       mailer.ack(mailer.receive(LONG).orElseThrow());
       console()
           .go("dead-letters/mail/mailer")
@@ -339,7 +339,7 @@ final class ConsoleSystemTest {
         .press("Clear")
         .see("No retained messages")
         .go("sessions")
-        .see("away")
+        .see("offline")
         .checkAccess()
         .press("Drop")
         .fill("Type thermostat", "thermostat")

@@ -17,15 +17,15 @@ import tools.jackson.databind.json.JsonMapper;
 @Command(
     sortOptions = false,
     name = "audit",
-    description = "Shows who has changed what, by any protocol.",
+    description = "Shows the audit log: who changed what, over any protocol.",
     footer = {
       "",
-      "The events are messages of the broker's topic $SYS/audit, which keeps them as",
-      "long as the history of any topic; your API key must permit reading it.",
+      "Events are stored in the topic $SYS/audit, which keeps history for as long as",
+      "any other topic. Your API key needs permission to read it.",
       "",
       "Examples:",
       "  blipmq audit",
-      "  blipmq sub '$SYS/audit'    (to follow it)"
+      "  blipmq sub '$SYS/audit'    (to follow new events)"
     })
 public final class AuditCommand implements Callable<Integer> {
   private static final String TOPIC = "$SYS/audit";
@@ -50,7 +50,7 @@ public final class AuditCommand implements Callable<Integer> {
           each.path("target").asString(),
           each.path("detail").isEmpty() ? "" : each.path("detail").toString());
     }
-    listing.finish("nothing has been changed yet");
+    listing.finish("no changes have been recorded yet");
     return ExitCode.OK;
   }
 

@@ -17,11 +17,11 @@ import tools.jackson.databind.JsonNode;
     sortOptions = false,
     name = "connections",
     synopsisSubcommandLabel = "[list|close]",
-    description = "Lists the connections of clients, and closes them.",
+    description = "Lists and closes client connections.",
     footer = {
       "",
-      "Buffered is what the client has not taken yet; the last column says why a",
-      "connection is slow.",
+      "Buffered is the data that the client has not read yet. The last column shows why",
+      "a connection is slow.",
       "",
       "Examples:",
       "  blipmq connections",
@@ -69,13 +69,13 @@ public final class ConnectionsCommand implements Callable<Integer> {
 
   @Command(
       name = "close",
-      description = "Closes a connection. Its client may connect again.",
+      description = "Closes a connection. The client is free to reconnect.",
       footer = {"", "Example:", "  blipmq connections close 17"})
   Integer close(
       @Parameters(
               index = "0",
               paramLabel = "<id>",
-              description = "Its id, as `blipmq connections` has it.")
+              description = "The connection id, as shown by `blipmq connections`.")
           long id)
       throws IOException {
     blipmq.api().send("DELETE", HttpApi.path(CONNECTIONS, Long.toString(id)));

@@ -12,7 +12,7 @@ import tools.jackson.databind.JsonNode;
 /** {@code blipmq connectors}: how the broker's bridges and webhooks are doing. */
 @Command(
     name = "connectors",
-    description = "Shows bridges and webhooks, and whether they work.",
+    description = "Shows the status of bridges and webhooks.",
     footer = {"", "Examples:", "  blipmq connectors", "  blipmq connectors --json | jq .sent"})
 public final class ConnectorsCommand implements Callable<Integer> {
   private final Blipmq blipmq;

@@ -24,9 +24,9 @@ import tools.jackson.databind.JsonNode;
     description = "Lists the dead letters of a group, and why each one failed.",
     footer = {
       "",
-      "The cause is deadline, failed, rejected or worker-lost. The detail is the",
-      "worker's own text, or what the broker knows. Letters that were resent or",
-      "discarded are left out. --json also has the payloads and all headers.",
+      "The cause is deadline, failed, rejected or worker-lost. The detail comes from",
+      "the worker or the broker. Dead letters that were resent or discarded are not",
+      "listed. --json also includes the payloads and all headers.",
       "",
       "Examples:",
       "  blipmq dead-letters show orders --group billing",
@@ -40,7 +40,7 @@ public final class DeadLetterShowCommand implements Callable<Integer> {
   @Option(
       names = "--filter",
       paramLabel = "FILTER",
-      description = "Only those that match, for example header.kind == 'a'.")
+      description = "Only dead letters that match this filter, for example header.kind == 'a'.")
   private String filter = "";
 
   public DeadLetterShowCommand(Blipmq blipmq) {
@@ -63,7 +63,7 @@ public final class DeadLetterShowCommand implements Callable<Integer> {
       }
       after = page.path("after").asString();
     }
-    listing.finish("no dead letters of " + group);
+    listing.finish("no dead letters for " + group);
     return ExitCode.OK;
   }
 

@@ -20,8 +20,8 @@ import tools.jackson.databind.JsonNode;
     description = "Lists, resends and discards the messages that groups gave up on.",
     footer = {
       "",
-      "The letters themselves are messages of the topic $dlq/<topic>/<group>, whose",
-      "headers say why, when and after how many attempts.",
+      "Dead letters are stored in the topic $dlq/<topic>/<group>. Their headers record",
+      "why and when each message failed, and after how many attempts.",
       "",
       "Examples:",
       "  blipmq dead-letters",
@@ -65,7 +65,7 @@ public final class DeadLettersCommand implements Callable<Integer> {
 
   @Command(
       name = "resend",
-      description = "Delivers dead letters to their group again: some, those that match, or all.",
+      description = "Redelivers dead letters to their group: all of them, or a selection.",
       footer = {
         "",
         "Examples:",
@@ -73,16 +73,16 @@ public final class DeadLettersCommand implements Callable<Integer> {
         "  blipmq dead-letters resend orders --group billing --filter \"key == 'eu'\""
       })
   Integer resend(@Mixin LetterOptions letters) throws IOException {
-    letters.deal(blipmq, "resend", "sent back");
+    letters.deal(blipmq, "resend", "resent");
     return ExitCode.OK;
   }
 
   @Command(
       name = "discard",
-      description = "Gives up on dead letters: some, those that match, or all.",
+      description = "Discards dead letters: all of them, or a selection.",
       footer = {
         "",
-        "Does not ask for confirmation; --dry-run says how many it would be.",
+        "Does not ask for confirmation. Use --dry-run to see how many are affected.",
         "",
         "Example:",
         "  blipmq dead-letters discard orders --group billing --dry-run"

@@ -17,7 +17,7 @@ import tools.jackson.databind.JsonNode;
     sortOptions = false,
     name = "delayed",
     synopsisSubcommandLabel = "[list|deliver|cancel]",
-    description = "Lists, delivers and cancels delayed messages, by the times they are due.",
+    description = "Lists delayed messages by due time; delivers or cancels them.",
     footer = {
       "",
       "Examples:",
@@ -27,7 +27,7 @@ import tools.jackson.databind.JsonNode;
     })
 public final class DelayedCommand implements Callable<Integer> {
   private static final String DELAYED = "delayed";
-  private static final String ID = "Its id, as `blipmq delayed` has it.";
+  private static final String ID = "The message id, as shown by `blipmq delayed`.";
 
   private final Blipmq blipmq;
 

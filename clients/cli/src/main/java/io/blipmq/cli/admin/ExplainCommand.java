@@ -22,13 +22,14 @@ import tools.jackson.databind.JsonNode;
 @Command(
     sortOptions = false,
     name = "explain",
-    description = "Says what is wrong with the broker, and what to do about it.",
+    description = "Diagnoses problems with the broker and suggests how to fix them.",
     footer = {
       "",
-      "With a topic, it says how its groups get on; with a group, why that one moves on",
-      "or does not; with an offset, what has become of that message.",
+      "With a topic, it reports on the topic's groups. With a group, it explains why",
+      "the group is or is not making progress. With an offset, it shows what happened",
+      "to that message.",
       "",
-      "The exit code is 1 if there is an error, and 0 if there is none.",
+      "The exit code is 1 if any finding is an error, and 0 otherwise.",
       "",
       "Examples:",
       "  blipmq explain",
@@ -42,10 +43,17 @@ public final class ExplainCommand implements Callable<Integer> {
   @Parameters(index = "0", arity = "0..1", paramLabel = "<topic>", description = "A topic.")
   private @Nullable String topic;
 
-  @Parameters(index = "1", arity = "0..1", paramLabel = "<group>", description = "A group of it.")
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "<group>",
+      description = "A consumer group of the topic.")
   private @Nullable String group;
 
-  @Option(names = "--offset", paramLabel = "N", description = "A message of the topic.")
+  @Option(
+      names = "--offset",
+      paramLabel = "N",
+      description = "The offset of a message in the topic.")
   private @Nullable Long offset;
 
   @Option(
@@ -57,10 +65,10 @@ public final class ExplainCommand implements Callable<Integer> {
   @Option(
       names = "--segment",
       paramLabel = "FILE",
-      description = "A file of the journal: say why it is still there.")
+      description = "Explain why this journal file has not been deleted.")
   private @Nullable String segment;
 
-  @Option(names = "--memory", description = "Say who uses the memory.")
+  @Option(names = "--memory", description = "Show what is using memory.")
   private boolean memory;
 
   @Spec
@@ -96,7 +104,8 @@ public final class ExplainCommand implements Callable<Integer> {
     put(question, "memory", memory ? "true" : null);
     if ((memory || segment != null) && question.size() > 1) {
       throw new ParameterException(
-          spec.commandLine(), (memory ? "--memory" : "--segment") + " is a question by itself");
+          spec.commandLine(),
+          (memory ? "--memory" : "--segment") + " cannot be combined with another question");
     }
     return question;
   }

@@ -23,10 +23,10 @@ import picocli.CommandLine.Option;
 @Command(
     sortOptions = false,
     name = "settings",
-    description = "Shows a group's ack deadline and retries, and changes those you name.",
+    description = "Shows or changes a group's ack deadline and retry settings.",
     footer = {
       "",
-      "A change is stored with the group, and applies at once to all its consumers.",
+      "Changes are stored with the group and apply to all its consumers immediately.",
       "",
       "Examples:",
       "  blipmq groups settings jobs --group workers",
@@ -41,28 +41,32 @@ public final class GroupSettingsCommand implements Callable<Integer> {
   @Option(
       names = "--ack-deadline",
       paramLabel = "DURATION",
-      description = "How long a consumer may work on a message before the attempt has failed.")
+      description = "How long a consumer may work on a message before the attempt fails.")
   private @Nullable Duration deadline;
 
   @Option(
       names = "--max-retries",
       paramLabel = "N",
-      description = "How often a failed message comes again before it is a dead letter.")
+      description = "How many times a failed message is retried before it becomes a dead letter.")
   private @Nullable Integer retries;
 
   @Option(
       names = "--retry-backoff",
       paramLabel = "DURATION",
-      description = "The wait before the first retry; it doubles with each further one.")
+      description = "The delay before the first retry. It doubles with each retry.")
   private @Nullable Duration backoff;
 
   @Option(
       names = "--max-lost-workers",
       paramLabel = "N",
-      description = "How many workers may die on one message before it is a dead letter. 0: any.")
+      description =
+          "How many workers may die while holding a message before it becomes a dead"
+              + " letter. 0: no limit.")
   private @Nullable Integer lostWorkers;
 
-  @Option(names = "--reset", description = "Use the broker's defaults for the settings not named.")
+  @Option(
+      names = "--reset",
+      description = "Reset the settings that you do not specify to the broker's defaults.")
   private boolean reset;
 
   public GroupSettingsCommand(Blipmq blipmq) {

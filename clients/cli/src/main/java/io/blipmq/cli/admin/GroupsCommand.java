@@ -22,12 +22,11 @@ import tools.jackson.databind.JsonNode;
     sortOptions = false,
     name = "groups",
     synopsisSubcommandLabel = "[list|settings|pause|resume]",
-    description =
-        "Lists consumer groups, those that are furthest behind first; changes and pauses them.",
+    description = "Lists consumer groups, largest backlog first; configures and pauses them.",
     footer = {
       "",
-      "Deadline, retries and backoff are the group's settings: how long an attempt may",
-      "take, how often a message comes again, and the wait before the first retry.",
+      "Deadline, retries and backoff are the group's settings: the time limit for each",
+      "attempt, the number of retries, and the delay before the first retry.",
       "",
       "Examples:",
       "  blipmq groups",
@@ -76,7 +75,7 @@ public final class GroupsCommand implements Callable<Integer> {
           duration(group.path("retry_backoff_ms")),
           group.path("paused").asBoolean() ? "paused" : "");
     }
-    listing.finish("no groups yet; sub --group makes one");
+    listing.finish("no groups yet; create one with sub --group");
     return ExitCode.OK;
   }
 
@@ -87,11 +86,11 @@ public final class GroupsCommand implements Callable<Integer> {
 
   @Command(
       name = "pause",
-      description = "Has a group deliver nothing until it is resumed, also after a restart.",
+      description = "Pauses delivery to a group until you resume it, even across restarts.",
       footer = {
         "",
-        "Its consumers stay connected, and messages wait. If the group's overflow policy",
-        "is block or fail, publishers are held back once it is full.",
+        "Consumers stay connected and messages accumulate. If the group's overflow policy",
+        "is block or fail, publishers are blocked or refused once the group is full.",
         "",
         "Example:",
         "  blipmq groups pause orders --group billing"
@@ -102,10 +101,10 @@ public final class GroupsCommand implements Callable<Integer> {
 
   @Command(
       name = "resume",
-      description = "Has a paused group go on where it was.",
+      description = "Resumes delivery to a paused group.",
       footer = {"", "Example:", "  blipmq groups resume orders --group billing"})
   Integer resume(@Mixin GroupOptions group) throws IOException {
-    return send(group, "resume", false, "goes on");
+    return send(group, "resume", false, "is resumed");
   }
 
   private Integer send(GroupOptions group, String action, boolean paused, String done)

@@ -26,7 +26,7 @@ import tools.jackson.databind.node.ObjectNode;
     description = "Lists, adds and revokes API keys.",
     footer = {
       "",
-      "Keys of the broker's configuration are listed, and can only be changed there.",
+      "Keys from the configuration are listed too, but can only be changed there.",
       "",
       "Examples:",
       "  blipmq keys",
@@ -55,7 +55,7 @@ public final class KeysCommand implements Callable<Integer> {
           each.path("manage").asBoolean() ? "yes" : "no",
           each.path("configured").asBoolean() ? "configuration" : "added");
     }
-    listing.finish("no API keys: everybody may publish and read");
+    listing.finish("no API keys: anyone can publish and read");
     return ExitCode.OK;
   }
 
@@ -66,11 +66,11 @@ public final class KeysCommand implements Callable<Integer> {
 
   @Command(
       name = "add",
-      description = "Adds an API key, and prints it this once.",
+      description = "Adds an API key and prints it. The key is never shown again.",
       footer = {
         "",
-        "It can be used at once, and after a restart if the broker has a journal. It",
-        "permits no more than the key that you use yourself.",
+        "The key works immediately, and survives a restart if the broker has a journal.",
+        "It cannot have more permissions than the key that you use to add it.",
         "",
         "Examples:",
         "  blipmq keys add sensor-7 --publish 'sensors/7/#' --subscribe 'commands/7/#'",
@@ -78,21 +78,24 @@ public final class KeysCommand implements Callable<Integer> {
         "  blipmq keys add ops --manage"
       })
   Integer add(
-      @Parameters(index = "0", paramLabel = "<name>", description = "What it is called in the log.")
+      @Parameters(
+              index = "0",
+              paramLabel = "<name>",
+              description = "The key's name, which appears in the log.")
           String name,
       @Option(
               names = "--publish",
               paramLabel = "PATTERN",
-              description = "Topics to publish to; may be given many times.")
+              description = "Topics that the key may publish to. Repeatable.")
           @Nullable List<String> publish,
       @Option(
               names = "--subscribe",
               paramLabel = "PATTERN",
-              description = "Topics to read; may be given many times.")
+              description = "Topics that the key may read. Repeatable.")
           @Nullable List<String> subscribe,
-      @Option(names = "--watch", description = "Whether it may see all figures, but no payloads.")
+      @Option(names = "--watch", description = "Allow viewing all statistics, but not payloads.")
           boolean watch,
-      @Option(names = "--manage", description = "Whether it may manage the broker.") boolean manage)
+      @Option(names = "--manage", description = "Allow managing the broker.") boolean manage)
       throws IOException {
     ObjectNode key = JsonMapper.shared().createObjectNode();
     key.put("name", name).put("manage", manage);
@@ -108,17 +111,17 @@ public final class KeysCommand implements Callable<Integer> {
     JsonNode added = blipmq.api().post(HttpApi.path(KEYS), key);
     blipmq.found(added, true, added.path("key").asString());
     if (added.path("until_restart").asBoolean()) {
-      blipmq.tell("the broker has no journal: it forgets this key when it stops");
+      blipmq.tell("the broker has no journal, so this key will be lost when it stops");
     }
     return ExitCode.OK;
   }
 
   @Command(
       name = "revoke",
-      description = "Revokes an added API key, and closes the connections that use it.",
+      description = "Revokes a key created with `keys add`, and closes its connections.",
       footer = {"", "Example:", "  blipmq keys revoke sensor-7"})
   Integer revoke(
-      @Parameters(index = "0", paramLabel = "<name>", description = "Its name.") String name)
+      @Parameters(index = "0", paramLabel = "<name>", description = "The key's name.") String name)
       throws IOException {
     blipmq.api().send("DELETE", HttpApi.path(KEYS, name));
     blipmq.done(
@@ -129,7 +132,7 @@ public final class KeysCommand implements Callable<Integer> {
 
   @Command(
       name = "check",
-      description = "Says whether an API key permits something.",
+      description = "Checks whether an API key permits an action.",
       footer = {
         "",
         "Examples:",
@@ -137,7 +140,7 @@ public final class KeysCommand implements Callable<Integer> {
         "  blipmq keys check ops manage"
       })
   Integer check(
-      @Parameters(index = "0", paramLabel = "<name>", description = "Its name.") String name,
+      @Parameters(index = "0", paramLabel = "<name>", description = "The key's name.") String name,
       @Parameters(
               index = "1",
               paramLabel = "<action>",
@@ -148,7 +151,7 @@ public final class KeysCommand implements Callable<Integer> {
               arity = "0..1",
               defaultValue = "",
               paramLabel = "<topic>",
-              description = "The topic, or where it is read a pattern.")
+              description = "The topic. For subscribe, it may be a pattern.")
           String topic)
       throws IOException {
     JsonNode verdict =

@@ -20,16 +20,16 @@ final class LetterOptions {
   @Option(
       names = "--letter",
       paramLabel = "PARTITION:OFFSET",
-      description = "One letter, by its place in the dead-letter topic; repeatable.")
+      description = "A dead letter, by its position in the dead-letter topic. Repeatable.")
   private List<String> letters = new ArrayList<>();
 
   @Option(
       names = "--filter",
       paramLabel = "FILTER",
-      description = "Only those that match, for example header.kind == 'a'.")
+      description = "Only dead letters that match this filter, for example header.kind == 'a'.")
   private String filter = "";
 
-  @Option(names = "--dry-run", description = "Only say how many it would be.")
+  @Option(names = "--dry-run", description = "Only show how many dead letters would be affected.")
   private boolean dryRun;
 
   /** Resends or discards them, and says how many. */

@@ -21,8 +21,8 @@ import picocli.CommandLine.Parameters;
     description = "Prints a line for the broker's password file.",
     footer = {
       "",
-      "On a terminal it asks for the password twice, without showing it. Otherwise the",
-      "first line of standard input is the password. It needs no broker.",
+      "On a terminal, it prompts twice for the password without echoing it. Otherwise,",
+      "it reads the first line of standard input. No running broker is needed.",
       "",
       "Examples:",
       "  blipmq passwd sensor-7 >> passwords",
@@ -34,7 +34,7 @@ public final class PasswdCommand implements Callable<Integer> {
 
   private final Blipmq blipmq;
 
-  @Parameters(index = "0", paramLabel = "<user>", description = "The user's name.")
+  @Parameters(index = "0", paramLabel = "<user>", description = "The user name.")
   private String user = "";
 
   public PasswdCommand(Blipmq blipmq) {
@@ -69,7 +69,7 @@ public final class PasswdCommand implements Callable<Integer> {
       Stty.run("-echo");
       String password = ask(input, "Password: ");
       if (!password.isEmpty() && !password.equals(ask(input, "Again: "))) {
-        throw new CommandException(ExitCode.FAILED, "the passwords differ; try again");
+        throw new CommandException(ExitCode.FAILED, "the passwords do not match; try again");
       }
       return password;
     } finally {
@@ -94,7 +94,7 @@ public final class PasswdCommand implements Callable<Integer> {
     } catch (CommandException e) {
       throw new CommandException(
           ExitCode.USAGE,
-          "the password must be text in UTF-8, of at most " + MAX_PASSWORD_BYTES + " bytes",
+          "the password must be UTF-8 text of at most " + MAX_PASSWORD_BYTES + " bytes",
           e);
     }
   }

@@ -14,11 +14,11 @@ import picocli.CommandLine.Mixin;
 @Command(
     sortOptions = false,
     name = "resend",
-    description = "Delivers a group's dead letters to it again.",
+    description = "Redelivers a group's dead letters.",
     footer = {
       "",
-      "Dead letters are the messages that the group gave up on. They are in the topic",
-      "$dlq/<topic>/<group>. Each is resent once.",
+      "Dead letters are messages that the group gave up on. They are stored in the",
+      "topic $dlq/<topic>/<group>. Each one is resent once.",
       "",
       "Examples:",
       "  blipmq sub '$dlq/orders/billing' --from earliest --wait 1s --format json",
@@ -39,7 +39,7 @@ public final class ResendCommand implements Callable<Integer> {
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
       sent = broker.topics().resendDeadLetters(group.pattern(), group.name());
     }
-    String words = String.format(Locale.ROOT, "%,d dead letters sent back", sent);
+    String words = String.format(Locale.ROOT, "%,d dead letters resent", sent);
     blipmq.done(group.json().name("sent").value(sent), words + " to " + group);
     return ExitCode.OK;
   }

@@ -18,10 +18,10 @@ import tools.jackson.databind.JsonNode;
     sortOptions = false,
     name = "retained",
     synopsisSubcommandLabel = "[list|clear]",
-    description = "Lists the retained messages of MQTT, and clears them.",
+    description = "Lists and clears retained MQTT messages.",
     footer = {
       "",
-      "--json has the payloads, too.",
+      "--json also includes the payloads.",
       "",
       "Examples:",
       "  blipmq retained",
@@ -53,7 +53,7 @@ public final class RetainedCommand implements Callable<Integer> {
 
   @Command(
       name = "clear",
-      description = "Clears the retained messages of topics.",
+      description = "Clears the retained messages of the matching topics.",
       footer = {
         "",
         "Examples:",
@@ -64,9 +64,10 @@ public final class RetainedCommand implements Callable<Integer> {
       @Parameters(
               index = "0",
               paramLabel = "<filter>",
-              description = "A topic, or a pattern as sensors/#.")
+              description = "A topic, or a pattern such as sensors/#.")
           String filter,
-      @Option(names = "--dry-run", description = "Only say how many there are.") boolean dryRun)
+      @Option(names = "--dry-run", description = "Only show how many messages would be cleared.")
+          boolean dryRun)
       throws IOException {
     JsonNode cleared =
         blipmq
@@ -80,7 +81,8 @@ public final class RetainedCommand implements Callable<Integer> {
         cleared,
         dryRun,
         "%,d retained messages %s"
-            .formatted(cleared.path("messages").asLong(), dryRun ? "would go" : "are cleared"));
+            .formatted(
+                cleared.path("messages").asLong(), dryRun ? "would be cleared" : "are cleared"));
     return ExitCode.OK;
   }
 }

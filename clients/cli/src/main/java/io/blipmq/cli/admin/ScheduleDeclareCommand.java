@@ -24,11 +24,11 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     sortOptions = false,
     name = "declare",
-    description = "Creates a schedule, or replaces the one of that name.",
+    description = "Creates a schedule, or replaces the one with the same name.",
     footer = {
       "",
-      "Declaring the same schedule again changes nothing, so a script may run twice.",
-      "Put the expression in quotes, or the shell replaces * with file names.",
+      "Declaring the same schedule again changes nothing, so scripts can be rerun.",
+      "Quote the cron expression, or the shell will expand * to file names.",
       "",
       "Examples:",
       "  blipmq schedules declare cleanup --cron '*/15 * * * *' --topic jobs clean",
@@ -60,7 +60,7 @@ public final class ScheduleDeclareCommand implements Callable<Integer> {
       required = true,
       paramLabel = "TOPIC",
       preprocessor = Converters.Literal.class,
-      description = "The topic that gets the messages.")
+      description = "The topic to publish to.")
   private String topic = "";
 
   @Option(
@@ -73,8 +73,8 @@ public final class ScheduleDeclareCommand implements Callable<Integer> {
       names = "--catch-up",
       paramLabel = "DURATION",
       description =
-          "How old a missed time may be and still get its message; the latest always does."
-              + " Default: 1h.")
+          "Catch up on runs that were missed within this period. The latest missed run"
+              + " is always published. Default: 1h.")
   private Duration catchUp = Schedule.DEFAULT_CATCH_UP;
 
   @Mixin private MessageFields fields = new MessageFields();

@@ -22,8 +22,8 @@ import tools.jackson.databind.JsonNode;
     description = "Lists, declares and deletes recurring jobs.",
     footer = {
       "",
-      "The next due time is shown in the schedule's own time zone. The last column says",
-      "why a message that is due is being refused. --json also has the messages.",
+      "The next due time is shown in the schedule's own time zone. The last column",
+      "shows why a due message is being refused. --json also includes the messages.",
       "",
       "Examples:",
       "  blipmq schedules",
@@ -67,10 +67,11 @@ public final class SchedulesCommand implements Callable<Integer> {
 
   @Command(
       name = "delete",
-      description = "Deletes a schedule. The messages that it has published stay.",
+      description = "Deletes a schedule. Messages that it has already published are kept.",
       footer = {"", "Example:", "  blipmq schedules delete cleanup"})
   Integer delete(
-      @Parameters(index = "0", paramLabel = "<name>", description = "Its name.") String name)
+      @Parameters(index = "0", paramLabel = "<name>", description = "The schedule's name.")
+          String name)
       throws IOException {
     blipmq.api().send("DELETE", HttpApi.path(SCHEDULES, name));
     blipmq.done(

@@ -26,13 +26,13 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     sortOptions = false,
     name = "seek",
-    description = "Moves a group back to read again, or ahead to skip messages.",
+    description = "Moves a group back to replay messages, or forward to skip them.",
     footer = {
       "",
       "Messages before the new position count as settled; messages from it onward count",
-      "as unsettled. This applies to all consumers of the group. `committed` delivers",
-      "again what was delivered and not acknowledged. How far back you can go depends",
-      "on what the topic keeps.",
+      "as unsettled. This applies to all consumers of the group. `committed` redelivers",
+      "messages that were delivered but not acknowledged. How far back you can go",
+      "depends on the topic's retention.",
       "",
       "Examples:",
       "  blipmq seek orders --group billing --to time:2026-01-31T10:00:00Z",
@@ -51,7 +51,9 @@ public final class SeekCommand implements Callable<Integer> {
       description = "earliest, latest, committed, offset:N or time:T.")
   private StartPosition to = new StartPosition.LastCommitted();
 
-  @Option(names = "--dry-run", description = "Only say how many messages would come again.")
+  @Option(
+      names = "--dry-run",
+      description = "Only show how many messages would be redelivered or skipped.")
   private boolean dryRun;
 
   public SeekCommand(Blipmq blipmq) {
@@ -108,12 +110,12 @@ public final class SeekCommand implements Callable<Integer> {
             .filter(JsonNode::isString)
             .map(JsonNode::asString)
             .min(Comparator.naturalOrder())
-            .map(time -> ", beginning with one of " + time)
+            .map(time -> ", starting at " + time)
             .orElse("");
     blipmq.found(
         found,
         true,
-        "%,d messages would come again and %,d be skipped%s"
+        "%,d messages would be redelivered and %,d skipped%s"
             .formatted(found.path("again").asLong(), found.path("skipped").asLong(), from));
   }
 }

@@ -16,7 +16,7 @@ import tools.jackson.databind.JsonNode;
     sortOptions = false,
     name = "sessions",
     synopsisSubcommandLabel = "[list|delete]",
-    description = "Lists MQTT sessions that outlive their connection, and deletes them.",
+    description = "Lists and deletes persistent MQTT sessions.",
     footer = {"", "Examples:", "  blipmq sessions", "  blipmq sessions delete sensor-7"})
 public final class SessionsCommand implements Callable<Integer> {
   private static final String SESSIONS = "sessions";
@@ -46,7 +46,7 @@ public final class SessionsCommand implements Callable<Integer> {
 
   @Command(
       name = "delete",
-      description = "Ends a session with all that waits in it.",
+      description = "Deletes a session and its queued messages.",
       footer = {
         "",
         "If its client is connected, it is disconnected first.",
@@ -55,7 +55,7 @@ public final class SessionsCommand implements Callable<Integer> {
         "  blipmq sessions delete sensor-7"
       })
   Integer delete(
-      @Parameters(index = "0", paramLabel = "<client>", description = "The client's identifier.")
+      @Parameters(index = "0", paramLabel = "<client>", description = "The client identifier.")
           String client)
       throws IOException {
     blipmq.api().send("DELETE", HttpApi.path(SESSIONS, client));

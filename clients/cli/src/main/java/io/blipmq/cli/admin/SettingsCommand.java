@@ -17,7 +17,7 @@ import tools.jackson.databind.JsonNode;
     description = "Shows the broker's settings, and where each comes from.",
     footer = {
       "",
-      "Without --all, only those that are not at their default.",
+      "Without --all, it omits settings that are at their defaults.",
       "",
       "Examples:",
       "  blipmq settings",
@@ -26,7 +26,7 @@ import tools.jackson.databind.JsonNode;
 public final class SettingsCommand implements Callable<Integer> {
   private final Blipmq blipmq;
 
-  @Option(names = "--all", description = "Also those that are at their default.")
+  @Option(names = "--all", description = "Include settings that are at their defaults.")
   private boolean all;
 
   public SettingsCommand(Blipmq blipmq) {

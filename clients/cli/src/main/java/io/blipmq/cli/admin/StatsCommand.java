@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     sortOptions = false,
     name = "stats",
-    description = "Shows statistics of the broker, or of a topic and its groups.",
+    description = "Shows statistics for the broker, or for a topic and its groups.",
     footer = {
       "",
       "Counters start at 0 when the broker starts. Lag is the number of messages that a",

@@ -18,10 +18,10 @@ import picocli.CommandLine.Spec;
 @Command(
     sortOptions = false,
     name = "alter",
-    description = "Changes the given options of a topic.",
+    description = "Changes a topic's options.",
     footer = {
       "",
-      "A smaller retention deletes the messages beyond the new limit at once.",
+      "Lowering the retention immediately deletes the messages beyond the new limit.",
       "Subscriptions that have consumers keep their capacity and overflow policy.",
       "",
       "Examples:",
@@ -49,7 +49,8 @@ public final class TopicAlterCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     if (settings.isEmpty()) {
       throw new ParameterException(
-          spec.commandLine(), "nothing to change; name at least one option, as --retain-age");
+          spec.commandLine(),
+          "nothing to change; specify at least one option, such as --retain-age");
     }
     TopicOptions options;
     TopicSettings changes = settings.settings();

@@ -16,12 +16,12 @@ import picocli.CommandLine.Parameters;
 @Command(
     sortOptions = false,
     name = "create",
-    description = "Creates a topic, unless it exists with the same options.",
+    description = "Creates a topic, unless it already exists with the same options.",
     footer = {
       "",
-      "Without a retention, a topic keeps what its groups have not read yet, and some",
-      "history for later groups. With one, it keeps that much and no more, even if some",
-      "messages are unread.",
+      "Without a retention limit, a topic keeps the messages that its groups have not",
+      "read, plus some history for future groups. With a limit, it keeps that much and",
+      "no more, even if some messages are unread.",
       "",
       "Examples:",
       "  blipmq topics create orders --partitions 4 --retain-age 7d",

@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
     description = "Deletes a topic with its messages and groups.",
     footer = {
       "",
-      "Does not ask for confirmation. The next message to this name creates a new",
+      "Does not ask for confirmation. Publishing to the same name again creates a new",
       "topic.",
       "",
       "Example:",

@@ -46,15 +46,15 @@ public final class TopicFlags {
       names = "--when-full",
       paramLabel = "WHAT",
       description =
-          "When the topic reaches its limit of messages or bytes: evict_oldest (default), block "
-              + "or fail.")
+          "What to do when the topic reaches its message or byte limit: evict_oldest"
+              + " (default), block or fail.")
   private @Nullable WhenFull whenFull;
 
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
       converter = Converters.Millis.class,
-      description = "Time to live of messages that do not set one. 0: the broker's default.")
+      description = "Time to live for messages that do not set one. 0: the broker's default.")
   private @Nullable Duration ttl;
 
   @Option(
@@ -67,7 +67,9 @@ public final class TopicFlags {
   @Option(
       names = "--overflow",
       paramLabel = "POLICY",
-      description = "When it does: drop_oldest, drop_new, block, fail, or default (the broker's).")
+      description =
+          "What to do when a subscription reaches its capacity: drop_oldest, drop_new,"
+              + " block, fail, or default (the broker's policy).")
   private @Nullable Overflow overflow;
 
   private final Map<String, OptionSpec> settingFlags = new HashMap<>();

@@ -15,11 +15,11 @@ import tools.jackson.databind.JsonNode;
 @Command(
     sortOptions = false,
     name = "purge",
-    description = "Deletes the messages of a topic, also those that groups have still to get.",
+    description = "Deletes a topic's messages, including those that groups have not read.",
     footer = {
       "",
-      "Does not ask for confirmation; --dry-run says how many it would be. The topic,",
-      "its groups and delayed messages stay.",
+      "Does not ask for confirmation. Use --dry-run to see how many would be deleted.",
+      "The topic, its groups and its delayed messages are kept.",
       "",
       "Examples:",
       "  blipmq topics purge orders --dry-run",
@@ -31,7 +31,7 @@ public final class TopicPurgeCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "<topic>", description = "The topic.")
   private String topic = "";
 
-  @Option(names = "--dry-run", description = "Only say what would happen.")
+  @Option(names = "--dry-run", description = "Only show what would be deleted.")
   private boolean dryRun;
 
   public TopicPurgeCommand(Blipmq blipmq) {
@@ -48,7 +48,9 @@ public final class TopicPurgeCommand implements Callable<Integer> {
         dryRun,
         "%,d messages of topic %s %s"
             .formatted(
-                purged.path("messages").asLong(), topic, dryRun ? "would go" : "are deleted"));
+                purged.path("messages").asLong(),
+                topic,
+                dryRun ? "would be deleted" : "are deleted"));
     return ExitCode.OK;
   }
 }

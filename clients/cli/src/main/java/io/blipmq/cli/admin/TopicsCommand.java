@@ -17,8 +17,8 @@ import picocli.CommandLine.Command;
     description = "Lists, creates, changes, purges and deletes topics.",
     footer = {
       "",
-      "Messages and bytes show what is stored now, published the total so far, and lag",
-      "that of the slowest group. For all figures of a topic use `blipmq stats",
+      "Messages and bytes are what is stored now, published is the total so far, and",
+      "lag is that of the slowest group. For full statistics, use `blipmq stats",
       "<topic>`, or --json, which prints one object per line.",
       "",
       "Examples:",
@@ -45,7 +45,7 @@ public final class TopicsCommand implements Callable<Integer> {
     } else if (!topics.isEmpty()) {
       report.topics(topics);
     } else if (blipmq.talkative()) {
-      blipmq.shell().err().println("no topics yet; the first message to one makes it");
+      blipmq.shell().err().println("no topics yet; publish a message to create one");
     }
     return ExitCode.OK;
   }

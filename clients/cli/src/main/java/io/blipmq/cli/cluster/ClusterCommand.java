@@ -28,10 +28,10 @@ import tools.jackson.databind.node.ObjectNode;
     sortOptions = false,
     name = "cluster",
     synopsisSubcommandLabel = "[status|move-leader|add|remove|demo]",
-    description = "Shows the nodes of a cluster and who leads; changes both.",
+    description = "Shows and changes a cluster's nodes and leader.",
     footer = {
       "",
-      "Give the hosts of all nodes in --addr or BLIPMQ_ADDR, so that one may be gone.",
+      "List all nodes in --addr or BLIPMQ_ADDR, so that it works when one is down.",
       "",
       "Examples:",
       "  blipmq cluster demo",
@@ -54,7 +54,8 @@ public final class ClusterCommand implements Callable<Integer> {
 
   @Option(
       names = "--check",
-      description = "Exit with 1 unless a node leads and all nodes answer and are caught up.")
+      description =
+          "Exit with 1 unless there is a leader and all nodes are reachable and caught up.")
   private boolean check;
 
   public ClusterCommand(Blipmq blipmq) {
@@ -68,7 +69,7 @@ public final class ClusterCommand implements Callable<Integer> {
 
   @Command(
       name = "status",
-      description = "Shows the nodes and who leads, as the node that answers sees it.",
+      description = "Shows the nodes and the leader, as seen by the node that responds.",
       footer = {"", "Example:", "  blipmq cluster status"})
   Integer status(
       @Option(names = "--check", description = "Exit with 1 unless the cluster is healthy.")
@@ -78,7 +79,7 @@ public final class ClusterCommand implements Callable<Integer> {
     List<JsonNode> nodes = cluster.path("nodes").valueStream().toList();
     int exit = (check || checked) && !isHealthy(cluster) ? ExitCode.FAILED : ExitCode.OK;
     if (blipmq.json() || nodes.isEmpty()) {
-      blipmq.found(cluster, true, "a single node, not one of a cluster");
+      blipmq.found(cluster, true, "this broker is a single node, not part of a cluster");
       return exit;
     }
     var listing = new Listing(blipmq, "node", "role", "address", "behind");
@@ -93,7 +94,7 @@ public final class ClusterCommand implements Callable<Integer> {
     }
     listing.finish("");
     if (!cluster.has(LEADER)) {
-      blipmq.tell("nobody leads: publishing and reading wait until most nodes see each other");
+      blipmq.tell("no leader: publishing and reading wait until a majority of nodes are connected");
     } else if (cluster.has("problems")) {
       cluster.path("problems").forEach(problem -> blipmq.tell(problem.asString()));
     } else if (cluster.has("problem")) {
@@ -145,11 +146,11 @@ public final class ClusterCommand implements Callable<Integer> {
 
   @Command(
       name = "move-leader",
-      description = "Hands the lead over to another node, and waits until it leads.",
+      description = "Transfers leadership to another node, and waits until it takes over.",
       footer = {
         "",
-        "Do this before you stop the node that leads: clients go on after a fraction",
-        "of a second, instead of after an election.",
+        "Do this before you stop the leader. Clients then resume in a fraction of a",
+        "second instead of waiting for an election.",
         "",
         "Examples:",
         "  blipmq cluster move-leader",
@@ -159,7 +160,7 @@ public final class ClusterCommand implements Callable<Integer> {
       @Parameters(
               arity = "0..1",
               paramLabel = "<node>",
-              description = "The node that is to lead. Default: whichever is ready.")
+              description = "The new leader. Default: any node that is ready.")
           @Nullable String node)
       throws IOException {
     String before = describe().path(LEADER).asString("");
@@ -178,7 +179,8 @@ public final class ClusterCommand implements Callable<Integer> {
       LockSupport.parkNanos(LOOK_NANOS);
     }
     throw new CommandException(
-        ExitCode.FAILED, "the lead has not moved within 10 s; the log of " + before + " says why");
+        ExitCode.FAILED,
+        "leadership did not move within 10 s; see the log of " + before + " for the reason");
   }
 
   /** Who leads; empty if nobody does, or says so at this moment. */
@@ -192,10 +194,10 @@ public final class ClusterCommand implements Callable<Integer> {
 
   @Command(
       name = "add",
-      description = "Adds a node, which has to run already.",
+      description = "Adds a node to the cluster. The node must already be running.",
       footer = {
         "",
-        "It copies the journal first, and then counts for the majority. Add one at a",
+        "The node copies the journal before it counts toward the majority. Add one at a",
         "time.",
         "",
         "Example:",
@@ -204,7 +206,7 @@ public final class ClusterCommand implements Callable<Integer> {
   Integer add(
       @Parameters(
               paramLabel = "<node>=<address>",
-              description = "Its name, and where the other nodes reach it.")
+              description = "The node's name, and the address at which the other nodes reach it.")
           String node)
       throws IOException {
     int equals = node.indexOf('=');
@@ -222,27 +224,27 @@ public final class ClusterCommand implements Callable<Integer> {
     blipmq.api().post(HttpApi.path(CLUSTER, "nodes"), added);
     blipmq.done(
         new JsonWriter().beginObject().name("name").value(name).name("added").value(true),
-        name + " is a node of the cluster now");
+        name + " is now a member of the cluster");
     return ExitCode.OK;
   }
 
   @Command(
       name = "remove",
-      description = "Removes a node for good.",
+      description = "Removes a node permanently.",
       footer = {
         "",
-        "Do this for a machine that does not come back: until then it counts for the",
-        "majority. The one that leads hands the lead over first.",
+        "Use this for a machine that will not come back. Until you remove it, it counts",
+        "toward the majority. To remove the leader, run move-leader first.",
         "",
         "Example:",
         "  blipmq cluster remove n1"
       })
-  Integer remove(@Parameters(paramLabel = "<node>", description = "Its name.") String node)
+  Integer remove(@Parameters(paramLabel = "<node>", description = "The node's name.") String node)
       throws IOException {
     blipmq.api().send("DELETE", HttpApi.path(CLUSTER, "nodes", node));
     blipmq.done(
         new JsonWriter().beginObject().name("name").value(node).name("removed").value(true),
-        node + " is no node of the cluster any more");
+        node + " is no longer a member of the cluster");
     return ExitCode.OK;
   }
 }

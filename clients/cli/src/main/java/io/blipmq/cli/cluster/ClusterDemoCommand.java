@@ -26,10 +26,10 @@ import picocli.CommandLine.Option;
 @Command(
     sortOptions = false,
     name = "demo",
-    description = "Starts three nodes on this machine, and says which one to kill.",
+    description = "Starts a three-node cluster on this machine so that you can try failover.",
     footer = {
       "",
-      "Ctrl+C ends all three. A node that you kill starts again after 10 seconds.",
+      "Ctrl+C stops all three. A node that you kill restarts after 10 seconds.",
       "",
       "Examples:",
       "  blipmq cluster demo",
@@ -45,8 +45,8 @@ public final class ClusterDemoCommand implements Callable<Integer> {
       names = "--port",
       paramLabel = "PORT",
       description = {
-        "The port of the first node; the others have the next two.",
-        "Default: 7878, or the next three that are free."
+        "The first node's port. The other nodes use the next two.",
+        "Default: 7878, or the next three free ports."
       })
   private @Nullable Integer port;
 
@@ -54,7 +54,7 @@ public final class ClusterDemoCommand implements Callable<Integer> {
       names = "--keep",
       paramLabel = "FOLDER",
       description = {
-        "Keep configurations and messages there, and go on with them",
+        "Keep configurations and messages in this folder and reuse them",
         "next time. Default: a temporary folder, deleted at the end."
       })
   private @Nullable Path kept;
@@ -95,14 +95,15 @@ public final class ClusterDemoCommand implements Callable<Integer> {
     if (port != null && wanted.first() != port) {
       throw new CommandException(
           ExitCode.USAGE,
-          "the nodes in %s know each other by their ports, from %d on; leave --port out, or keep others in another folder"
+          ("the nodes in %s are configured for the ports starting at %d; omit --port, or"
+                  + " use another folder")
               .formatted(folder.path(), wanted.first()));
     }
     List<Integer> inUse = wanted.inUse();
     if (!inUse.isEmpty()) {
       throw new CommandException(
           ExitCode.FAILED,
-          "in use: port %s; stop what uses it, or %s"
+          "port %s is in use; stop the program that uses it, or %s"
               .formatted(
                   inUse.stream().map(String::valueOf).collect(Collectors.joining(", ")),
                   before.isPresent() ? "choose another folder" : "choose another --port"));

@@ -69,7 +69,7 @@ final class DemoCluster {
         lookForLeader(ready);
         LockSupport.parkNanos(LOOK_NANOS);
       }
-      tell("Ending all nodes ...");
+      tell("Stopping all nodes ...");
     } finally {
       end();
     }
@@ -89,11 +89,11 @@ final class DemoCluster {
       if (!node.isAlive() && !ended.containsKey(node)) {
         if (!hadLeader) {
           throw new CommandException(
-              ExitCode.FAILED, node.name() + " does not start; its log, above, says why");
+              ExitCode.FAILED, node.name() + " failed to start; see its log above");
         }
         ended.put(node, System.nanoTime());
         guard.watch(alive().map(DemoNode::id).toList());
-        tell("%s has ended; it starts again in %d s.".formatted(node.name(), pause.toSeconds()));
+        tell("%s has stopped; restarting it in %d s.".formatted(node.name(), pause.toSeconds()));
       }
     }
   }
@@ -102,7 +102,7 @@ final class DemoCluster {
     for (Map.Entry<DemoNode, Long> each : List.copyOf(ended.entrySet())) {
       if (System.nanoTime() - each.getValue() >= pause.toNanos()) {
         DemoNode node = each.getKey();
-        tell("Starting %s again.".formatted(node.name()));
+        tell("Restarting %s.".formatted(node.name()));
         ended.remove(node);
         start(node);
       }

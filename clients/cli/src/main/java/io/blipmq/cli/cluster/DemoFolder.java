@@ -34,7 +34,7 @@ record DemoFolder(Path path) {
     }
     Matcher port = PORT.matcher(Files.readString(config(0)));
     if (!port.find()) {
-      throw new CommandException(ExitCode.FAILED, config(0) + " is not of a demo");
+      throw new CommandException(ExitCode.FAILED, config(0) + " is not a demo configuration");
     }
     return Optional.of(new DemoPorts(Integer.parseInt(port.group(1))));
   }

@@ -39,8 +39,8 @@ import tools.jackson.databind.JsonNode;
       "  blipmq sub demo",
       "  blipmq pub demo hello",
       "",
-      "Environment: BLIPMQ_ADDR, BLIPMQ_API_KEY (better than --api-key, which",
-      "other users of the machine can see in the list of processes).",
+      "Environment: BLIPMQ_ADDR, BLIPMQ_API_KEY (safer than --api-key, which",
+      "other users of the machine can see in the process list).",
       "",
       "Exit codes: 0 success, 1 refused or failed, 2 invalid usage, 3 broker",
       "unreachable, 4 not permitted, 130 and 143 interrupted by Ctrl+C and SIGTERM."
@@ -59,8 +59,8 @@ public final class Blipmq implements Runnable {
       scope = ScopeType.INHERIT,
       paramLabel = "HOST:PORT",
       description = {
-        "The broker; BLIPMQ_ADDR, else " + DEFAULT_ADDRESS + ".",
-        "For a cluster, the hosts of its nodes: HOST:PORT,HOST:PORT,..."
+        "The broker's address. Default: BLIPMQ_ADDR, or " + DEFAULT_ADDRESS + ".",
+        "For a cluster, list its nodes: HOST:PORT,HOST:PORT,..."
       })
   private @Nullable String address;
 
@@ -68,13 +68,13 @@ public final class Blipmq implements Runnable {
       names = "--api-key",
       scope = ScopeType.INHERIT,
       paramLabel = "KEY",
-      description = "The API key, if the broker demands one. Default: BLIPMQ_API_KEY.")
+      description = "The API key, if the broker requires one. Default: BLIPMQ_API_KEY.")
   private @Nullable String apiKey;
 
   @Option(
       names = "--tls",
       scope = ScopeType.INHERIT,
-      description = "Encrypt the connection; the same as a blips:// address.")
+      description = "Encrypt the connection, as with a blips:// address.")
   private boolean tls;
 
   @Option(
@@ -95,7 +95,7 @@ public final class Blipmq implements Runnable {
       names = "--cert-key",
       scope = ScopeType.INHERIT,
       paramLabel = "FILE",
-      description = "With TLS: PEM file with the key of that certificate.")
+      description = "With TLS: PEM file with the client certificate's private key.")
   private @Nullable Path certificateKey;
 
   @Option(
@@ -140,7 +140,7 @@ public final class Blipmq implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "no command; use one of " + String.join(", ", spec.subcommands().keySet()));
+        "missing command; use one of " + String.join(", ", spec.subcommands().keySet()));
   }
 
   public Shell shell() {

@@ -65,7 +65,7 @@ public final class Converters {
         return Charset.forName(text);
       } catch (IllegalArgumentException e) {
         throw new TypeConversionException(
-            "'" + text + "' is no known encoding; use for example utf-16 or windows-1252");
+            "'" + text + "' is not a known encoding; use for example utf-16 or windows-1252");
       }
     }
   }

@@ -16,7 +16,7 @@ public final class GroupOptions {
   @Parameters(
       index = "0",
       paramLabel = "<topic>",
-      description = "The topic or pattern, as it was given to sub.")
+      description = "The topic or pattern, exactly as given to sub.")
   private String pattern = "";
 
   @Option(

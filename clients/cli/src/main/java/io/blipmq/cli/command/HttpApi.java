@@ -101,7 +101,7 @@ public final class HttpApi {
     try (InputStream answer = http(method, path, json).getInputStream()) {
       return JSON.readTree(answer);
     } catch (JacksonException e) {
-      throw new CommandException(ExitCode.FAILED, "the broker's answer is no JSON", e);
+      throw new CommandException(ExitCode.FAILED, "the broker's response is not JSON", e);
     }
   }
 
@@ -131,9 +131,10 @@ public final class HttpApi {
       JsonNode problem = answer == null ? JSON.createObjectNode() : JSON.readTree(answer);
       return BlipException.of(
           ErrorCode.of(problem.path("code").asInt(status)),
-          problem.path("detail").asString("the broker answers with status " + status));
+          problem.path("detail").asString("the broker responded with status " + status));
     } catch (JacksonException e) {
-      return BlipException.of(ErrorCode.of(status), "the answer is not BlipMQ's: status " + status);
+      return BlipException.of(
+          ErrorCode.of(status), "the response is not from BlipMQ: status " + status);
     }
   }
 

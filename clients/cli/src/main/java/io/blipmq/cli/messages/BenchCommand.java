@@ -40,13 +40,13 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Without --target, it starts a broker in this process, in memory or with --wal.",
-      "With --target, it loads a running BlipMQ, MQTT broker, NATS or Redis, to compare",
-      "them. Topics on a BlipMQ are deleted afterwards. Every subscriber gets every",
+      "With --target, it benchmarks a running BlipMQ, MQTT, NATS or Redis server. On",
+      "BlipMQ, the topics are deleted afterwards. Every subscriber receives every",
       "message.",
       "",
       "With --rate, latency is measured from the time each message was due, so a broker",
       "can't hide delays by slowing the publisher. Ctrl+C stops the run and prints the",
-      "figures so far. The exit code is 1 if a message was refused, lost, duplicated or",
+      "results so far. The exit code is 1 if a message was refused, lost, duplicated or",
       "out of order.",
       "",
       "Examples:",
@@ -62,25 +62,30 @@ public final class BenchCommand implements Callable<Integer> {
 
   private final Blipmq blipmq;
 
-  @Option(names = "--target", paramLabel = "URI", description = "The broker to load, see below.")
+  @Option(
+      names = "--target",
+      paramLabel = "URI",
+      description = "The broker to benchmark; see below.")
   private @Nullable URI target;
 
   @Option(
       names = "--publishers",
       paramLabel = "N",
-      description = "Connections that publish. Default: ${DEFAULT-VALUE}.")
+      description = "Number of publishing connections. Default: ${DEFAULT-VALUE}.")
   private int publishers = 1;
 
   @Option(
       names = "--subscribers",
       paramLabel = "N",
-      description = "Connections that subscribe to everything. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Number of connections that subscribe to all topics. Default: ${DEFAULT-VALUE}.")
   private int subscribers = 1;
 
   @Option(
       names = "--topics",
       paramLabel = "N",
-      description = "Number of topics; each publisher uses all in turn. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Number of topics. Each publisher cycles through them. Default: ${DEFAULT-VALUE}.")
   private int topics = 1;
 
   @Option(
@@ -120,8 +125,9 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--window",
       paramLabel = "N",
       description =
-          "The most messages of a publisher that are not confirmed (QoS 1) or have not reached"
-              + " all subscribers (QoS 0; 0 for any number). Default: ${DEFAULT-VALUE}.")
+          "Maximum messages per publisher that are unconfirmed (QoS 1) or have not"
+              + " reached all subscribers (QoS 0, where 0 means no limit). Default:"
+              + " ${DEFAULT-VALUE}.")
   private int window = 1_024;
 
   @Option(
@@ -129,7 +135,7 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       converter = Converters.Seconds.class,
       defaultValue = "1s",
-      description = "Send this long before measuring. Default: ${DEFAULT-VALUE}.")
+      description = "Publish for this long before measuring. Default: ${DEFAULT-VALUE}.")
   private Duration warmup = Duration.ZERO;
 
   @Option(
@@ -180,23 +186,23 @@ public final class BenchCommand implements Callable<Integer> {
       throw usage("--report " + report + "; there is no folder " + folderOf(report));
     }
     if (!journaled && (fsync != null || journalParent != null)) {
-      throw usage("--fsync and --wal-dir say how the journal of --wal is kept; add --wal");
+      throw usage("--fsync and --wal-dir require a journal; add --wal");
     }
     if (blipmq.hasAddress()) {
-      throw usage("bench loads what --target names; write --target blip://HOST:PORT, not --addr");
+      throw usage("bench does not use --addr; use --target blip://HOST:PORT");
     }
     if (journaled && target != null) {
-      throw usage("--wal is for a broker in this process; leave it out, or --target");
+      throw usage("--wal is for a broker in this process; omit either --wal or --target");
     }
     if (qos == 0 && journaled) {
-      throw usage("QoS 0 messages never get to a journal; use --qos 1, or leave --wal out");
+      throw usage("QoS 0 messages are never written to the journal; use --qos 1, or omit --wal");
     }
     acceptFormerOptions();
     if (target != null) {
       return run(target);
     }
     blipmq.tell(
-        "loading a broker of its own in this process; one that runs: --target blip://"
+        "benchmarking an embedded broker; for a running one, use --target blip://"
             + blipmq.address());
     return runOwn();
   }

@@ -115,8 +115,8 @@ final class DeliveryPrinter {
       throw new CommandException(
           Math.max(ExitCode.FAILED, Failure.of(failure.get()).exitCode()),
           printed
-              + " messages were printed, but the last acknowledgements were not confirmed,"
-              + " so some may come again: "
+              + " messages were printed, but the last acknowledgements were not confirmed, so"
+              + " some may be redelivered: "
               + failure.get().getMessage(),
           failure.get());
     }

@@ -126,7 +126,7 @@ final class LinePublisher {
       Throwable reason =
           future.isCompletedExceptionally() && !future.isCancelled()
               ? future.exceptionNow()
-              : new CommandException(ExitCode.FAILED, "no confirmation came in time");
+              : new CommandException(ExitCode.FAILED, "timed out waiting for the confirmation");
       if (firstFailed == 0) {
         firstFailed = settled;
         failure = Optional.of(reason);

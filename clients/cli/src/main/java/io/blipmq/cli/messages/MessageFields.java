@@ -32,7 +32,7 @@ public final class MessageFields {
       names = "--ttl",
       paramLabel = "DURATION",
       converter = Converters.Millis.class,
-      description = "Time to live: 30s, 5m, 12h, 7d. After that, nobody gets the message.")
+      description = "Time to live: 30s, 5m, 12h, 7d. An expired message is not delivered.")
   private Duration ttl = Duration.ZERO;
 
   private @Nullable Map<String, String> parsedHeaders;

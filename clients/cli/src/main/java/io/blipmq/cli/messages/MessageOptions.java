@@ -31,7 +31,7 @@ final class MessageOptions {
       paramLabel = "WHICH",
       converter = RoutingConverter.class,
       completionCandidates = RoutingConverter.Words.class,
-      description = "A partition's number, round-robin, random or by-key (default).")
+      description = "A partition number, round-robin, random or by-key (default).")
   private Routing routing = Routing.byKey();
 
   @Option(
@@ -52,7 +52,7 @@ final class MessageOptions {
       names = "--dedup-id",
       paramLabel = "ID",
       preprocessor = Converters.Literal.class,
-      description = "Do not store the message if the topic has recently had one with this id.")
+      description = "Discard the message if the topic recently received one with this id.")
   private @Nullable String dedupId;
 
   @Option(

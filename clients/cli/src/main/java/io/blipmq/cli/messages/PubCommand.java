@@ -33,18 +33,18 @@ import picocli.CommandLine.Parameters;
 @Command(
     sortOptions = false,
     name = "pub",
-    description = "Publishes a message, or each line of a file as one.",
+    description = "Publishes a message, or one message per line of a file.",
     footer = {
       "",
-      "Ends when the broker has confirmed everything.",
+      "Exits when the broker has confirmed every message.",
       "",
-      "With --lines, each line is one message, byte for byte: a carriage return stays,",
-      "and an empty line is an empty message. Lines keep their order. If one is",
+      "With --lines, each line is one message, byte for byte: a carriage return is",
+      "kept, and an empty line is an empty message. Lines keep their order. If one is",
       "refused, or you press Ctrl+C, publishing stops, and standard error reports the",
       "first unconfirmed line.",
       "",
       "--text reads the input as text instead: it converts UTF-16 to UTF-8, and removes",
-      "a byte order mark and the carriage returns of line ends.",
+      "byte order marks and the carriage returns at the ends of lines.",
       "",
       "Examples:",
       "  blipmq pub news/today 'It works.'",
@@ -55,7 +55,7 @@ import picocli.CommandLine.Parameters;
       "  tail -F app.log | blipmq pub log --lines --qos 0 -",
       "  blipmq pub reminder --delay 1m 'One minute is over.'",
       "  blipmq pub reminder --at 2030-01-31T09:00 'Good morning.'",
-      "  blipmq pub orders --partition 3 'to that one'"
+      "  blipmq pub orders --partition 3 'for partition 3'"
     })
 public final class PubCommand implements Callable<Integer> {
   private final Blipmq blipmq;
@@ -67,21 +67,21 @@ public final class PubCommand implements Callable<Integer> {
       index = "1",
       paramLabel = "<message>",
       description =
-          "The message, or - for what standard input holds. With --lines a file, or -. After --"
-              + " it may begin with -.")
+          "The message, or - to read standard input. With --lines: a file, or -. Put --"
+              + " before a message that begins with -.")
   private String text = "";
 
-  @Option(names = "--lines", description = "Each line of the file is a message.")
+  @Option(names = "--lines", description = "Publish each line of the file as a message.")
   private boolean lines;
 
-  @Option(names = "--text", description = "Read the file or standard input as text, see below.")
+  @Option(names = "--text", description = "Read the file or standard input as text; see below.")
   private boolean asText;
 
   @Option(
       names = "--encoding",
       paramLabel = "NAME",
       converter = Converters.Encoding.class,
-      description = "Read it as text in this encoding, for example windows-1252.")
+      description = "Read the input as text in this encoding, for example windows-1252.")
   private @Nullable Charset encoding;
 
   @Mixin private MessageOptions options = new MessageOptions();
@@ -97,7 +97,8 @@ public final class PubCommand implements Callable<Integer> {
     if (lines && sample.headers().get(Message.DEDUP_ID).isPresent()) {
       throw new CommandException(
           ExitCode.USAGE,
-          "with one id for all lines, only the first would be stored; leave out --lines or the id");
+          "all lines would share one id, so only the first would be stored; omit --lines"
+              + " or --dedup-id");
     }
     try (InputStream source = source(shell);
         BlipMQ broker = blipmq.connect(options.timeout())) {
@@ -171,8 +172,8 @@ public final class PubCommand implements Callable<Integer> {
     String text =
         String.format(
             Locale.ROOT,
-            "line %d was not confirmed: %s; the %d before it were%s; go on from it with: tail -n"
-                + " +%d",
+            "line %d was not confirmed: %s; the %d before it were%s; resume from that line"
+                + " with: tail -n +%d",
             first,
             why.text(),
             first - 1,

@@ -56,7 +56,7 @@ public final class PubFileCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     blipmq.shell().interruption().listen();
     if (Files.isDirectory(path)) {
-      throw new CommandException(ExitCode.FAILED, path + " is a folder; name a file");
+      throw new CommandException(ExitCode.FAILED, path + " is a folder, not a file");
     }
     PublishReport.checkSize(path + " (" + Files.size(path) + " bytes)", Files.size(path));
     byte[] payload = read();

@@ -33,8 +33,8 @@ public final class PublishReport {
           ExitCode.FAILED,
           String.format(
               Locale.ROOT,
-              "%s is too large: a message has at most %d bytes; split it, for example with: split"
-                  + " -b 1M",
+              "%s is too large: the message size limit is %d bytes; split it, for example"
+                  + " with: split -b 1M",
               what,
               MAX_MESSAGE_BYTES));
     }

@@ -32,7 +32,7 @@ final class RoutingConverter implements ITypeConverter<Routing> {
       return Routing.toPartition(Integer.parseInt(text));
     } catch (NumberFormatException | BlipException.InvalidRequest e) {
       throw new TypeConversionException(
-          "'" + text + "' is no partition; use by-key, round-robin, random, or a number from 0");
+          "'" + text + "' is not a partition; use by-key, round-robin, random, or a number from 0");
     }
   }
 }

@@ -31,11 +31,11 @@ import picocli.CommandLine.Spec;
 @Command(
     sortOptions = false,
     name = "sub",
-    description = "Prints the messages of a topic, or of all that match a pattern.",
+    description = "Prints messages from a topic, or from all topics that match a pattern.",
     footer = {
       "",
-      "Without --group, the command prints messages published from now on, or from",
-      "--from on.",
+      "Without --group, the command prints new messages, or starts at the position",
+      "given by --from.",
       "",
       "With --group, the broker remembers how far the group has read. A new group",
       "starts at the earliest message that the topic still has, or at --from; the next",
@@ -49,7 +49,7 @@ import picocli.CommandLine.Spec;
       "shown as \\u001b, except with raw.",
       "",
       "A message is acknowledged after it is printed. Ctrl+C prints and acknowledges",
-      "what has arrived, then stops.",
+      "the messages already received, then stops.",
       "",
       "Examples:",
       "  blipmq sub news/today",
@@ -68,7 +68,9 @@ public final class SubCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "<topic>",
-      description = "A topic, or a pattern: + matches one level, a final # all remaining ones.")
+      description =
+          "A topic or pattern: + matches one level, and a final # matches all remaining"
+              + " levels.")
   private String pattern = "";
 
   @Option(
@@ -81,7 +83,7 @@ public final class SubCommand implements Callable<Integer> {
       names = "--wait",
       paramLabel = "DURATION",
       converter = Converters.Seconds.class,
-      description = "Stop when no message has come for this long, for example 5s.")
+      description = "Stop when no message has arrived for this long, for example 5s.")
   private Duration patience = FOR_EVER;
 
   @Option(
@@ -118,8 +120,9 @@ public final class SubCommand implements Callable<Integer> {
       names = "--prefetch",
       paramLabel = "N",
       description =
-          "Maximum number of unacknowledged messages. Up to this many may come again if the "
-              + "broker or this command is killed. Default: follows the reader's speed, up to "
+          "Maximum number of unacknowledged messages. Up to this many may be redelivered"
+              + " if the broker or this command is killed. Default: adapts to the reader's"
+              + " speed, up to "
               + SubscribeOptions.DEFAULT_PREFETCH
               + ".")
   private @Nullable Integer prefetch;
@@ -207,11 +210,11 @@ public final class SubCommand implements Callable<Integer> {
     if (count == Long.MAX_VALUE || printed == count || interruption.withoutReader()) {
       return ExitCode.OK;
     }
-    String got = String.format(Locale.ROOT, "%d of %d messages came", printed, count);
+    String got = String.format(Locale.ROOT, "received %d of %d messages", printed, count);
     if (interruption.requested()) {
       throw new CommandException(interruption.exitCode(), "interrupted; " + got);
     }
-    throw new CommandException(ExitCode.FAILED, got + " before the wait was over");
+    throw new CommandException(ExitCode.FAILED, got + " before the wait timed out");
   }
 
   private SubscribeOptions options() {

@@ -30,8 +30,8 @@ public record Failure(int exitCode, String name, int code, String text) {
           new Failure(
               exitCode(e), e.code().text(), e.code().number(), oneLine(e.getMessage() + hint(e)));
       case CommandException e -> ofCommand(e);
-      case NoSuchFileException e -> file(e.getFile() + ": there is no such file");
-      case AccessDeniedException e -> file(e.getFile() + ": may not be read by this user");
+      case NoSuchFileException e -> file(e.getFile() + ": no such file");
+      case AccessDeniedException e -> file(e.getFile() + ": permission denied");
       case FileSystemException e -> file(e.getFile() + ": " + e.getReason());
       case IOException e -> file("input or output failed: " + e.getMessage());
       case InterruptedException e ->
@@ -108,7 +108,7 @@ public record Failure(int exitCode, String name, int code, String text) {
       case DISCONNECTED ->
           text.contains("--addr")
               ? ""
-              : "; is a broker running there? `blipmq start` starts one, --addr names another";
+              : "; is a broker running there? Start one with `blipmq start`, or set --addr";
       case UNAUTHENTICATED ->
           "; set BLIPMQ_API_KEY to one of the broker's allowed_api_keys (users with passwords"
               + " log in over MQTT only)";

@@ -102,9 +102,9 @@ public final class Lines {
           ExitCode.FAILED,
           "line "
               + (number + 1)
-              + " is longer than "
+              + " exceeds the message size limit of "
               + maxLineBytes
-              + " bytes, the most a message can have; send such data with pubfile, in parts");
+              + " bytes; split the data and send it with pubfile");
     }
   }
 }

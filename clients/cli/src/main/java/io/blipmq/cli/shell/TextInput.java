@@ -109,7 +109,7 @@ public final class TextInput extends InputStream {
                   + line
                   + " is not valid "
                   + from.charset()
-                  + "; name the file's encoding, for example --encoding windows-1252");
+                  + "; specify the file's encoding, for example --encoding windows-1252");
     }
   }
 

@@ -24,12 +24,12 @@ import picocli.CommandLine.Parameters;
     description = "Copies the journal of a running broker to a folder.",
     footer = {
       "",
-      "The folder then has everything that the broker had confirmed when the backup",
-      "began, and a broker can start on it. If the folder has an earlier backup, only",
-      "what is new is loaded, and the earlier one stays valid until the new one is",
-      "complete. After an interruption, run the same command again: it continues.",
+      "The backup contains everything that the broker had confirmed when it began, and",
+      "a broker can start from it. If the folder holds an earlier backup, only new data",
+      "is downloaded, and the earlier backup stays valid until the new one is complete.",
+      "To resume after an interruption, run the same command again.",
       "",
-      "The API key needs manage, and permission to read all topics (#).",
+      "The API key needs permission to manage the broker and to read all topics (#).",
       "",
       "Examples:",
       "  blipmq backup /backup/blipmq",
@@ -60,7 +60,7 @@ public final class BackupCommand implements Callable<Integer> {
   private void load(BackupDownload download) throws IOException {
     try {
       while (!isDone(download)) {
-        blipmq.tell("the backup broke off; continuing");
+        blipmq.tell("the backup was interrupted; resuming");
       }
     } catch (BlipException | IOException e) {
       if (download.total() == 0) {
@@ -94,7 +94,7 @@ public final class BackupCommand implements Callable<Integer> {
         interruption.requested() ? interruption.exitCode() : failure.exitCode(),
         String.format(
             Locale.ROOT,
-            "%s; %s has %,d of %,d bytes: run the same command again for the rest",
+            "%s; %s has %,d of %,d bytes: run the same command again to resume",
             interruption.requested() ? "interrupted" : failure.text(),
             folder,
             download.done(),

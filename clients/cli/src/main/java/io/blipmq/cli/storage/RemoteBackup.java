@@ -54,7 +54,7 @@ public final class RemoteBackup implements BackupSource {
     try {
       return call.send();
     } catch (IOException e) {
-      throw new BlipException.Disconnected("lost the broker: " + e.getMessage());
+      throw new BlipException.Disconnected("lost the connection to the broker: " + e.getMessage());
     }
   }
 
@@ -78,7 +78,7 @@ public final class RemoteBackup implements BackupSource {
     }
     int read = remote(() -> stream.read(block));
     if (read < 0 || interruption.requested()) {
-      throw new BlipException.Disconnected("the broker has broken off the backup");
+      throw new BlipException.Disconnected("the broker aborted the backup");
     }
     next = file + ":" + (position + read);
     return Arrays.copyOf(block, read);

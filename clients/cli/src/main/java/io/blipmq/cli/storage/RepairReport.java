@@ -59,7 +59,7 @@ final class RepairReport {
     } else if (steps == 0) {
       write("there is nothing to repair\n");
     } else if (!applied) {
-      write("nothing was changed; add --apply to do this\n");
+      write("nothing was changed; add --apply to make these repairs\n");
     }
   }
 

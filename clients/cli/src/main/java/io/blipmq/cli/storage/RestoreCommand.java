@@ -23,11 +23,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     sortOptions = false,
     name = "restore",
-    description = "Puts a backup in the place of a stopped broker's journal.",
+    description = "Restores a stopped broker's journal from a backup.",
     footer = {
       "",
-      "Compares every file with the backup's checksums. A broker can't start on the",
-      "folder before everything is there.",
+      "Verifies every file against the backup's checksums. A broker cannot start from",
+      "the folder until the restore is complete.",
       "",
       "Examples:",
       "  blipmq restore /backup/blipmq",
@@ -36,7 +36,10 @@ import picocli.CommandLine.Parameters;
 public final class RestoreCommand implements Callable<Integer> {
   private final Blipmq blipmq;
 
-  @Parameters(index = "0", paramLabel = "<backup>", description = "The folder of the backup.")
+  @Parameters(
+      index = "0",
+      paramLabel = "<backup>",
+      description = "The folder that holds the backup.")
   private Path backup = Path.of("");
 
   @Option(
@@ -48,7 +51,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Option(
       names = "--replace",
-      description = "Move the journal that is there into its subfolder replaced.")
+      description = "Move the existing journal into a subfolder named replaced.")
   private boolean replace;
 
   public RestoreCommand(Blipmq blipmq) {
@@ -67,8 +70,7 @@ public final class RestoreCommand implements Callable<Integer> {
             .orElseThrow(() ->
                 new CommandException(
                     ExitCode.FAILED,
-                    backup
-                        + " is no complete backup: blipmq backup leaves a file SHA256SUMS in it"));
+                    backup + " is not a complete backup: it has no SHA256SUMS file"));
     try (OfflineJournal _ = WalFolder.opened(() -> OfflineJournal.open(backup));
         IncomingJournal target = WalFolder.opened(() -> IncomingJournal.open(folder));
         ProgressLine progress = new ProgressLine(blipmq, "restoring " + backup)) {
@@ -77,7 +79,7 @@ public final class RestoreCommand implements Callable<Integer> {
       long bytes = copy(sums, target, progress);
       target.complete(sums);
       target.forgetSums();
-      report(bytes, replaces ? "; the journal before it is in " + target.replaced() : "");
+      report(bytes, replaces ? "; the previous journal is in " + target.replaced() : "");
     }
     return ExitCode.OK;
   }
@@ -86,16 +88,14 @@ public final class RestoreCommand implements Callable<Integer> {
     if (replaces && !replace) {
       throw new CommandException(
           ExitCode.FAILED,
-          folder
-              + " holds a journal; to put it aside, into "
-              + target.replaced()
-              + ", add --replace");
+          folder + " already holds a journal; add --replace to move it to " + target.replaced());
     }
     if (replaces && Files.exists(target.replaced())) {
       throw new CommandException(
           ExitCode.FAILED,
           target.replaced()
-              + " still has the journal that an earlier restore replaced; move or delete it first");
+              + " still holds the journal that an earlier restore replaced; move or delete it"
+              + " first");
     }
   }
 
@@ -113,7 +113,7 @@ public final class RestoreCommand implements Callable<Integer> {
       if (!IncomingJournal.sha256(arrived).equals(sum.getValue())) {
         throw new CommandException(
             ExitCode.FAILED,
-            source + " is not as it was backed up: it is damaged, or a broker has written to it");
+            source + " has changed since the backup: it is damaged, or a broker has written to it");
       }
       done += Files.size(arrived);
       progress.at(done, total);

@@ -10,7 +10,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     name = "wal",
     synopsisSubcommandLabel = "COMMAND",
-    description = "Inspects and repairs a journal while no broker uses it.",
+    description = "Inspects and repairs a journal that no broker is using.",
     footer = {
       "",
       "The folder is the broker's wal.directory (by default blipmq.wal). Only repair",
@@ -32,6 +32,6 @@ public final class WalCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "no command; use one of " + String.join(", ", spec.subcommands().keySet()));
+        "missing command; use one of " + String.join(", ", spec.subcommands().keySet()));
   }
 }

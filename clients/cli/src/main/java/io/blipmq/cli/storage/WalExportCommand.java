@@ -25,10 +25,10 @@ import picocli.CommandLine.Option;
     description = "Prints the messages of a journal as JSON, one object per line.",
     footer = {
       "",
-      "The objects are those of `sub --format json`, without attempt, and with ttl_ms",
+      "The objects match those of `sub --format json`, without attempt, and with ttl_ms",
       "if the message has a time to live. A delayed message that is not due yet has a",
       "due field instead of partition and offset. Messages are sorted by offset within",
-      "a partition. Those of deleted topics are left out.",
+      "a partition. Messages of deleted topics are omitted.",
       "",
       "Examples:",
       "  blipmq wal export blipmq.wal > all.jsonl",

@@ -32,8 +32,8 @@ final class WalFolder {
       if (!journal.isLocked()) {
         blipmq.warn(
             path
-                + " may only be read, so a broker could not be kept out of it; if one runs on"
-                + " it elsewhere, what follows may be wrong");
+                + " is read-only, so it could not be locked; if a broker is using it, the output"
+                + " may be wrong");
       }
       return journal;
     } catch (FileSystemException e) {

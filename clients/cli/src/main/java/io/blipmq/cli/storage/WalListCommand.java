@@ -17,9 +17,9 @@ import picocli.CommandLine.Mixin;
     footer = {
       "",
       "Reads the whole journal. A segment is named after the id of its first record.",
-      "Times are those at which its messages were published. synced is the id of the",
-      "last record that the segment shows to be synced. Damaged parts that were set",
-      "aside and the totals follow.",
+      "Times show when its messages were published. synced is the id of the last record",
+      "that the segment marks as synced. The list ends with any damaged parts that were",
+      "set aside, and the totals.",
       "",
       "Examples:",
       "  blipmq wal ls blipmq.wal",

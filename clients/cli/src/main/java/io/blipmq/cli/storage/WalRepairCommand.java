@@ -24,9 +24,9 @@ import picocli.CommandLine.Option;
     description = "Shows how to repair a journal; with --apply, repairs it.",
     footer = {
       "",
-      "Repairs what a start with recovery = \"salvage\" would repair, in the whole",
-      "journal: it sets damaged parts aside, marks their contents as lost, cuts off",
-      "what a crash left at the end, and rebuilds bad or missing indexes. Everything",
+      "Makes the same repairs as starting with recovery = \"salvage\", across the whole",
+      "journal: it sets damaged parts aside, marks their contents as lost, truncates",
+      "incomplete writes at the end, and rebuilds bad or missing indexes. Everything",
       "that it removes or overwrites is kept in files beside the segments. Only a",
       "backup can bring lost records back.",
       "",
@@ -88,7 +88,7 @@ public final class WalRepairCommand implements Callable<Integer> {
       if (interruption.requested()) {
         throw new CommandException(
             interruption.exitCode(),
-            "interrupted after %d of %d steps, each of which is complete; run it again for the rest"
+            "interrupted after completing %d of %d steps; run the command again to finish"
                 .formatted(done, steps.size()));
       }
       repair.apply(steps.get(done));

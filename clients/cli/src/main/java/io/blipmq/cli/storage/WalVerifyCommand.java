@@ -18,9 +18,9 @@ import picocli.CommandLine.Mixin;
     description = "Checks a journal for damage.",
     footer = {
       "",
-      "Changes nothing. Exits with 1 if the journal is damaged, and reports where, and",
-      "which records, topics and offsets are lost, as far as this can be known. What a",
-      "crash leaves at the end of a journal is reported, but is not damage.",
+      "Changes nothing. If the journal is damaged, it exits with 1 and reports where,",
+      "and which records, topics and offsets are lost, as far as it can tell. An",
+      "incomplete write that a crash left at the end is reported, but is not damage.",
       "",
       "Examples:",
       "  blipmq wal verify blipmq.wal",
@@ -46,7 +46,8 @@ public final class WalVerifyCommand implements Callable<Integer> {
                 + inspection.moreFindings();
         throw new CommandException(
             ExitCode.FAILED,
-            "the journal in %s is damaged in %d %s; restore the folder from a backup, or go on without what is lost: %s"
+            ("the journal in %s is damaged in %d %s; restore the folder from a backup, or"
+                    + " continue without the lost records: %s")
                 .formatted(
                     folder.path(),
                     places,

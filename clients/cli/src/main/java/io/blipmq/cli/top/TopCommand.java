@@ -18,12 +18,12 @@ import picocli.CommandLine.Parameters;
 @Command(
     sortOptions = false,
     name = "top",
-    description = "Shows live what the broker does, topic by topic and group by group.",
+    description = "Shows a live view of the broker's topics and groups.",
     footer = {
       "",
       "Keys: t topics, g groups, w what is wrong, s sort by name or by activity,",
-      "/ filter, arrows scroll, p pause, q quit. Where there is no terminal, it prints",
-      "the figures once.",
+      "/ filter, arrows scroll, p pause, q quit. If the output is not a terminal, it",
+      "prints the statistics once.",
       "",
       "Examples:",
       "  blipmq top",
@@ -39,10 +39,10 @@ public final class TopCommand implements Callable<Integer> {
       index = "0",
       arity = "0..1",
       paramLabel = "<prefix>",
-      description = "Only topics whose names begin so.")
+      description = "Show only topics with this prefix.")
   private @Nullable String prefix;
 
-  @Option(names = "--once", description = "Print the figures once, without a full screen.")
+  @Option(names = "--once", description = "Print the statistics once and exit.")
   private boolean once;
 
   public TopCommand(Blipmq blipmq) {

@@ -139,7 +139,7 @@ final class TopFeed implements AutoCloseable {
       line = lines.readLine();
     }
     if (line == null) {
-      throw new IOException("the broker has ended the connection");
+      throw new IOException("the broker closed the connection");
     }
     return JsonMapper.shared().readTree(line.substring(DATA.length()));
   }

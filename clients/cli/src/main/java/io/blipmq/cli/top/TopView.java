@@ -241,7 +241,7 @@ final class TopView {
       case TOPICS -> TopTable.topics(now.live().path("topics"), order("rate")).lines(width);
       case GROUPS ->
           now.groups().isMissingNode()
-              ? List.of(new StyledLine(Style.BAR, "GROUPS"), StyledLine.plain("Not told here."))
+              ? List.of(new StyledLine(Style.BAR, "GROUPS"), StyledLine.plain("Not available."))
               : TopTable.groups(now.groups().path("groups"), order("lag")).lines(width);
       case FINDINGS -> whatIsWrong(now.findings(), width);
     };

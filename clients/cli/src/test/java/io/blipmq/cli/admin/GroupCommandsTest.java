@@ -117,7 +117,7 @@ final class GroupCommandsTest {
     assertThat(exit("resend orders --group billing -v")).isZero();
     assertThat(exit("resend orders --group billing --json")).isZero();
 
-    assertThat(run.errText()).isEqualTo("1 dead letters sent back to group billing of orders\n");
+    assertThat(run.errText()).isEqualTo("1 dead letters resent to group billing of orders\n");
     assertThat(run.outText())
         .isEqualTo("{\"topic\":\"orders\",\"group\":\"billing\",\"sent\":0}\n");
     assertThat(next(1)).containsExactly("a");
@@ -129,6 +129,6 @@ final class GroupCommandsTest {
 
     assertThat(exit("resend orders --group billing")).isEqualTo(ExitCode.FAILED);
 
-    assertThat(run.errText()).contains("no dead letters of group billing of topic orders");
+    assertThat(run.errText()).contains("no dead letters for group billing of topic orders");
   }
 }

@@ -112,7 +112,7 @@ final class ClusterCommandTest {
     assertThat(run("cluster status").outText()).isEqualTo(shown.outText());
     assertThat(run("cluster status --json").outText()).startsWith("{\"node\":\"n1\"");
     leads = "";
-    assertThat(run("cluster").errText()).startsWith("nobody leads");
+    assertThat(run("cluster").errText()).startsWith("no leader:");
   }
 
   @Test

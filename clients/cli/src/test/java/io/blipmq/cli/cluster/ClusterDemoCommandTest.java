@@ -53,7 +53,7 @@ final class ClusterDemoCommandTest {
       assertThat(run.exit("cluster", "demo", "--port", String.valueOf(port)))
           .isEqualTo(ExitCode.FAILED);
 
-      assertThat(run.errText()).contains("in use: port", String.valueOf(port), "another --port");
+      assertThat(run.errText()).contains("is in use", String.valueOf(port), "another --port");
     }
   }
 
@@ -79,7 +79,7 @@ final class ClusterDemoCommandTest {
     Run run = Run.with(BlipMQ.open());
     assertThat(run.exit("cluster", "demo", "--keep", folder.toString(), "--port", "7000"))
         .isEqualTo(ExitCode.USAGE);
-    assertThat(run.errText()).contains("leave --port out");
+    assertThat(run.errText()).contains("omit --port");
   }
 
   /** Answers as the leader does, or as one who sends clients there. */
@@ -135,7 +135,7 @@ final class ClusterDemoCommandTest {
     assertThat(Thread.interrupted()).isTrue();
     user.join();
 
-    assertThat(log()).contains("n3  begins", "first n1", "n1 has ended");
+    assertThat(log()).contains("n3  begins", "first n1", "n1 has stopped");
     assertThat(nodes).noneMatch(DemoNode::isAlive);
     assertThat(temporary).doesNotExist();
   }
@@ -151,7 +151,7 @@ final class ClusterDemoCommandTest {
 
       assertThatThrownBy(
               () -> cluster.run(Interruption.byHand(Thread.currentThread()), first -> {}))
-          .hasMessageStartingWith("n2 does not start");
+          .hasMessageStartingWith("n2 failed to start");
     }
 
     assertThat(nodes).noneMatch(DemoNode::isAlive);

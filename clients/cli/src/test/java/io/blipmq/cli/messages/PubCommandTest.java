@@ -142,7 +142,7 @@ final class PubCommandTest {
 
     assertThat(run.exit("pub", "demo", "-")).isEqualTo(ExitCode.FAILED);
 
-    assertThat(run.errText()).contains("too large: a message has at most 16773120 bytes");
+    assertThat(run.errText()).contains("too large: the message size limit is 16773120 bytes");
     assertThat(broker.published).isEmpty();
   }
 
@@ -167,7 +167,7 @@ final class PubCommandTest {
 
     Run missing = Run.with(broker);
     assertThat(missing.exit("pub", "demo", "--lines", file + "2")).isEqualTo(ExitCode.FAILED);
-    assertThat(missing.errText()).isEqualTo("blipmq: " + file + "2: there is no such file\n");
+    assertThat(missing.errText()).isEqualTo("blipmq: " + file + "2: no such file\n");
     assertThat(broker.published).hasSize(2);
   }
 
@@ -226,7 +226,7 @@ final class PubCommandTest {
     assertThat(run.errText())
         .isEqualTo(
             "blipmq: line 3 was not confirmed: the queue is full; the 2 before it were;"
-                + " go on from it with: tail -n +3\n");
+                + " resume from that line with: tail -n +3\n");
   }
 
   @Test
@@ -349,8 +349,8 @@ final class PubCommandTest {
 
     assertThat(run.errText().lines().toList())
         .satisfiesExactly(
-            line -> assertThat(line).endsWith("none: there is no such file"),
-            line -> assertThat(line).endsWith("is a folder; name a file"));
+            line -> assertThat(line).endsWith("none: no such file"),
+            line -> assertThat(line).endsWith("is a folder, not a file"));
   }
 
   private List<String> texts() {

@@ -235,7 +235,7 @@ final class SubCommandTest {
 
     assertThat(run.exit("sub", "demo", "--group", "g", "--count", "2")).isEqualTo(143);
 
-    assertThat(run.errText()).isEqualTo("blipmq: interrupted; 1 of 2 messages came\n");
+    assertThat(run.errText()).isEqualTo("blipmq: interrupted; received 1 of 2 messages\n");
   }
 
   @Test
@@ -258,7 +258,8 @@ final class SubCommandTest {
 
     assertThat(run.exit("sub", "demo", "--count", "2", "--wait", "0")).isEqualTo(ExitCode.FAILED);
 
-    assertThat(run.errText()).isEqualTo("blipmq: 1 of 2 messages came before the wait was over\n");
+    assertThat(run.errText())
+        .isEqualTo("blipmq: received 1 of 2 messages before the wait timed out\n");
   }
 
   @Test
@@ -274,7 +275,7 @@ final class SubCommandTest {
     assertThat(run.errText())
         .isEqualTo(
             "blipmq: 1 messages were printed, but the last acknowledgements were not confirmed,"
-                + " so some may come again: gone\n");
+                + " so some may be redelivered: gone\n");
   }
 
   @Test

@@ -58,7 +58,7 @@ final class LinesPropertyTest {
 
     assertThatThrownBy(lines::next)
         .isInstanceOf(CommandException.class)
-        .hasMessageContaining("line 2 is longer than 1000000 bytes");
+        .hasMessageContaining("line 2 exceeds the message size limit of 1000000 bytes");
     assertThat(endless.available()).isGreaterThan(500_000);
   }
 

@@ -91,14 +91,14 @@ final class RestoreCommandTest {
     byte[] bytes = Files.readAllBytes(segment);
     bytes[60] ^= 1;
     Files.write(segment, bytes);
-    assertThat(run(ExitCode.FAILED, "--replace")).contains("not as it was backed up");
+    assertThat(run(ExitCode.FAILED, "--replace")).contains("has changed since the backup");
     assertThat(topics()).isEqualTo("old");
   }
 
   @Test
   void aFolderThatIsNoBackupIsRefused() throws Exception {
     Files.delete(backup().resolve("SHA256SUMS"));
-    assertThat(run(ExitCode.FAILED)).contains("no complete backup");
+    assertThat(run(ExitCode.FAILED)).contains("not a complete backup");
     assertThat(wal()).doesNotExist();
   }
 }

@@ -246,7 +246,7 @@ final class WalCommandsTest {
     assertThat(run.outText())
         .contains("would mark what cannot be read as lost")
         .contains("kept in damaged-1-at-")
-        .endsWith("nothing was changed; add --apply to do this\n");
+        .endsWith("nothing was changed; add --apply to make these repairs\n");
     assertThat(Files.readAllBytes(segment())).isEqualTo(before);
   }
 
@@ -277,7 +277,9 @@ final class WalCommandsTest {
     var _ = Thread.interrupted();
 
     assertThat(exit).isEqualTo(130);
-    assertThat(run.errText()).contains("interrupted after 0 of 1 steps").contains("run it again");
+    assertThat(run.errText())
+        .contains("interrupted after 0 of 1 steps")
+        .contains("run the command again");
     assertThat(Files.readAllBytes(segment())).isEqualTo(before);
   }
 

@@ -36,7 +36,7 @@ async function send(url, options) {
     if (/** @type {Error} */ (e).name === 'AbortError') {
       throw e;
     }
-    throw new ApiError(0, 'The broker does not answer.');
+    throw new ApiError(0, 'The broker is not responding.');
   }
   const body = response.status === 204 ? {} : await response.json();
   if (!response.ok) {

@@ -89,7 +89,7 @@ export function confirm({ title, name, button, preview, describe, act }) {
     danger: true,
     ready: () => shown !== undefined && typed === name,
     body: () => html`
-      <div aria-live="polite">${shown === undefined ? failure || 'Looking at what would happen …' : describe(shown)}</div>
+      <div aria-live="polite">${shown === undefined ? failure || 'Checking what would happen …' : describe(shown)}</div>
       <label>Type <code>${name}</code> to confirm
         <input autocomplete="off" spellcheck="false" autofocus @input=${(/** @type {InputEvent} */ e) => (typed = /** @type {HTMLInputElement} */ (e.target).value)}></label>`,
     submit: () => act(/** @type {T} */ (shown)),

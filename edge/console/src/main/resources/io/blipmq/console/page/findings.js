@@ -22,7 +22,7 @@ export const findings = (app, all, changed) => all.length === 0 ? '' : html`<ul 
 
 /** Leads to what it is about, unless that is what one looks at. @param {string} path @param {string} name */
 const look = (path, name) =>
-  location.hash.split('?')[0] === `#${path}` ? '' : html`<a class="button small" href=${`#${path}`}>Look at ${name}</a>`;
+  location.hash.split('?')[0] === `#${path}` ? '' : html`<a class="button small" href=${`#${path}`}>View ${name}</a>`;
 
 /**
  * Has the broker explain something, in a dialog.
@@ -33,7 +33,7 @@ const look = (path, name) =>
 export async function explain(app, title, question) {
   const report = await app.attempt(api.get('/explain', question));
   if (report) {
-    tell(title, report.findings.length === 0 ? html`<p>There is nothing to say.</p>` : findings(app, report.findings, () => {}));
+    tell(title, report.findings.length === 0 ? html`<p>No findings.</p>` : findings(app, report.findings, () => {}));
   }
 }
 
@@ -53,7 +53,7 @@ function act(app, finding, action, changed) {
     name: finding.group ?? finding.topic ?? 'yes',
     button: action.label,
     preview: async () => action,
-    describe: () => html`<p>${finding.why}</p><p class="hint">The same on the command line: <code>${action.command}</code></p>`,
+    describe: () => html`<p>${finding.why}</p><p class="hint">Equivalent command: <code>${action.command}</code></p>`,
     act: async () => {
       await api.change(action.method, path);
       app.say('Done.');

@@ -50,7 +50,7 @@ const few = [['', [['', 'Overview', 'overview'], ['publish', 'Publish', 'publish
 export function frame(app, place, screen) {
   const here = place.split('/')[1] ?? '';
   return html`<div class="frame">
-    <a class="skip" href="#main" @click=${skip}>Skip to the content</a>
+    <a class="skip" href="#main" @click=${skip}>Skip to content</a>
     <div class=${app.menu ? 'side open' : 'side'} id="menu" @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Escape' && toggle(app)}>
       <a class="brand" href="#/">${logo}<span>BlipMQ <small>${location.host}</small></span></a>
       <nav aria-label="Screens">
@@ -67,7 +67,7 @@ export function frame(app, place, screen) {
       </footer>
     </div>
     <main id="main" tabindex="-1" @click=${() => app.menu && toggle(app)}>
-      ${app.live.connected ? '' : html`<p class="notice error" role="alert"><span><b>The broker does not answer.</b> The figures are the last that it sent. This page tries again by itself.</span></p>`}
+      ${app.live.connected ? '' : html`<p class="notice error" role="alert"><span><b>The broker is not responding.</b> These are the last figures it sent. This page will reconnect automatically.</span></p>`}
       ${screen ? screen.view() : ''}
     </main>
   </div>${notes(app)}`;

@@ -76,7 +76,7 @@ export function jump(app) {
       @keydown=${key} @input=${(/** @type {any} */ e) => look(e.target.value.trim())}>
     <ul id="jump-list" role="listbox" aria-label="Found">${found.map((each, i) => html`
       <li id=${`jump-${i}`} role="option" aria-selected=${i === at} @click=${() => choose(i)}>${each.name} <span class="muted">${each.kind}</span></li>`)}
-      ${found.length === 0 ? html`<li role="option" aria-selected="false" class="muted">Nothing begins like that</li>` : ''}</ul>`, element);
+      ${found.length === 0 ? html`<li role="option" aria-selected="false" class="muted">No matches</li>` : ''}</ul>`, element);
 
   element.addEventListener('close', () => element.remove());
   element.addEventListener('click', event => event.target === element && element.close());

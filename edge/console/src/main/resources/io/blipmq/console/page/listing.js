@@ -137,7 +137,7 @@ export class Listing {
 
   /** How many there are, and whether there are new ones. */
   total = () => html`<span class="muted" role="status">${
-    this.loading && this.rows.length === 0 ? 'Loading …' : `${count(this.rows.length, this.thing)}${this.ended ? '' : ' and more'}`}</span>
+    this.loading && this.rows.length === 0 ? 'Loading …' : `${count(this.rows.length, this.thing)}${this.ended ? '' : ' loaded'}`}</span>
     ${this.#fresh > 0 ? html`<button class="small" @click=${this.reload}>Show ${this.#fresh} new</button>` : ''}`;
 
   /**

@@ -24,7 +24,7 @@ export function login(app, entered) {
       form.reset();
       entered();
     } catch (e) {
-      failure = /** @type {api.ApiError} */ (e).status === 401 ? 'The broker does not know this key.' : /** @type {Error} */ (e).message;
+      failure = /** @type {api.ApiError} */ (e).status === 401 ? 'This key is not valid.' : /** @type {Error} */ (e).message;
     }
     busy = false;
     app.draw();
@@ -40,7 +40,7 @@ export function login(app, entered) {
       </label>
       ${failure ? html`<p class="error-text" role="alert">${failure}</p>` : ''}
       <button class="primary" ?disabled=${busy}>${busy ? 'One moment …' : 'Log in'}</button>
-      <p class="hint" id="key-hint">One of the keys in <code>[auth]</code> of the broker’s configuration. What it permits is what you can do here.</p>
+      <p class="hint" id="key-hint">One of the keys in <code>[auth]</code> of the broker’s configuration. Its permissions determine what you can do here.</p>
     </form>
   </main>${notes(app)}`;
 }

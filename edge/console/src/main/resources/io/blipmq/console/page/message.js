@@ -29,7 +29,7 @@ export function messageView(app, message, actions) {
       <div class="filters">
         ${actions?.(message) ?? (app.may.publish ? html`<button class="small" @click=${() => again(app, message)}>Publish again</button>` : '')}
         ${app.may.watch && !message.topic.startsWith('$') ? html`<button class="small" @click=${() => explain(app, `Offset ${message.offset} of ${message.topic}`,
-          { topic: message.topic, partition: message.partition, offset: message.offset })}>Who got it?</button>` : ''}
+          { topic: message.topic, partition: message.partition, offset: message.offset })}>Who received it?</button>` : ''}
         ${commands(app, message)}
       </div>
     </div>
@@ -64,7 +64,7 @@ export function again(app, message) {
 export async function copy(app, text, what) {
   // The clipboard is only there with TLS or on this machine.
   if (navigator.clipboard) {
-    await app.attempt(navigator.clipboard.writeText(text).then(() => app.say(`${what} is copied.`)));
+    await app.attempt(navigator.clipboard.writeText(text).then(() => app.say(`${what} was copied.`)));
   } else {
     app.say(text);
   }

@@ -132,8 +132,8 @@ export function messageBrowser(app, topic, { columns = [], actions, empty } = {}
         ${field(app, 'filter', "Filter: key == 'eu' && header.kind ^= 'order.'", { wide: true })}
         ${app.query.get('from') ? '' : field(app, 'at', 'Up to offset', { type: 'number' })}
         ${moment(app, 'from', 'From')}
-        <button @click=${newer} ?disabled=${loading || after === ''}>Newer ones</button>
-        <span class="muted" role="status">${loading ? 'Looking …' : isFiltered() ? `${number(messages.length)} found among ${number(searched)}` : ''}</span>
+        <button @click=${newer} ?disabled=${loading || after === ''}>Newer</button>
+        <span class="muted" role="status">${loading ? 'Searching …' : isFiltered() ? `${number(messages.length)} found among ${number(searched)}` : ''}</span>
       </div>
       <div class="beside fill">
         ${table({

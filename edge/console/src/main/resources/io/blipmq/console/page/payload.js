@@ -32,7 +32,7 @@ export const summary = message =>
 /** @param {any} message @param {string} as */
 export function payload(message, as) {
   if (message.payload === undefined) {
-    return html`<p class="notice">The console shows no payloads here (console.payloads).</p>`;
+    return html`<p class="notice">Payloads are hidden in this console (console.payloads).</p>`;
   }
   if (as === 'json') {
     const value = parsed(message);

@@ -53,11 +53,11 @@ export function tail(app, topic) {
     tick,
     view: () => html`
       <p class="muted" role="status">${skipped > 0
-        ? html`<b>${number(skipped)} not shown:</b> this is a sample, of at most ${PER_SECOND} messages a second.`
-        : 'New messages appear on top. To stop that, choose Frozen above.'}</p>
+        ? html`<b>${number(skipped)} not shown:</b> this is a sample of at most ${PER_SECOND} messages a second.`
+        : 'New messages appear at the top. To pause, choose Frozen above.'}</p>
       <div class="beside fill">
         ${table({
-          label: 'Messages as they come',
+          label: 'Incoming messages',
           rows: messages,
           key: place,
           scroll,
@@ -66,7 +66,7 @@ export function tail(app, topic) {
             chosen = message;
             app.draw();
           },
-          empty: html`<strong>Waiting for messages</strong>They appear here as soon as somebody publishes them.`,
+          empty: html`<strong>Waiting for messages</strong>They appear here as soon as they are published.`,
           columns: [
             { title: 'Time', cell: message => time(message.created) },
             { title: 'Key', minor: true, cell: message => message.key ?? '' },

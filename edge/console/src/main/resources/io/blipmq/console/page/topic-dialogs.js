@@ -18,10 +18,10 @@ const options = topic => html`<div class="fields">
   <label>For at most <small>hours</small>
     <input name="hours" type="number" min="0" step="any" value=${(topic.retention?.age_ms ?? 0) / 3_600_000 || ''} placeholder="no limit"></label>
   <label>Time to live <small>seconds</small>
-    <input name="ttl" type="number" min="0" value=${(topic.default_ttl_ms ?? 0) / 1000 || ''} placeholder="for ever"></label>
-  <label class="wide">When it is full
+    <input name="ttl" type="number" min="0" value=${(topic.default_ttl_ms ?? 0) / 1000 || ''} placeholder="forever"></label>
+  <label class="wide">When full
     <select name="when_full">
-      ${[['evict_oldest', 'drop the oldest messages'], ['block', 'let publishers wait'], ['fail', 'refuse new messages']].map(([value, text]) => html`
+      ${[['evict_oldest', 'drop the oldest messages'], ['block', 'make publishers wait'], ['fail', 'refuse new messages']].map(([value, text]) => html`
         <option value=${value} ?selected=${topic.when_full === value}>${text}</option>`)}
     </select></label>
 </div>`;
@@ -43,7 +43,7 @@ export function createTopic(app) {
     title: 'New topic',
     button: 'Create',
     body: () => html`
-      <label>Name <small>parts are separated by /</small><input name="name" required autofocus autocomplete="off" spellcheck="false"></label>
+      <label>Name <small>separate levels with /</small><input name="name" required autofocus autocomplete="off" spellcheck="false"></label>
       <label>Partitions <small>more than one lets several consumers share a topic and keep the order of each key</small>
         <input name="partitions" type="number" min="1" value="1"></label>
       ${options({})}`,
@@ -63,7 +63,7 @@ export function changeTopic(app, topic, changed) {
     body: () => options(topic),
     submit: async data => {
       await api.change('PATCH', api.path('topics', topic.topic), body(data, topic));
-      app.say(`${topic.topic} has its new options.`);
+      app.say(`The options of ${topic.topic} were saved.`);
       changed();
     },
   });
@@ -77,8 +77,8 @@ export function purgeTopic(app, topic) {
     name: topic,
     button: 'Purge',
     preview: () => api.change('POST', path, undefined, { dry_run: true }),
-    describe: found => html`<p>This deletes <b>${count(found.messages, 'message')}</b> (${bytes(found.bytes)}), for every group.
-      What is published from now on stays.</p>`,
+    describe: found => html`<p>This deletes <b>${count(found.messages, 'message')}</b> (${bytes(found.bytes)}), forevery group.
+      Messages published from now on are not affected.</p>`,
     act: async found => {
       const done = await api.change('POST', path, { up_to: found.up_to });
       app.say(`${count(done.messages, 'message')} deleted from ${topic}.`);
@@ -99,7 +99,7 @@ export function deleteTopic(app, topic) {
       ${found.delayed > 0 ? html`${count(found.delayed, 'delayed message')} will not be delivered.` : ''}</p>`,
     act: async () => {
       await api.change('DELETE', path);
-      app.say(`${topic} is deleted.`);
+      app.say(`${topic} was deleted.`);
       app.go('/topics');
     },
   });

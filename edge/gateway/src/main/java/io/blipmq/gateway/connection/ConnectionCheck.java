@@ -33,14 +33,14 @@ public record ConnectionCheck(BufferMemory buffers, Duration patience) implement
               Amounts.count(stalled.size(), "client")
                   + (stalled.size() == 1 ? " does" : " do")
                   + " not read",
-              "%s has taken nothing for %s, and %s wait for it.%s"
+              "%s has read nothing for %s, and has %s buffered.%s"
                   .formatted(
                       ConnectionLog.text(longest.peer()),
                       Amounts.duration(longest.since()),
                       Amounts.bytes(longest.bytes()),
                       others(stalled)),
-              "Find out what keeps the client busy, or end it: what it has not acknowledged goes to"
-                  + " others."));
+              "Find out what is keeping the client busy, or close its connection; its"
+                  + " unacknowledged messages then go to other consumers."));
     }
   }
 

@@ -24,11 +24,11 @@ public record LoginCheck(GatewayStats stats) implements Check {
           new Finding(
               "wrong-api-keys",
               Severity.WARNING,
-              "Somebody uses a wrong API key",
+              "A client is using an invalid API key",
               Amounts.count(wrong, "connection or request")
-                  + " came with one in the last ten minutes.",
-              "Look for clients that still have a key that was replaced. If there are none,"
-                  + " somebody is guessing: let only addresses that you know reach the broker."));
+                  + " used an invalid key in the last ten minutes.",
+              "Look for clients that still use a replaced key. If there are none, someone may be"
+                  + " guessing keys: restrict access to the broker to addresses that you know."));
     }
   }
 }

@@ -116,7 +116,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
         ? !others.isEmpty() && others.values().stream().allMatch(NodeStats.State.SILENT::equals)
         : others.get(to) == NodeStats.State.SILENT) {
       throw new BlipException.Conflict(
-          (to.isEmpty() ? "no other node answers" : to + " does not answer")
+          (to.isEmpty() ? "no other node is responding" : to + " is not responding")
               + ", so the lead stays here; see blipmq cluster");
     }
     exchange.changed("cluster.leader_moved", to);
@@ -155,7 +155,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
     }
     if (name.equals(changed.view().node())) {
       throw new BlipException.Conflict(
-          name + " leads the cluster; hand the lead over first: blipmq cluster move-leader");
+          name + " is the leader; transfer leadership first: blipmq cluster move-leader");
     }
     change(exchange, changed, new Change.Remove(name));
     exchange.changed("cluster.node_removed", name);
@@ -164,7 +164,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
   private Cluster changing(Exchange exchange) {
     exchange.services().refuseIfGoingDown();
     return cluster.orElseThrow(
-        () -> new BlipException.Conflict("this broker is a single node, not one of a cluster"));
+        () -> new BlipException.Conflict("this broker is a single node, not part of a cluster"));
   }
 
   private static void known(Cluster cluster, String name) {
@@ -203,7 +203,8 @@ public record ClusterRequests(Optional<Cluster> cluster) {
         throw e.getCause() instanceof BlipException known
             ? known
             : new BlipException.Conflict(
-                "the nodes have not agreed on it so far; blipmq cluster shows whether they do: "
+                "the nodes have not agreed on the change yet; check its progress with blipmq"
+                    + " cluster: "
                     + reason(e));
       }
     });

@@ -73,7 +73,7 @@ final class KeyDraft {
   private static boolean truth(String member, JsonParser json) {
     if (json.currentToken() != JsonToken.VALUE_TRUE
         && json.currentToken() != JsonToken.VALUE_FALSE) {
-      throw new BlipException.InvalidRequest(member + " is neither true nor false");
+      throw new BlipException.InvalidRequest(member + " must be true or false");
     }
     return json.currentToken() == JsonToken.VALUE_TRUE;
   }
@@ -81,7 +81,8 @@ final class KeyDraft {
   private static List<String> patterns(String member, JsonParser json) {
     List<String> patterns = new ArrayList<>();
     if (json.currentToken() != JsonToken.START_ARRAY) {
-      throw new BlipException.InvalidRequest(member + " is no list of patterns as [\"sensors/#\"]");
+      throw new BlipException.InvalidRequest(
+          member + " must be a list of patterns, such as [\"sensors/#\"]");
     }
     while (json.nextToken() != JsonToken.END_ARRAY) {
       if (patterns.size() == MOST_PATTERNS) {

@@ -79,13 +79,13 @@ record KeyRequests(Keys keys) {
     if (!giver.permissions().covers(wanted)) {
       throw new BlipException.NotPermitted(
           giver.name()
-              + " may not give what it does not have itself: it may "
+              + " cannot grant permissions that it does not have: it may "
               + giver.permissions());
     }
     if (!giver.payloads() && !wanted.subscribe().isEmpty()) {
       throw new BlipException.NotPermitted(
-          "this login sees no payloads (console.payloads), so it can't give a key that does; use"
-              + " the command line");
+          "this login cannot see payloads (console.payloads), so it cannot create a key"
+              + " that can; use the command line");
     }
     boolean journaled = exchange.services().broker().journaled();
     // The journal answers in a later task of this event loop.

@@ -139,16 +139,18 @@ public final class Keys implements Authenticator {
   synchronized String add(String name, Permissions permissions, MessageLog.AppendListener stored) {
     if (!required()) {
       throw new BlipException.Conflict(
-          "this broker demands no API keys: with its first one, everybody else would be locked out;"
-              + " set auth.allowed_api_keys in its configuration, start it again, and add others"
-              + " with that key");
+          "this broker does not require API keys, so adding the first one would lock out"
+              + " all other clients; set auth.allowed_api_keys in the configuration, restart"
+              + " the broker, and use that key to add others");
     }
     ApiKeys.checkName(name);
     if (named(name).isPresent()) {
-      throw new BlipException.Conflict("there is an API key called " + name + "; revoke it first");
+      throw new BlipException.Conflict(
+          "an API key called " + name + " already exists; revoke it first");
     }
     if (added.size() >= MOST) {
-      throw new BlipException.QueueFull("there are " + MOST + " API keys; revoke some");
+      throw new BlipException.QueueFull(
+          "the limit of " + MOST + " API keys has been reached; revoke some");
     }
     byte[] bytes = new byte[RANDOM_BYTES];
     random.nextBytes(bytes);
@@ -183,7 +185,9 @@ public final class Keys implements Authenticator {
   synchronized boolean revoke(String name, MessageLog.AppendListener stored) {
     if (configured.named(name).isPresent()) {
       throw new BlipException.Conflict(
-          name + " is in the broker's configuration; take it out there, and start it again");
+          name
+              + " is defined in the broker's configuration; remove it there and restart the"
+              + " broker");
     }
     Message entry = table().get(name);
     if (entry == null) {
@@ -192,8 +196,8 @@ public final class Keys implements Authenticator {
     if (!configured.required() && added.size() == 1) {
       throw new BlipException.Conflict(
           name
-              + " is the last API key: without any, this broker would be open to everybody; add"
-              + " another one first, or set auth.allowed_api_keys");
+              + " is the last API key, and revoking it would open the broker to everyone; add"
+              + " another key first, or set auth.allowed_api_keys");
     }
     ApiKeys.Digest digest = ApiKeys.Digest.parse(KeyDraft.of(name, entry).digest);
     Principal principal = Objects.requireNonNull(added.remove(digest));

@@ -104,7 +104,7 @@ public final class PasswordUsers implements Users {
     queue.removeIf(earlier -> earlier.result().isDone());
     if (queue.size() >= MAX_WAITING_PER_USER) {
       return CompletableFuture.failedFuture(
-          new BlipException.QueueFull("too many logins of this user are waiting; try again"));
+          new BlipException.QueueFull("too many logins are pending for this user; try again"));
     }
     queue.add(attempt);
     if (idle) {

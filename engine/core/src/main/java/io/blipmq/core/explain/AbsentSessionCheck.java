@@ -73,13 +73,14 @@ record AbsentSessionCheck(EngineView engine) implements Check {
         "session-absent",
         Severity.WARNING,
         "MQTT session " + session.client() + " is filling the journal",
-        "Its client has been away for %s. It holds %s, which keep %s of the journal%s."
+        ("Its client has been offline for %s. The session holds %s, which keep %s of"
+                + " the journal%s.")
             .formatted(
                 Amounts.duration(session.away()),
                 Amounts.count(session.lag(), "message"),
                 Amounts.bytes(session.heldBytes()),
                 limit == 0 ? "" : "'s " + Amounts.bytes(limit)),
-        "Connect the client, or end the session if nobody needs it. To limit all sessions, set"
-            + " mqtt.max_session_expiry_ms or mqtt.max_queued_messages.");
+        "Reconnect the client, or delete the session if it is no longer needed. To"
+            + " limit all sessions, set mqtt.max_session_expiry_ms or mqtt.max_queued_messages.");
   }
 }

@@ -29,11 +29,11 @@ final class DeadLetterCauses {
         "was not acknowledged before its deadline",
         "Make the worker acknowledge its messages, extend the deadline while it works, or raise the"
             + " group's ack deadline."),
-    FAILED("failed in the worker", "Fix the error that the header blip-dead-detail names."),
-    REJECTED("was rejected by the worker", "Fix the reason for which the worker rejects them."),
+    FAILED("failed in the worker", "Fix the error reported in the blip-dead-detail header."),
+    REJECTED("was rejected by the worker", "Fix the problem that makes the worker reject them."),
     WORKER_LOST(
         "was running when its worker died",
-        "Find out why the worker crashes on them, for example for lack of memory."),
+        "Find out why these messages crash the worker; it may be running out of memory."),
     /** A letter of an earlier release. */
     UNKNOWN("failed or passed its deadline", "Fix the cause.");
 

@@ -60,7 +60,7 @@ record DeadLetterCheck(EngineView engine) implements Check {
   private static String why(long letters, List<Map.Entry<Cause, Long>> causes) {
     long read = causes.stream().mapToLong(Map.Entry::getValue).sum();
     if (read == 0) {
-      return "The header blip-dead-cause of each says why.";
+      return "The blip-dead-cause header of each one gives the cause.";
     }
     return causes.stream()
         .map(cause -> cause.getKey().text + " (" + Amounts.count(cause.getValue(), "letter") + ")")

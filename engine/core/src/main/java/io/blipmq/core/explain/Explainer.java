@@ -20,7 +20,7 @@ public final class Explainer {
   private final List<Check> checks;
   private volatile Function<String, List<Finding>> segments =
       file -> {
-        throw new BlipException.InvalidRequest("there is no journal with segments here");
+        throw new BlipException.InvalidRequest("this broker has no journal segments");
       };
 
   /** For a view whose collections follow the engine. */

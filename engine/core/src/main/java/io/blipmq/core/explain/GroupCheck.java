@@ -45,7 +45,7 @@ record GroupCheck(EngineView engine) implements Check {
             "group-paused",
             Severity.WARNING,
             Names.of(subscription) + " is paused",
-            waiting(progress) + ", and nothing is delivered until somebody resumes the group.",
+            waiting(progress) + ", and nothing will be delivered until the group is resumed.",
             "Resume it when its consumers are ready.")
         .about(subscription.pattern(), subscription.name())
         .with(new Action.ResumeGroup(subscription.pattern(), subscription.name()));
@@ -56,13 +56,15 @@ record GroupCheck(EngineView engine) implements Check {
             "group-stuck",
             Severity.ERROR,
             Names.of(subscription) + " is stuck",
-            "%s. Its consumers take messages, but have acknowledged nothing for %s; %s in flight."
+            ("%s. Its consumers receive messages but have not acknowledged any for %s; %s"
+                    + " in flight.")
                 .formatted(
                     waiting(progress),
                     Amounts.duration(progress.stuck()),
                     Amounts.count(progress.inFlight(), "message") + are(progress.inFlight())),
-            "Check that the consumers acknowledge what they receive, and restart one that hangs."
-                + " If the work takes longer than the ack deadline, extend or raise the deadline.")
+            "Check that the consumers acknowledge their messages, and restart any that"
+                + " hang. If the work takes longer than the ack deadline, extend or raise the"
+                + " deadline.")
         .about(subscription.pattern(), subscription.name())
         .with(new Action.ExplainGroup(subscription.pattern(), subscription.name()));
   }
@@ -73,10 +75,10 @@ record GroupCheck(EngineView engine) implements Check {
                 "group-without-consumers",
                 Severity.WARNING,
                 Names.of(subscription) + " has no consumer",
-                "%s, and nobody has been there to consume for %s."
+                "%s, and no consumer has been connected for %s."
                     .formatted(waiting(progress), Amounts.duration(progress.alone())),
-                "Start its consumers, or find out why they cannot connect; the messages wait for"
-                    + " them. Delete the group only if nobody needs it any more.")
+                "Start its consumers, or find out why they cannot connect; the messages will"
+                    + " wait. Delete the group only if it is no longer needed.")
             .about(subscription.pattern(), subscription.name());
     // An MQTT session has no topic that a command could name.
     return subscription.pattern().isEmpty()
@@ -87,7 +89,8 @@ record GroupCheck(EngineView engine) implements Check {
   }
 
   static String waiting(Progress progress) {
-    return Amounts.count(progress.lag(), "message") + (progress.lag() == 1 ? " waits" : " wait");
+    return Amounts.count(progress.lag(), "message")
+        + (progress.lag() == 1 ? " is waiting" : " are waiting");
   }
 
   private static String are(long number) {

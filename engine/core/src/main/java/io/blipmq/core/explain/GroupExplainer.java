@@ -42,8 +42,8 @@ record GroupExplainer(Subscription subscription) {
       return new Finding(
           "group-up-to-date",
           Severity.INFO,
-          Names.of(subscription) + " has everything",
-          "Nothing waits for it.",
+          Names.of(subscription) + " is up to date",
+          "No messages are waiting.",
           "");
     }
     if (!progress.stuck().isZero()) {
@@ -60,7 +60,7 @@ record GroupExplainer(Subscription subscription) {
           "group-busy",
           Severity.INFO,
           Names.of(subscription) + " is busy",
-          "%s. Its consumers have %s and take no more until they acknowledge some."
+          "%s. Its consumers hold %s and will receive no more until they acknowledge some."
               .formatted(
                   GroupCheck.waiting(progress),
                   Amounts.count(progress.inFlight(), "unacknowledged message")),
@@ -78,14 +78,15 @@ record GroupExplainer(Subscription subscription) {
             .orElse(Duration.ZERO);
     String why =
         oldest.compareTo(GroupCheck.PATIENCE) < 0
-            ? "%s, and its consumers take them.".formatted(GroupCheck.waiting(progress))
+            ? "%s, and its consumers are receiving messages."
+                .formatted(GroupCheck.waiting(progress))
             : "%s. Its consumers hold %s, the oldest for %s."
                 .formatted(
                     GroupCheck.waiting(progress),
                     Amounts.count(progress.inFlight(), "unacknowledged message"),
                     Amounts.duration(oldest));
     return new Finding(
-        "group-moving", Severity.INFO, Names.of(subscription) + " is being delivered", why, "");
+        "group-moving", Severity.INFO, Names.of(subscription) + " is making progress", why, "");
   }
 
   /** A request is a consumer only while it has messages: their number and credit say nothing. */
@@ -93,8 +94,8 @@ record GroupExplainer(Subscription subscription) {
     return new Finding(
         "group-moving",
         Severity.INFO,
-        Names.of(subscription) + " is being delivered",
-        "%s. Its consumers ask for them by request, and hold %s."
+        Names.of(subscription) + " is making progress",
+        "%s. Its consumers poll for messages and hold %s."
             .formatted(
                 GroupCheck.waiting(progress),
                 Amounts.count(progress.inFlight(), "unacknowledged message")),
@@ -104,12 +105,12 @@ record GroupExplainer(Subscription subscription) {
   private Finding consumer(ConsumerStatus consumer) {
     String why =
         consumer.inFlight() == 0
-            ? "It has acknowledged everything that it got"
-            : "It has had the oldest for " + Amounts.duration(consumer.oldest());
+            ? "It has acknowledged every message it received"
+            : "It has held the oldest for " + Amounts.duration(consumer.oldest());
     return holder(
         Names.consumer(consumer.peer()) + " holds",
         consumer.inFlight(),
-        why + (consumer.credit() > 0 ? "." : ", and takes no more until it settles some."));
+        why + (consumer.credit() > 0 ? "." : ", and will receive no more until it settles some."));
   }
 
   /** Consumers without an address cannot be told apart, so they share one finding. */
@@ -121,8 +122,8 @@ record GroupExplainer(Subscription subscription) {
         Amounts.count(consumers.size(), "consumer") + " hold",
         inFlight,
         inFlight == 0
-            ? "They have acknowledged everything that they got."
-            : "They have had the oldest for " + Amounts.duration(oldest) + ".");
+            ? "They have acknowledged every message they received."
+            : "They have held the oldest for " + Amounts.duration(oldest) + ".");
   }
 
   private Finding holder(String whoHolds, long inFlight, String why) {

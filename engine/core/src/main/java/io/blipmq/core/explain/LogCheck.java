@@ -17,7 +17,8 @@ record LogCheck(EngineView engine) implements Check {
         engine.services().log().map(MessageLog::health).orElse(MessageLog.Health.OK);
     if (!health.healthy()) {
       found.accept(
-          finding("journal-refuses", Severity.ERROR, "The journal takes no messages", health));
+          finding(
+              "journal-refuses", Severity.ERROR, "The journal is not accepting messages", health));
     } else if (!health.reason().isEmpty()) {
       found.accept(
           finding("journal-degraded", Severity.WARNING, "The journal needs attention", health));

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 /** Whether there is memory for more messages, and for more state. */
 record MemoryCheck(EngineView engine) implements Check {
   private static final String REMEDY =
-      "Consume what waits, delete groups that nobody needs, or raise memory_limit_bytes.";
+      "Consume the backlog, delete unused groups, or raise memory_limit_bytes.";
 
   @Override
   public String name() {
@@ -20,7 +20,7 @@ record MemoryCheck(EngineView engine) implements Check {
     long used = budget.usedBytes();
     long limit = budget.limitBytes();
     String why =
-        "Topics and subscriptions hold %s of the %s that they may."
+        "Topics and subscriptions use %s of the %s allowed."
             .formatted(Amounts.bytes(used), Amounts.bytes(limit));
     if (used > limit - limit / 50) {
       found.accept(

@@ -47,9 +47,9 @@ record MemoryExplainer(EngineView engine) {
     return finding(
         "memory",
         "%s of %s are in use".formatted(Amounts.bytes(used), Amounts.bytes(budget.limitBytes())),
-        ("Messages of topics take %s, and those that consumers have not acknowledged %s; topics,"
-                + " groups and sessions themselves take %s; the rest, %s, are delayed messages,"
-                + " deduplication ids and what is being read or written.")
+        ("Messages in topics use %s, and unacknowledged messages use %s. Topics, groups"
+                + " and sessions themselves use %s. The remaining %s holds delayed messages,"
+                + " deduplication ids and data being read or written.")
             .formatted(
                 Amounts.bytes(kept),
                 Amounts.bytes(held),
@@ -64,10 +64,10 @@ record MemoryExplainer(EngineView engine) {
     return finding(
             "memory-of-topic",
             "Topic %s holds %s".formatted(topic.name(), Amounts.bytes(bytes)),
-            "%s are in memory, for subscriptions that have still to read them and for those that"
+            "%s are in memory, for subscriptions that have not read them yet and for future"
                     .formatted(Amounts.count(inMemory, "message"))
-                + " come later.",
-            "Consume what waits, or shorten the topic's retention.")
+                + " subscriptions.",
+            "Consume the backlog, or shorten the topic's retention.")
         .about(topic.name());
   }
 
@@ -75,8 +75,8 @@ record MemoryExplainer(EngineView engine) {
     return finding(
             "memory-of-group",
             "%s holds %s".formatted(Names.of(subscription), Amounts.bytes(bytes)),
-            "Messages that it has been given and not acknowledged stay in memory.",
-            "Acknowledge sooner, or take fewer messages at a time.")
+            "Delivered messages stay in memory until they are acknowledged.",
+            "Acknowledge sooner, or fetch fewer messages at a time.")
         .about(subscription.pattern(), subscription.name());
   }
 

@@ -27,8 +27,8 @@ record MessageExplainer(EngineView engine, Partition partition, long offset) {
           finding(
                   "message-never-existed",
                   "No message has this offset",
-                  "The journal refused the message that was to get it, and its publisher got an"
-                      + " error.",
+                  "The journal refused the message that would have had this offset, and its"
+                      + " publisher received an error.",
                   "")
               .about(topic.name()));
     }
@@ -49,13 +49,13 @@ record MessageExplainer(EngineView engine, Partition partition, long offset) {
     return finding(
             "message-not-published",
             "There is no such message yet",
-            "The next message of partition %d gets offset %d.%s"
+            "The next message in partition %d will get offset %d.%s"
                 .formatted(
                     partition.index(),
                     partition.visible(),
                     delayed == 0
                         ? ""
-                        : " %s of this topic become visible later, and get an offset then."
+                        : " %s in this topic will get an offset on becoming due."
                             .formatted(Amounts.count(delayed, "delayed message"))),
             "")
         .about(topic.name());
@@ -64,11 +64,9 @@ record MessageExplainer(EngineView engine, Partition partition, long offset) {
   private static Finding unread(BrokerTopic topic, boolean there) {
     return finding(
             "message-without-group",
-            "Nobody subscribes to " + topic.name(),
-            there
-                ? "The message is kept for groups that come later."
-                : "The message was kept for a while, and is gone.",
-            there ? "Subscribe from earliest to get it." : "")
+            topic.name() + " has no subscribers",
+            there ? "The message is kept for future groups." : "The message is no longer stored.",
+            there ? "Subscribe from earliest to receive it." : "")
         .about(topic.name());
   }
 
@@ -79,39 +77,40 @@ record MessageExplainer(EngineView engine, Partition partition, long offset) {
           case MessageStatus.InFlight one ->
               finding(
                   "message-in-flight",
-                  who + " has it and has not acknowledged it",
-                  "%s got it %s ago; %s delivery.%s"
+                  who + " has received it but not acknowledged it",
+                  "%s received it %s ago; %s delivery.%s"
                       .formatted(
                           Names.consumer(one.consumer()),
                           Amounts.duration(one.since()),
                           Amounts.ordinal(one.attempt()),
                           Names.isForever(one.left())
                               ? ""
-                              : " It is taken back in %s.".formatted(Amounts.duration(one.left()))),
-                  "Look at what the consumer does with it.");
+                              : " Its ack deadline expires in %s."
+                                  .formatted(Amounts.duration(one.left()))),
+                  "Check what the consumer is doing with it.");
           case MessageStatus.Waiting one ->
               finding(
                   "message-waits-for-retry",
-                  who + " gets it again soon",
-                  "It was delivered %s and came back; the next delivery is in %s."
+                  who + " will retry it soon",
+                  "It was delivered %s without success; the next delivery is in %s."
                       .formatted(times(one.attempts()), Amounts.duration(one.left())),
-                  "Look at why the consumer fails.");
+                  "Find out why the consumer fails.");
           case MessageStatus.BehindKey one ->
               finding(
                   "message-behind-its-key",
-                  who + " gets it after an earlier message of its key",
+                  who + " is waiting for an earlier message with the same key",
                   "Messages with the key %s are delivered in order, and %s."
                       .formatted(
                           one.key(),
                           one.consumer().isEmpty()
-                              ? "offset " + one.offset() + " waits to be delivered again"
+                              ? "offset " + one.offset() + " is waiting to be redelivered"
                               : one.consumer() + " has not acknowledged offset " + one.offset()),
-                  "Look at what the consumer does with offset " + one.offset() + ".");
+                  "Check what the consumer is doing with offset " + one.offset() + ".");
           case MessageStatus.GivenUp one ->
               finding(
                   "message-given-up",
                   who + " has given up on it",
-                  "It was delivered %s. Its dead-letter topic has not taken it yet."
+                  "It was delivered %s. The dead-letter topic has not accepted it yet."
                       .formatted(times(one.attempts())),
                   "");
           case MessageStatus.Ready one ->
@@ -119,7 +118,7 @@ record MessageExplainer(EngineView engine, Partition partition, long offset) {
           case MessageStatus.Unread one ->
               waits(
                   subscription,
-                  "%s before it."
+                  "%s ahead of it."
                       .formatted(
                           Amounts.count(one.before(), "message")
                               + (one.before() == 1 ? " is" : " are")));
@@ -127,7 +126,7 @@ record MessageExplainer(EngineView engine, Partition partition, long offset) {
               finding(
                   "message-delivered",
                   who + " is done with it",
-                  "It was delivered, and acknowledged where that is asked for.",
+                  "It was delivered, and acknowledged if the subscription requires that.",
                   "");
           case MessageStatus.Passed(MessageStatus.Reason reason) -> passed(subscription, reason);
         };
@@ -139,7 +138,7 @@ record MessageExplainer(EngineView engine, Partition partition, long offset) {
     Finding cause = new GroupExplainer(subscription).cause();
     return finding(
         "message-waits",
-        Names.of(subscription) + " has still to get it",
+        Names.of(subscription) + " has not received it yet",
         where + " " + cause.why(),
         cause.remedy());
   }
@@ -151,57 +150,58 @@ record MessageExplainer(EngineView engine, Partition partition, long offset) {
           finding(
               "message-expired",
               who + " did not get it: it expired",
-              "Its time to live was over before it was acknowledged.",
-              "Make consumers faster, or give messages a longer TTL.");
+              "Its time to live ran out before it was acknowledged.",
+              "Speed up the consumers, or give messages a longer TTL.");
       case CAPACITY ->
           finding(
               "message-dropped",
-              who + " did not get it: it was too far behind",
-              "It was behind by its capacity, and its overflow policy drops messages then.",
-              "Make consumers faster, raise the capacity, or choose the overflow policy block.");
+              who + " did not get it: the backlog was full",
+              "The backlog had reached its capacity, and the overflow policy dropped the message.",
+              "Speed up the consumers, raise the capacity, or set the overflow policy to block.");
       case RETENTION ->
           finding(
               "message-evicted",
               who + " did not get it: the topic no longer keeps it",
-              "The topic's retention let go of it before the group had read it.",
-              "Make consumers faster, or raise the topic's retention.");
+              "The topic's retention limit removed it before the group read it.",
+              "Speed up the consumers, or raise the topic's retention.");
       case MEMORY ->
           finding(
               "message-evicted",
-              who + " did not get it: it has left memory",
-              "It was kept in memory only, and that was needed for others.",
-              "Publish with QoS 1 to a broker with a journal what must not be missed.");
+              who + " did not get it: it was evicted from memory",
+              "It was stored only in memory, and the memory was needed for other messages.",
+              "Publish messages that must not be missed with QoS 1, to a broker with a journal.");
       case DAMAGE ->
           finding(
               "message-lost",
               who + " did not get it: the journal could not read it",
-              "A part of the journal is damaged.",
+              "Part of the journal is damaged.",
               "Restore it from a backup if you need it.");
       case REJECTED, RETRIES -> deadLetter(subscription, reason);
       case FILTERED ->
           finding(
               "message-filtered",
-              who + " does not get it: it is not meant for it",
-              "It does not match the filter of the subscription, or was sent again for another"
-                  + " group alone.",
+              who + " will not get it: it is not an intended recipient",
+              "The message does not match the subscription's filter, or was resent to"
+                  + " another group only.",
               "");
       case BEFORE_START ->
           finding(
               "message-before-group",
-              who + " began behind it",
-              "It was published before the group, which does not start that early.",
-              "Move the group back if it should have the message.");
+              who + " started after it",
+              "It was published before the group's starting position.",
+              "Move the group back if it needs the message.");
       case SKIPPED ->
           finding(
               "message-skipped",
-              who + " was moved behind it",
-              "Somebody has moved the group, and this message lies before its new position.",
-              "Move the group back if it should have the message.");
+              who + " was moved past it",
+              "The group was moved to a position after this message.",
+              "Move the group back if it needs the message.");
       case FORGOTTEN ->
           finding(
               "message-settled",
               who + " is done with it",
-              "It was acknowledged or passed over before a restart, or too long ago to say which.",
+              "It was acknowledged or skipped, either before a restart or too long ago to"
+                  + " tell which.",
               "");
     };
   }
@@ -216,12 +216,12 @@ record MessageExplainer(EngineView engine, Partition partition, long offset) {
             "message-dead-letter",
             Names.of(subscription) + " has given up on it",
             (reason == MessageStatus.Reason.REJECTED
-                    ? "A consumer has rejected it. "
-                    : "It was delivered as often as it may be, and never acknowledged. "
+                    ? "A consumer rejected it. "
+                    : "It used up its delivery attempts without being acknowledged. "
                         + cause.map(one -> "The last attempt " + one.text + ". ").orElse(""))
                 + (kept
                     ? "It is in " + DeadLetters.topic(topic, group) + "."
-                    : "It is gone, because this broker keeps no dead letters."),
+                    : "It was discarded, because this broker does not keep dead letters."),
             kept ? "Fix the cause, then resend it." : "");
     return kept ? finding.with(new Action.ResendDeadLetters(topic, group)) : finding;
   }

@@ -32,17 +32,17 @@ record MissedMessageCheck(EngineView engine) implements Check {
   private static Finding finding(BrokerTopic topic, TrafficCounters counted, Duration since) {
     DropStats drops = counted.drops();
     List<String> reasons = new ArrayList<>();
-    add(reasons, drops.capacity(), "because subscriptions were behind by their capacity");
-    add(reasons, drops.retention(), "because the retention let go of them first");
-    add(reasons, drops.memory(), "because they were in memory only, and it was needed");
+    add(reasons, drops.capacity(), "because their backlog reached its capacity");
+    add(reasons, drops.retention(), "because retention removed them first");
+    add(reasons, drops.memory(), "because they were evicted from memory");
     return new Finding(
             "messages-missed",
             Severity.WARNING,
-            "Subscriptions of " + topic.name() + " miss messages",
-            "Since the start they have missed %s; the last %s ago."
+            "Subscriptions of " + topic.name() + " are missing messages",
+            "Since the broker started, they have missed %s; the last was %s ago."
                 .formatted(String.join(", ", reasons), Amounts.duration(since)),
-            "Make consumers faster or add some, raise the capacity or the retention, or choose the"
-                + " overflow policy block, which makes publishers wait.")
+            "Speed up or add consumers, raise the capacity or the retention, or set the"
+                + " overflow policy to block, which makes publishers wait.")
         .about(topic.name());
   }
 

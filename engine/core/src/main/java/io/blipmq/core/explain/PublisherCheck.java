@@ -39,9 +39,10 @@ record PublisherCheck(EngineView engine) implements Check {
         new Finding(
             "publishers-held-back",
             Severity.ERROR,
-            "Nobody can publish to " + topic.name(),
-            "%s full, and has made no room for %s.".formatted(who, Amounts.duration(held.since())),
-            "Consume what waits there, raise the capacity or retention, or choose an overflow"
+            "Publishing to " + topic.name() + " is blocked",
+            "%s full, and no space has been freed for %s."
+                .formatted(who, Amounts.duration(held.since())),
+            "Consume the backlog, raise the capacity or retention, or choose an overflow"
                 + " policy that drops messages.");
     return finding.about(
         topic.name(), slow.filter(Subscription::named).map(Subscription::name).orElse(""));

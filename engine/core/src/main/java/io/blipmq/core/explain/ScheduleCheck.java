@@ -43,7 +43,7 @@ public record ScheduleCheck(Scheduler scheduler, EngineServices services) implem
                 + ", and its message is refused: "
                 + problem
                 + ".",
-            "Remove the cause. The broker tries again every second.")
+            "Fix the cause. The broker retries every second.")
         .about(schedule.topic());
   }
 
@@ -52,7 +52,8 @@ public record ScheduleCheck(Scheduler scheduler, EngineServices services) implem
             "schedule-ahead-of-clock",
             Severity.WARNING,
             "Schedule " + status.schedule().name() + " is ahead of the clock",
-            "It has published the message for %s, but the clock says %s. It waits until %s."
+            ("It has published the message for %s, but the clock reads %s. It will wait"
+                    + " until %s.")
                 .formatted(last, now, status.next()),
             "Correct the clock. If it was wrong before, delete the schedule and declare it again.")
         .about(status.schedule().topic());

@@ -9,9 +9,9 @@ import java.util.function.Consumer;
  */
 record StateCheck(EngineView engine) {
   private static final String REMEDY =
-      "Read or purge topics with unread QoS 1 messages, and delete the topics, groups, sessions"
-          + " and retained messages that nobody needs. Or lower wal.history_age_ms, or raise"
-          + " memory_limit_bytes.";
+      "Read or purge topics with unread QoS 1 messages, and delete unused topics,"
+          + " groups, sessions and retained messages. Alternatively, lower"
+          + " wal.history_age_ms or raise memory_limit_bytes.";
 
   void run(Consumer<Finding> found) {
     MemoryBudget budget = engine.services().budget();
@@ -25,9 +25,9 @@ record StateCheck(EngineView engine) {
   }
 
   private String why(MemoryBudget budget) {
-    return ("%s, %s, and the sessions, retained messages and schedules take %s of the %s that they"
-            + " may. A topic stays while it has a group, a backlog, a retained message or an unread"
-            + " QoS 1 message, and once somebody has set its options.")
+    return ("%s, %s, and the sessions, retained messages and schedules use %s of the %s"
+            + " allowed. A topic is kept as long as it has a group, a backlog, a retained"
+            + " message, an unread QoS 1 message or explicitly set options.")
         .formatted(
             Amounts.count(engine.topicCount().getAsInt(), "topic"),
             Amounts.count(engine.subscriptions().size(), "subscription"),

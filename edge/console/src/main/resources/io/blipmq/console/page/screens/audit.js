@@ -62,7 +62,7 @@ export default function audit(app) {
         key: event => String(event.offset),
         scroll,
         more,
-        empty: loading ? '' : html`<strong>Nothing has been changed yet</strong>Every change is here, whoever makes it and in whatever way.`,
+        empty: loading ? '' : html`<strong>No changes yet</strong>Every change is recorded here, whichever client or protocol makes it.`,
         columns: [
           { title: 'When', cell: event => time(event.at) },
           { title: 'Who', cell: event => html`<b>${event.principal}</b> <span class="muted">${event.peer}</span>` },

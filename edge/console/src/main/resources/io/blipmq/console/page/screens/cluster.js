@@ -27,12 +27,12 @@ export default function cluster(app) {
 
   /** @param {any} node */
   const handOver = node => ask({
-    title: `Make ${node.name} lead?`,
-    button: 'Make it lead',
-    body: () => html`<p>Clients lose their connection to ${now.leader} and find ${node.name} by themselves. So does this page.</p>`,
+    title: `Make ${node.name} the leader?`,
+    button: 'Make leader',
+    body: () => html`<p>Clients, including this page, will disconnect from ${now.leader} and reconnect to ${node.name} automatically.</p>`,
     submit: async () => {
       await api.change('POST', '/cluster/leader', { node: node.name });
-      app.say(`${node.name} takes over.`);
+      app.say(`${node.name} is taking over.`);
     },
   });
 
@@ -40,10 +40,10 @@ export default function cluster(app) {
   const reached = node => node.name === now.node || node.lag !== undefined;
 
   /** @param {any} node */
-  const state = node => (!reached(node) ? html`<span class="tag error">not reachable</span>`
-    : node.name === now.leader ? html`<span class="tag ok">leads</span>`
+  const state = node => (!reached(node) ? html`<span class="tag error">unreachable</span>`
+    : node.name === now.leader ? html`<span class="tag ok">leader</span>`
     : node.state === 'behind' ? html`<span class="tag warning">behind</span>`
-    : html`<span class="muted">follows</span>`);
+    : html`<span class="muted">follower</span>`);
 
   /** @type {import('../table.js').Column<any>[]} */
   const columns = [
@@ -55,7 +55,7 @@ export default function cluster(app) {
       : html`<span class=${Math.abs(node.clock_skew_ms) > SKEW_MILLIS ? 'error-text' : ''}>${node.clock_skew_ms < 0 ? '−' : '+'}${duration(Math.abs(node.clock_skew_ms))}</span>`) },
     { title: 'Free disk', right: true, minor: true, cell: node => bytes(node.free_bytes) },
     ...(app.may.change ? [{ title: '', right: true, cell: (/** @type {any} */ node) => (node.name === now.leader || !reached(node) ? '' : html`
-      <button class="small" @click=${() => handOver(node)}>Make it lead</button>`) }] : []),
+      <button class="small" @click=${() => handOver(node)}>Make leader</button>`) }] : []),
   ];
 
   return {
@@ -67,7 +67,7 @@ export default function cluster(app) {
     },
     view: () => html`
       ${head(app, 'Cluster')}
-      ${!now?.node ? html`<div class="card empty"><strong>This broker is a single node</strong>Three of them survive the loss of a machine.
+      ${!now?.node ? html`<div class="card empty"><strong>This broker is a single node</strong>A cluster of three nodes survives the loss of a machine.
         To try it: <code>blipmq cluster demo</code></div>` : html`
         ${app.live.connected ? health(now, now.nodes.filter((/** @type {any} */ each) => each.state !== 'ok').length) : ''}
         <section class="card" aria-label="Nodes">
@@ -76,7 +76,7 @@ export default function cluster(app) {
         <dl class="facts">
           ${[
             ['Add a node', 'blipmq cluster add n4=HOST:7900'],
-            ['Remove one that does not come back', 'blipmq cluster remove n3'],
+            ['Remove a node permanently', 'blipmq cluster remove n3'],
           ].map(([title, command]) => html`<dt>${title}</dt>
             <dd><code>${command}</code> <button class="small" aria-label=${`Copy command ${command}`} @click=${() => copy(app, command, 'The command')}>${icon('copy')} Command</button></dd>`)}
           <dt>Elections so far</dt><dd>${number(now.term)}</dd>
@@ -94,7 +94,7 @@ function health({ nodes, problems }, missing) {
   const spare = Math.floor((nodes.length - 1) / 2) - missing;
   const bad = problem || missing > 0;
   return html`<p class=${bad ? 'state' : 'state ok'} role="status">${icon(bad ? 'dead' : 'check')}<span>
-    <b>${missing > 0 ? `${count(missing, 'node')} ${missing === 1 ? 'is' : 'are'} missing or behind` : problem ? 'Something is wrong' : 'All nodes are there'}</b>
+    <b>${missing > 0 ? `${count(missing, 'node')} ${missing === 1 ? 'is' : 'are'} missing or behind` : problem ? 'Something is wrong' : 'All nodes are healthy'}</b>
     <span class="muted">${problem ? `${problem}. ` : ''}${spare > 0 ? `The cluster survives the loss of ${count(spare, missing > 0 ? 'more' : 'node', missing > 0 ? 'more' : 'nodes')}.`
-      : 'If one more is lost, publishing waits until it is back.'}</span></span></p>`;
+      : 'If one more node fails, publishing stops until it returns.'}</span></span></p>`;
 }

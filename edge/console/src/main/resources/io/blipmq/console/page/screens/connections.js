@@ -33,10 +33,10 @@ export default function connections(app) {
     title: `Disconnect ${row.client ?? row.peer}?`,
     button: 'Disconnect',
     danger: true,
-    body: () => html`<p>Its unsettled messages go to other consumers at once. Most clients connect again by themselves.</p>`,
+    body: () => html`<p>Its unsettled messages go to other consumers immediately. Most clients reconnect automatically.</p>`,
     submit: async () => {
       await api.change('DELETE', api.path('connections', String(row.id)));
-      app.say(`${row.peer} is disconnected.`);
+      app.say(`${row.peer} was disconnected.`);
       list.reload();
     },
   });
@@ -48,6 +48,6 @@ export default function connections(app) {
     view: () => html`
       ${head(app, 'Connections')}
       <div class="filters">${list.total()}</div>
-      ${list.view(html`<strong>Nobody is connected</strong>`)}`,
+      ${list.view(html`<strong>No connections</strong>`)}`,
   };
 }

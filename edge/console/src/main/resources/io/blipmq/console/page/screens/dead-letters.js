@@ -26,6 +26,6 @@ export default function deadLetters(app) {
     view: () => html`
       ${head(app, 'Dead letters')}
       <div class="filters">${list.total()}</div>
-      ${list.view(html`<strong>No dead letters</strong>What a group rejects, or fails to settle again and again, would wait here for you.`)}`,
+      ${list.view(html`<strong>No dead letters</strong>Messages that a group rejects or repeatedly fails to process appear here.`)}`,
   };
 }

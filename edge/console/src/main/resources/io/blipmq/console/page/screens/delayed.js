@@ -55,7 +55,7 @@ export default function delayed(app) {
     view: () => html`
       ${head(app, 'Delayed')}
       <div class="filters">${list.total()}</div>
-      ${list.view(html`<strong>Nothing is delayed</strong>Messages with a delay wait here until they are due.
+      ${list.view(html`<strong>No delayed messages</strong>Messages with a delay wait here until they are due.
           <br><code>blipmq pub reminders --delay 2h 'Call Ada'</code>`)}`,
   };
 }

@@ -51,11 +51,11 @@ export default function group(app, pattern, name) {
       name,
       button: 'Delete',
       preview: async () => now,
-      describe: group => html`<p>The group forgets where it was: <b>${count(group.lag, 'message')}</b> that wait for it will not be delivered.
+      describe: group => html`<p>The group’s position will be lost, and its backlog of <b>${count(group.lag, 'message')}</b> will not be delivered.
         ${group.consumers > 0 ? html`It has ${count(group.consumers, 'consumer')} right now.` : ''}</p>`,
       act: async () => {
         await api.change('DELETE', path);
-        app.say(`The group ${name} is deleted.`);
+        app.say(`The group ${name} was deleted.`);
         app.go('/groups');
       },
     });
@@ -83,12 +83,12 @@ export default function group(app, pattern, name) {
         crumb: html`<a href="#/groups">Groups</a> of <a href=${`#${api.path('topics', topic)}`}>${topic}</a>`,
         actions: now && app.may.change ? html`
           ${now.paused
-            ? html`<button class="primary" @click=${() => change('resume', `${name} goes on.`)}>Resume</button>`
-            : html`<button @click=${() => change('pause', `${name} is paused: it gets no messages, and keeps its place.`)}>Pause</button>`}
+            ? html`<button class="primary" @click=${() => change('resume', `${name} was resumed.`)}>Resume</button>`
+            : html`<button @click=${() => change('pause', `${name} is paused: it receives no messages but keeps its position.`)}>Pause</button>`}
           <button @click=${() => seek(app, path, name)}>Move …</button>
           <button class="danger" @click=${remove}>Delete</button>` : '',
       })}
-      ${missing ? html`<p class="notice">There is no group ${name} of ${pattern} any more.</p>` : ''}
+      ${missing ? html`<p class="notice">The group ${name} of ${pattern} no longer exists.</p>` : ''}
       ${now ? html`
         <dl class="figures">
           ${[
@@ -108,12 +108,12 @@ export default function group(app, pattern, name) {
           ${app.may.change ? html`<button class="small" @click=${() => configure(app, path, now)}>Change</button>` : ''}</div>
         <dl class="body facts">${SETTINGS.map(([member, title]) => html`<dt>${title}</dt><dd>${shown(now, member)}</dd>`)}</dl>
       </section>` : ''}
-      ${now ? html`<section class="card" aria-label="Since the broker has started">
+      ${now ? html`<section class="card" aria-label="Since the broker started">
         <div class="title"><h2>Totals</h2></div>
         <dl class="body facts">${[
           ['Delivered', number(now.delivered)],
           ['Acknowledged', number(now.acknowledged)],
-          ['Delivered again', number(now.redelivered)],
+          ['Redelivered', number(now.redelivered)],
           ['Dead letters', now.dead_lettered > 0 ? html`<a href=${`#${api.path('dead-letters', topic, name)}`}>${number(now.dead_lettered)}</a>` : '0'],
           ['Expired', number(now.expired)],
           ['Dropped', number(now.dropped)],
@@ -135,14 +135,14 @@ function configure(app, path, group) {
     body: () => html`<div class="fields">${SETTINGS.map(([member, title, hint]) => html`<label>${title} <small>${hint}</small>
         <input name=${member} type=${member.endsWith('_ms') ? 'text' : 'number'} min="0" value=${shown(group, member)} placeholder="default" autocomplete="off"
           pattern=".*[A-Za-z].*" title=${member.endsWith('_ms') ? 'A duration with its unit, such as 30s or 5m' : ''}></label>`)}</div>
-      <p class="hint">They apply to all consumers at once. An empty field goes back to the broker’s default. A consumer that subscribes with its own values sets those again.</p>`,
+      <p class="hint">Changes apply to all consumers immediately. Leave a field empty to use the broker’s default. A consumer that subscribes with its own values overwrites these.</p>`,
     submit: async data => {
       const changes = SETTINGS.map(([member]) => [member, String(data.get(member)).trim()])
         .filter(([member, text]) => text !== shown(group, member))
         .map(([member, text]) => [member, text === '' ? null : member.endsWith('_ms') ? text : Number(text)]);
       if (changes.length > 0) {
         await api.change('PUT', path, Object.fromEntries(changes));
-        app.say(`${group.group} has its new settings.`);
+        app.say(`The settings of ${group.group} were saved.`);
       }
     },
   });
@@ -195,14 +195,14 @@ function seek(app, path, name) {
     body: () => html`
       <fieldset class="options"><legend class="hidden">Where to</legend>
         ${option('earliest', 'To the earliest message')}
-        ${option('latest', 'To the end: leave out what waits')}
+        ${option('latest', 'To the end, skipping the backlog')}
         ${option('time', 'To a time')}
         ${option('offset', 'To an offset')}
       </fieldset>
       ${to === 'time' || to === 'offset' ? html`<label>${to === 'time' ? 'Time' : 'Offset'}
         <input type=${to === 'time' ? 'datetime-local' : 'number'} min="0" step="1" .value=${value}
           @input=${(/** @type {any} */ e) => { value = e.target.value; preview(); }}></label>` : ''}
-      <p class="notice" role="status">${failure || (plan ? outcome(plan) : 'This shows what will happen before it does.')}</p>`,
+      <p class="notice" role="status">${failure || (plan ? outcome(plan) : 'A preview of the result appears here.')}</p>`,
     submit: async () => {
       await api.change('POST', `${path}/seek`, { positions: plan.positions });
       app.say(`${name} has been moved.`);
@@ -215,8 +215,8 @@ function seek(app, path, name) {
 function outcome({ again, skipped, from }) {
   const first = from.filter(Boolean).sort()[0];
   if (again === 0 && skipped === 0) {
-    return 'Nothing changes: the group is there already.';
+    return 'Nothing will change: the group is already at this position.';
   }
-  return html`<span>${again > 0 ? html`<b>${count(again, 'message')}</b> ${again === 1 ? 'comes' : 'come'} again${first ? `, from ${time(first)}` : ''}. ` : ''}
-    ${skipped > 0 ? html`<b>${count(skipped, 'message')}</b> ${skipped === 1 ? 'is' : 'are'} left out.` : ''}</span>`;
+  return html`<span>${again > 0 ? html`<b>${count(again, 'message')}</b> will be redelivered${first ? `, starting at ${time(first)}` : ''}. ` : ''}
+    ${skipped > 0 ? html`<b>${count(skipped, 'message')}</b> will be skipped.` : ''}</span>`;
 }

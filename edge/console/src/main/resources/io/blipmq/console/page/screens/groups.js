@@ -22,8 +22,8 @@ export default function groups(app) {
     live: () => list.tick(),
     view: () => html`
       ${head(app, 'Groups')}
-      <div class="filters" role="search">${field(app, 'prefix', 'Topics that begin with …')} ${list.total()}</div>
-      ${list.view(html`<strong>No groups</strong>A group shares the messages of a topic among its consumers, and remembers where it was.
+      <div class="filters" role="search">${field(app, 'prefix', 'Topic prefix')} ${list.total()}</div>
+      ${list.view(html`<strong>No groups</strong>A group shares the messages of a topic among its consumers, and remembers its position.
         <br><code>blipmq sub orders --group billing</code>`)}`,
   };
 }

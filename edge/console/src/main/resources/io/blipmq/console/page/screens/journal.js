@@ -29,7 +29,7 @@ export default function journal(app) {
   return {
     title: 'Journal',
     view: () => html`
-      ${head(app, 'Journal', { actions: html`<button @click=${load}>Look again</button>` })}
+      ${head(app, 'Journal', { actions: html`<button @click=${load}>Refresh</button>` })}
       ${now ? html`
         <dl class="figures">
           ${[
@@ -48,15 +48,15 @@ export default function journal(app) {
           scroll,
           empty: html`<strong>The journal is off</strong>All messages are lost when the broker stops.`,
           columns: [
-            { title: 'File', cell: segment => html`<span class="mono">${segment.file}</span> ${segment.active ? html`<span class="tag ok">written now</span>` : ''}` },
+            { title: 'File', cell: segment => html`<span class="mono">${segment.file}</span> ${segment.active ? html`<span class="tag ok">active</span>` : ''}` },
             { title: 'Size', right: true, cell: segment => bytes(segment.bytes) },
-            { title: 'Held by', wide: true, cell: segment => segment.held_by.length === 0 ? html`<span class="muted">nobody</span>`
+            { title: 'Held by', wide: true, cell: segment => segment.held_by.length === 0 ? html`<span class="muted">nothing</span>`
               : segment.held_by.map((/** @type {any} */ each) => html`<a class="tag" href=${`#${each.group ? api.path('groups', each.topic, each.group) : api.path('topics', each.topic)}`}>${each.group || each.topic}</a> `) },
           ],
         })}
         <dl class="facts">
           ${[
-            ['Back up, while the broker runs', 'blipmq backup blipmq.backup'],
+            ['Back up the running broker', 'blipmq backup blipmq.backup'],
             ['Verify the backup', 'blipmq wal verify blipmq.backup'],
           ].map(([title, command]) => html`<dt>${title}</dt>
             <dd><code>${command}</code> <button class="small" aria-label=${`Copy command ${command}`} @click=${() => copy(app, command, 'The command')}>${icon('copy')} Command</button></dd>`)}

@@ -18,7 +18,7 @@ export default function keys(app) {
       { title: 'Publishes to', cell: row => (tags(row.publish)) },
       { title: 'Reads', cell: row => (tags(row.subscribe)) },
       { title: 'Broker', cell: row => (row.manage ? 'manages' : row.watch ? 'watches' : '–') },
-      { title: '', right: true, cell: row => html`<button class="small" @click=${() => check(row)}>May it …?</button>
+      { title: '', right: true, cell: row => html`<button class="small" @click=${() => check(row)}>Check access</button>
         ${row.configured || !app.may.change ? '' : html`<button class="small danger" @click=${() => revoke(row)}>Revoke</button>`}` },
     ],
   });
@@ -31,9 +31,9 @@ export default function keys(app) {
     button: 'Create',
     body: () => html`
       <label>Name <small>shows up in logs</small><input name="name" required autofocus autocomplete="off" spellcheck="false"></label>
-      <label>May publish to <small>topics or patterns, with spaces between</small><input name="publish" placeholder="orders/#" autocomplete="off"></label>
+      <label>May publish to <small>topics or patterns, separated by spaces</small><input name="publish" placeholder="orders/#" autocomplete="off"></label>
       <label>May read <small>topics or patterns</small><input name="subscribe" placeholder="orders/#" autocomplete="off"></label>
-      <label class="check"><input type="checkbox" name="watch"> May watch: all figures, no payloads, no changes</label>
+      <label class="check"><input type="checkbox" name="watch"> May watch: view all statistics, but not read payloads or make changes</label>
       <label class="check"><input type="checkbox" name="manage"> May manage the broker</label>`,
     submit: async data => {
       const made = await api.change('POST', '/keys', {
@@ -50,9 +50,9 @@ export default function keys(app) {
 
   /** @param {any} made */
   const show = made => ask({
-    title: `The key of ${made.name}`,
+    title: `Key for ${made.name}`,
     button: 'Copy and close',
-    body: () => html`<p>This is the only time that it is shown.</p><pre class="payload" tabindex="0">${made.key}</pre>`,
+    body: () => html`<p>Copy the key now. It will not be shown again.</p><pre class="payload" tabindex="0">${made.key}</pre>`,
     submit: () => copy(app, made.key, 'The key'),
   });
 
@@ -62,10 +62,10 @@ export default function keys(app) {
     name: row.name,
     button: 'Revoke',
     preview: async () => row,
-    describe: () => html`<p>Whoever uses this key is disconnected at once, and can’t come back with it.</p>`,
+    describe: () => html`<p>Clients that use this key will be disconnected immediately and cannot reconnect with it.</p>`,
     act: async () => {
       await api.change('DELETE', api.path('keys', row.name));
-      app.say(`${row.name} is revoked.`);
+      app.say(`${row.name} was revoked.`);
       list.reload();
     },
   });
@@ -75,12 +75,12 @@ export default function keys(app) {
     /** @type {any} */
     let answer;
     const draw = ask({
-      title: `What may ${row.name} do?`,
+      title: `Check access for ${row.name}`,
       button: 'Ask',
       body: () => html`
         <div class="fields"><label>Action<select name="action"><option value="publish">publish to</option><option value="subscribe">read</option></select></label>
           <label>Topic<input name="topic" required autofocus autocomplete="off" spellcheck="false"></label></div>
-        <p role="status" class="notice">${answer ? html`<span class=${answer.allowed ? 'tag ok' : 'tag error'}>${answer.allowed ? 'yes' : 'no'}</span> ${answer.because}` : 'The broker says whether it may, and why.'}</p>`,
+        <p role="status" class="notice">${answer ? html`<span class=${answer.allowed ? 'tag ok' : 'tag error'}>${answer.allowed ? 'yes' : 'no'}</span> ${answer.because}` : 'Enter a topic to see whether the action is allowed, and why.'}</p>`,
       submit: async data => {
         answer = await api.get(api.path('keys', row.name, 'check'), { action: data.get('action'), topic: data.get('topic') });
         draw();
@@ -97,6 +97,6 @@ export default function keys(app) {
     view: () => html`
       ${head(app, 'Keys', { actions: app.may.change && app.about?.keys_required ? html`<button class="primary" @click=${add}>New key</button>` : '' })}
       <div class="filters">${list.total()}</div>
-      ${list.view(html`<strong>No API keys</strong>Everyone who reaches the broker may do everything. The first key stands in the configuration; others can be added here.<br><code>auth.allowed_api_keys = ["a long random text"]</code>`)}`,
+      ${list.view(html`<strong>No API keys</strong>Anyone who can reach the broker has full access. Set the first key in the configuration; you can then add others here.<br><code>auth.allowed_api_keys = ["a long random string"]</code>`)}`,
   };
 }

@@ -22,12 +22,12 @@ export default function letters(app, topic, group) {
     return marked.size > 0 ? { letters: [...marked] } : filter ? { filter } : undefined;
   }
 
-  const which = () => (marked.size > 0 ? `${marked.size} chosen` : app.query.get('filter') ? 'all that match' : 'all');
+  const which = () => (marked.size > 0 ? `${marked.size} selected` : app.query.get('filter') ? 'all that match' : 'all');
 
   /** @param {string} what @param {any} [wanted] */
   async function change(what, wanted = meant()) {
     const done = await api.change('POST', `${path}/${what}`, wanted);
-    app.say(`${count(done.count, 'message')} ${what === 'resend' ? 'sent back' : 'discarded'}.`);
+    app.say(`${count(done.count, 'message')} ${what === 'resend' ? 'resent' : 'discarded'}.`);
     marked.clear();
     browser.again();
   }
@@ -39,9 +39,9 @@ export default function letters(app, topic, group) {
     const found = await app.attempt(preview('resend'));
     if (found) {
       ask({
-        title: `Send ${count(found.count, 'message')} back to ${group}?`,
-        button: 'Send back',
-        body: () => html`<p>The group gets ${found.count === 1 ? 'it' : 'them'} again, as if for the first time.</p>`,
+        title: `Resend ${count(found.count, 'message')} to ${group}?`,
+        button: 'Resend',
+        body: () => html`<p>The group will receive ${found.count === 1 ? 'it' : 'them'} again, as if for the first time.</p>`,
         submit: () => change('resend'),
       });
     }
@@ -52,20 +52,20 @@ export default function letters(app, topic, group) {
     name: group,
     button: 'Discard',
     preview: () => preview('discard'),
-    describe: found => html`<p><b>${count(found.count, 'message')}</b> will be gone for good.</p>`,
+    describe: found => html`<p><b>${count(found.count, 'message')}</b> will be discarded permanently.</p>`,
     act: () => change('discard'),
   });
 
   const browser = messageBrowser(app, `$dlq/${topic}/${group}`, {
-    empty: html`<strong>No dead letters</strong>Nothing of this group waits here.`,
+    empty: html`<strong>No dead letters</strong>This group has no failed messages to resend or discard.`,
     columns: [
-      { title: '', cell: message => html`<input type="checkbox" aria-label=${`Choose ${place(message)}`} .checked=${marked.has(place(message))}
+      { title: '', cell: message => html`<input type="checkbox" aria-label=${`Select ${place(message)}`} .checked=${marked.has(place(message))}
         @click=${(/** @type {Event} */ e) => e.stopPropagation()}
         @change=${() => { marked.delete(place(message)) || marked.add(place(message)); app.draw(); }}>` },
       { title: 'Reason', cell: message => html`<span class="tag">${message.headers?.['blip-dead-cause'] ?? message.headers?.['blip-dead-reason']}</span>` },
     ],
     actions: message => (app.may.change ? html`
-      <button class="small" @click=${() => app.attempt(change('resend', { letters: [place(message)] }))}>Send back</button>
+      <button class="small" @click=${() => app.attempt(change('resend', { letters: [place(message)] }))}>Resend</button>
       <button class="small" @click=${() => again(app, original(message))}>Edit a copy</button>` : ''),
   });
 
@@ -84,7 +84,7 @@ export default function letters(app, topic, group) {
       ${head(app, group, {
         crumb: html`<a href="#/dead-letters">Dead letters</a> of <a href=${`#${api.path('topics', topic)}`}>${topic}</a>`,
         actions: app.may.change ? html`
-          <button class="primary" @click=${resend}>Send back ${which()}</button>
+          <button class="primary" @click=${resend}>Resend ${which()}</button>
           <button class="danger" @click=${discard}>Discard ${which()}</button>` : '',
       })}
       ${browser.view()}`,

@@ -8,14 +8,14 @@ export default app => ({
   title: 'Overview',
   view: () => html`
     ${head(app, 'Overview')}
-    <p class="notice"><span><b>${api.me.name}</b> may not manage the broker, so ${app.may.watch ? 'this screen is not available' : 'there are no figures and no lists here'}.
-      You can look at the messages of topics that this key may read.</span></p>
+    <p class="notice"><span><b>${api.me.name}</b> may not manage the broker, so ${app.may.watch ? 'this screen is not available' : 'statistics and lists are not available'}.
+      You can browse messages in the topics that this key may read.</span></p>
     <form class="filters" @submit=${(/** @type {SubmitEvent} */ event) => {
       event.preventDefault();
       const topic = String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get('topic'));
       app.go(`${api.path('topics', topic)}?tab=messages`);
     }}>
       <input name="topic" aria-label="Topic" placeholder="Topic" required autocomplete="off" spellcheck="false">
-      <button class="primary">Show its messages</button>
+      <button class="primary">Show messages</button>
     </form>`,
 });

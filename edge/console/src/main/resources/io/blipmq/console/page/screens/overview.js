@@ -90,7 +90,7 @@ export default function overview(app) {
           </section>
           ${about ? html`<section class="card" aria-label="This broker">
             <div class="title"><h2>This broker</h2><span class="space"></span>
-              <button class="small" @click=${() => explain(app, 'Who uses the memory?', { memory: true })}>Who uses the memory?</button></div>
+              <button class="small" @click=${() => explain(app, 'What is using memory?', { memory: true })}>What is using memory?</button></div>
             <dl class="body facts">${facts(about, broker).map(([title, value]) => html`<dt>${title}</dt><dd>${value}</dd>`)}</dl>
           </section>` : ''}
         </div>`;
@@ -107,8 +107,8 @@ export default function overview(app) {
 function state({ findings, checked }) {
   const bad = findings.filter((/** @type {any} */ each) => each.severity !== 'info').length;
   return bad === 0
-    ? html`<p class="state ok" role="status">${icon('check')}<span><b>Everything works.</b> <span class="muted">${count(checked.length, 'check')}, all of them fine.</span></span></p>`
-    : html`<p class="state" role="status">${icon('dead')}<span><b>${count(bad, 'thing')} ${bad === 1 ? 'needs' : 'need'} attention</b></span></p>`;
+    ? html`<p class="state ok" role="status">${icon('check')}<span><b>No problems found.</b> <span class="muted">${count(checked.length, 'check')} passed.</span></span></p>`
+    : html`<p class="state" role="status">${icon('dead')}<span><b>${count(bad, 'problem')} ${bad === 1 ? 'needs' : 'need'} attention</b></span></p>`;
 }
 
 /** @param {string} name @param {string} value @param {number} [used] @param {number} [limit] */
@@ -121,8 +121,8 @@ function figure(name, value, used, limit) {
 /** @param {any} about @param {any} broker @returns {[string, unknown][]} */
 const facts = (about, broker) => [
   ['Version', about.version],
-  ['Runs for', duration(Date.now() - Date.parse(about.started))],
-  ['Listens on', about.listeners.map((/** @type {any} */ each) => `${each.address}${each.protocol === 'all' ? '' : ` (${each.protocol})`}${each.tls === 'required' ? ' with TLS' : ''}`).join(', ')],
+  ['Uptime', duration(Date.now() - Date.parse(about.started))],
+  ['Listening on', about.listeners.map((/** @type {any} */ each) => `${each.address}${each.protocol === 'all' ? '' : ` (${each.protocol})`}${each.tls === 'required' ? ' with TLS' : ''}`).join(', ')],
   ['Journal', about.journal ? html`<span class="mono">${about.journal.folder}</span>, synced: ${about.journal.fsync}` : 'off: messages are lost when the broker stops'],
   ['Topics', number(broker?.topics)],
   ['Subscriptions', number(broker?.subscriptions)],

@@ -83,7 +83,7 @@ export default function publish(app) {
   function save(event) {
     const { topic, message } = read(/** @type {HTMLFormElement} */ (/** @type {HTMLButtonElement} */ (event.target).form));
     keep([{ topic, ...message }, ...templates()]);
-    app.say('Kept as a template in this browser.');
+    app.say('Saved as a template in this browser.');
   }
 
   /** @param {{ name: string, value: string }} header @param {number} i */
@@ -96,24 +96,24 @@ export default function publish(app) {
   const form = () => html`<form class="card" @submit=${submit}><div class="body fields">
     ${draft.deadLetterOf ? html`<p class="notice warning wide"><span><b>Every group of ${draft.topic} gets this copy</b>, not only ${draft.deadLetterOf},
       and the dead letter stays. To retry it unchanged for ${draft.deadLetterOf} alone,
-      <a href=${`#${api.path('dead-letters', draft.topic, draft.deadLetterOf)}`}>send it back</a>.</span></p>` : ''}
+      <a href=${`#${api.path('dead-letters', draft.topic, draft.deadLetterOf)}`}>resend it</a>.</span></p>` : ''}
     <label class="wide">Topic
       <input name="topic" required list="topics" autocomplete="off" spellcheck="false" value=${draft.topic ?? ''}
         @focus=${(/** @type {any} */ e) => suggest(e.target.value)} @input=${(/** @type {any} */ e) => suggest(e.target.value)}></label>
     <datalist id="topics">${topics.map(topic => html`<option value=${topic}></option>`)}</datalist>
     <label class="wide">Payload<textarea name="payload" rows="9" spellcheck="false" .value=${draft.payload ?? ''}></textarea></label>
-    <label class="check wide"><input type="checkbox" name="base64" ?checked=${draft.encoding === 'base64'}> The payload is base64, for bytes that are no text</label>
+    <label class="check wide"><input type="checkbox" name="base64" ?checked=${draft.encoding === 'base64'}> The payload is base64-encoded binary data</label>
     <label>Key<input name="key" autocomplete="off" value=${draft.key ?? ''}></label>
     <label>Delay <small>seconds</small><input name="delay" type="number" min="0" step="any" value=${draft.delay_ms / 1000 || ''}></label>
     <label>Time to live <small>seconds</small><input name="ttl" type="number" min="0" step="any" value=${draft.ttl_ms / 1000 || ''}></label>
     <fieldset class="wide"><legend>Headers</legend>
       ${headers.map(line)}
       <button type="button" class="small" @click=${() => { headers = [...headers, { name: '', value: '' }]; app.draw(); }}>Add a header</button></fieldset>
-    <label class="check wide"><input type="checkbox" name="qos" ?checked=${draft.qos !== 0}> Keep it safe (QoS 1): confirmed when the journal has it</label>
+    <label class="check wide"><input type="checkbox" name="qos" ?checked=${draft.qos !== 0}> QoS 1: confirm once the message is in the journal</label>
     <div class="wide filters">
       <button class="primary" ?disabled=${busy}>Publish</button>
-      <button type="button" @click=${save}>Keep as a template</button>
-      <span role="status">${done ? html`<span class="tag ok">published</span> ${done.offset === undefined ? 'Delivered when it is due.' : html`
+      <button type="button" @click=${save}>Save as template</button>
+      <span role="status">${done ? html`<span class="tag ok">published</span> ${done.offset === undefined ? 'It will be delivered when it is due.' : html`
         <a href=${`#${api.path('topics', done.topic)}?tab=messages&at=${done.offset}`}>Offset ${done.offset}</a> of partition ${done.partition}`}` : ''}</span>
     </div>
   </div></form>`;
@@ -126,7 +126,7 @@ export default function publish(app) {
         ${repeat([version], each => each, form)}
         <section class="card" aria-label="Templates">
           <div class="title"><h2>Templates</h2></div>
-          ${templates().length === 0 ? html`<div class="empty">Messages that you keep are here, in this browser only.</div>` : html`
+          ${templates().length === 0 ? html`<div class="empty">Saved templates appear here. They are stored only in this browser.</div>` : html`
           <ul class="list">${templates().map((one, i) => html`<li>
             <button class="link" @click=${() => fill(one)}>${one.topic}</button>
             <span class="mono muted">${one.payload.slice(0, 60)}</span>

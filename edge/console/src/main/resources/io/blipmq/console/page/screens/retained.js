@@ -35,7 +35,7 @@ export default function retained(app) {
     body: () => html`<p>New subscribers will not get it.</p><pre class="payload" tabindex="0">${summary(row)}</pre>`,
     submit: async () => {
       await api.change('DELETE', api.path('retained', row.topic));
-      app.say(`${row.topic} has no retained message any more.`);
+      app.say(`The retained message of ${row.topic} was cleared.`);
       list.reload();
     },
   });
@@ -60,6 +60,6 @@ export default function retained(app) {
     view: () => html`
       ${head(app, 'Retained', { actions: app.may.change && list.rows.length > 0 ? html`<button class="danger" @click=${clearAll}>Clear ${filter() ? 'all that match' : 'all'}</button>` : '' })}
       <div class="filters" role="search">${field(app, 'filter', 'MQTT filter: home/+/temperature')}${list.total()}</div>
-      ${list.view(html`<strong>No retained messages</strong>MQTT clients leave one for those who subscribe later.`)}`,
+      ${list.view(html`<strong>No retained messages</strong>MQTT clients can publish a retained message for future subscribers.`)}`,
   };
 }

@@ -44,7 +44,7 @@ export default function schedules(app) {
       submit: async data => {
         const name = row?.name ?? String(data.get('name'));
         if (!row && list.rows.some(each => each.name === name && !each.gone)) {
-          throw new Error(`There is already a schedule ${name}. Change that one, or choose another name.`);
+          throw new Error(`A schedule named ${name} already exists. Change it, or choose another name.`);
         }
         const typed = String(data.get('payload'));
         // A text field rewrites line ends, so a payload that was not edited is sent as it came.
@@ -69,10 +69,10 @@ export default function schedules(app) {
       name: row.name,
       button: 'Delete',
       preview: async () => row,
-      describe: () => html`<p>It publishes no more messages to <b>${row.topic}</b>. Those that it has published stay.</p>`,
+      describe: () => html`<p>It will stop publishing to <b>${row.topic}</b>. Messages that it has already published are kept.</p>`,
       act: async () => {
         await api.change('DELETE', api.path('schedules', row.name));
-        app.say(`The schedule ${row.name} is deleted.`);
+        app.say(`The schedule ${row.name} was deleted.`);
         list.reload();
       },
     });
@@ -84,7 +84,7 @@ export default function schedules(app) {
     view: () => html`
       ${head(app, 'Schedules', { actions: app.may.change ? html`<button class="primary" @click=${() => edit()}>New schedule</button>` : '' })}
       <div class="filters">${list.total()}</div>
-      ${list.view(html`<strong>No schedules</strong>A schedule publishes a message at the times of a cron expression.`)}`,
+      ${list.view(html`<strong>No schedules</strong>A schedule publishes a message at the times given by a cron expression.`)}`,
   };
 }
 
@@ -95,7 +95,7 @@ const fields = row => html`<div class="fields">
     <input name="cron" class="mono" required placeholder="0 6 * * MON-FRI" autocomplete="off" spellcheck="false" value=${row?.cron ?? ''}></label>
   <label>Time zone
     <input name="zone" required autocomplete="off" spellcheck="false" value=${row?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone}></label>
-  <label>Catch up <small>times missed within</small>
+  <label>Catch up <small>on runs missed within</small>
     <input name="catch_up" placeholder="1h" pattern="0|.*[A-Za-z].*" title="A duration with its unit, such as 30m or 2h" autocomplete="off" value=${row ? exact(row.catch_up_ms) : ''}></label>
   <label>Topic<input name="topic" required autocomplete="off" spellcheck="false" value=${row?.topic ?? ''}></label>
   <label>Key<input name="key" autocomplete="off" value=${row?.message.key ?? ''}></label>

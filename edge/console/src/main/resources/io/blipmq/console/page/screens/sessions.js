@@ -14,7 +14,7 @@ export default function sessions(app) {
     thing: 'session',
     key: row => row.client,
     columns: [
-      { title: 'Client', by: row => row.client, cell: row => html`<b>${row.client}</b> <span class=${row.connected ? 'tag ok' : 'tag'}>${row.connected ? 'connected' : 'away'}</span>` },
+      { title: 'Client', by: row => row.client, cell: row => html`<b>${row.client}</b> <span class=${row.connected ? 'tag ok' : 'tag'}>${row.connected ? 'connected' : 'offline'}</span>` },
       { title: 'Since', minor: true, cell: row => (row.since ? ago(row.since) : '') },
       { title: 'Expires', minor: true, cell: row => (row.connected ? '' : row.expires ? ago(row.expires) : 'never') },
       { title: 'Waiting', right: true, by: row => row.queued, cell: row => compact(row.queued) },
@@ -31,11 +31,11 @@ export default function sessions(app) {
     name: row.client,
     button: 'Drop',
     preview: async () => row,
-    describe: () => html`<p><b>${count(row.queued, 'message')}</b> that ${row.queued === 1 ? 'waits' : 'wait'} for this client will not be delivered,
-      and its subscriptions end.${row.connected ? ' It is connected, and will be disconnected.' : ''}</p>`,
+    describe: () => html`<p><b>${count(row.queued, 'message')}</b> queued for this client will not be delivered,
+      and its subscriptions will end.${row.connected ? ' The client will be disconnected.' : ''}</p>`,
     act: async () => {
       await api.change('DELETE', api.path('sessions', row.client));
-      app.say(`The session of ${row.client} is gone.`);
+      app.say(`The session of ${row.client} was dropped.`);
       list.reload();
     },
   });
@@ -46,6 +46,6 @@ export default function sessions(app) {
     view: () => html`
       ${head(app, 'MQTT sessions')}
       <div class="filters">${list.total()}</div>
-      ${list.view(html`<strong>No sessions</strong>MQTT clients that connect without a clean start have one: their messages wait while they are away.`)}`,
+      ${list.view(html`<strong>No sessions</strong>An MQTT client that connects without a clean start gets a session, which queues its messages while it is offline.`)}`,
   };
 }

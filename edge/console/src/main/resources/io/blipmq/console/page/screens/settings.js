@@ -24,8 +24,8 @@ export default function settings(app) {
       return html`
         ${head(app, 'Settings')}
         <div class="filters" role="search">
-          ${field(app, 'text', 'Name or meaning')}
-          ${choice(app, 'show', 'Show', [['all', 'All'], ['set', 'Only those that are set']])}
+          ${field(app, 'text', 'Name or description')}
+          ${choice(app, 'show', 'Show', [['all', 'All'], ['set', 'Explicitly set']])}
           <span class="muted" role="status">${all ? count(shown.length, 'setting') : 'Loading …'}</span>
         </div>
         ${table({
@@ -38,7 +38,7 @@ export default function settings(app) {
             { title: 'Setting', cell: setting => html`<b class="mono">${setting.key}</b>` },
             { title: 'Value', cell: setting => html`<span class="mono">${Array.isArray(setting.value) ? setting.value.join(', ') || '–' : String(setting.value ?? '–')}</span>` },
             { title: 'From', cell: setting => html`<span class=${setting.source === 'default' ? 'muted' : 'tag'}>${setting.source}</span>` },
-            { title: 'Meaning', minor: true, wide: true, cell: setting => html`<span class="muted" title=${setting.description}>${setting.description}</span>` },
+            { title: 'Description', minor: true, wide: true, cell: setting => html`<span class="muted" title=${setting.description}>${setting.description}</span>` },
           ],
         })}`;
     },

@@ -68,7 +68,7 @@ export default function topic(app, name) {
       <section class="card" aria-label="Subscriptions">
         <div class="title"><h2>Subscriptions</h2><span class="space"></span>
           ${now.groups?.length < now.subscriptions ? html`<a href=${`#/groups?prefix=${encodeURIComponent(name)}`}>${number(now.groups.length)} of ${number(now.subscriptions)}; see all groups</a>` : ''}</div>
-        ${groupsTable(now.groups ?? [], html`<strong>Nobody reads this topic</strong>Its messages wait for a group that begins at the earliest.
+        ${groupsTable(now.groups ?? [], html`<strong>No subscribers</strong>A new group can read the stored messages by starting at the earliest.
           <br><code>${blipmq('sub', [name], [['--group', 'billing']])}</code>`)}
       </section>
       <div class="grid">
@@ -133,8 +133,8 @@ function options(topic) {
       ].filter(Boolean)
     : [];
   return [
-    ['Keeps', limits.length > 0 ? `at most ${limits.join(', ')}` : retention ? 'everything' : 'what groups still need, and a history'],
-    ['When it is full', { evict_oldest: 'drops the oldest messages', block: 'publishers wait', fail: 'refuses new messages' }[/** @type {string} */ (topic.when_full)] ?? ''],
-    ['Time to live', topic.default_ttl_ms > 0 ? duration(topic.default_ttl_ms) : 'for ever'],
+    ['Keeps', limits.length > 0 ? `at most ${limits.join(', ')}` : retention ? 'everything' : 'messages that groups still need, plus some history'],
+    ['When full', { evict_oldest: 'drops the oldest messages', block: 'makes publishers wait', fail: 'refuses new messages' }[/** @type {string} */ (topic.when_full)] ?? ''],
+    ['Time to live', topic.default_ttl_ms > 0 ? duration(topic.default_ttl_ms) : 'forever'],
   ];
 }

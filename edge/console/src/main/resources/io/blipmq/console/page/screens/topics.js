@@ -89,14 +89,14 @@ export default function topics(app) {
     view: () => html`
       ${head(app, 'Topics', { actions: app.may.change ? html`<button class="primary" @click=${() => createTopic(app)}>New topic</button>` : '' })}
       <div class="filters" role="search">
-        ${field(app, 'prefix', 'Names that begin with …')}
+        ${field(app, 'prefix', 'Name prefix')}
         ${choice(app, 'view', 'Show as', [['list', 'List'], ['tree', 'Tree']])}
         ${list.total()}
       </div>
       ${list.view(
         app.query.get('prefix')
           ? html`<strong>No topic begins with “${app.query.get('prefix')}”</strong>`
-          : html`<strong>No topics yet</strong>A topic is there as soon as somebody publishes to it or subscribes.<br><code>blipmq pub demo hello</code>`,
+          : html`<strong>No topics yet</strong>A topic is created when a client first publishes or subscribes to it.<br><code>blipmq pub demo hello</code>`,
         isTree() ? { rows: tree(), columns: columns(branch) } : {},
       )}`,
   };
