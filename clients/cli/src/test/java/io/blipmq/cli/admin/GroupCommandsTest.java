@@ -129,6 +129,6 @@ final class GroupCommandsTest {
 
     assertThat(exit("resend orders --group billing")).isEqualTo(ExitCode.FAILED);
 
-    assertThat(run.errText()).contains("no dead letters for group billing of topic orders");
+    assertThat(run.errText()).contains("no dead letters of group billing of topic orders");
   }
 }

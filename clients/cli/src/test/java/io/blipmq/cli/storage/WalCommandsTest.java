@@ -278,7 +278,7 @@ final class WalCommandsTest {
 
     assertThat(exit).isEqualTo(130);
     assertThat(run.errText())
-        .contains("interrupted after 0 of 1 steps")
+        .contains("interrupted after completing 0 of 1 steps")
         .contains("run the command again");
     assertThat(Files.readAllBytes(segment())).isEqualTo(before);
   }
