@@ -98,9 +98,10 @@ final class Session implements AutoCloseable {
     List<String> lost = new ArrayList<>();
     for (Facts step : steps) {
       Answer answer = run(step.subject());
+      String got = "; the answer began: %.300s".formatted(answer.text().strip());
       lost.addAll(
           answer.understood()
-              ? step.lostIn(answer.facts())
+              ? step.lostIn(answer.facts()).stream().map(line -> line + got).toList()
               : List.of(step.subject() + " is refused: " + answer.text().strip()));
     }
     return lost;

@@ -1,5 +1,6 @@
 package io.blipmq.server.operations;
 
+import java.time.Duration;
 import static io.blipmq.gateway.http.Endpoint.managing;
 import static io.blipmq.gateway.http.Endpoint.watching;
 import static io.blipmq.gateway.http.Routes.Route.get;
@@ -38,6 +39,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
   private static final Logger LOG = Logger.of(ClusterRequests.class);
   private static final String PATH = "/api/v1/cluster";
   private static final String NODES = PATH + "/nodes";
+    private static final Duration HEARING = Duration.ofSeconds(8);
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
   private static final Pattern ADDRESS =
       Pattern.compile("[^\\s:/]+:\\d{1,5}|\\[[^\\s/\\]]+]:\\d{1,5}");
@@ -111,14 +113,19 @@ public record ClusterRequests(Optional<Cluster> cluster) {
     if (!to.isEmpty()) {
       known(changed, to);
     }
-    Map<String, NodeStats.State> others = changed.view().others();
-    if (to.isEmpty()
-        ? !others.isEmpty() && others.values().stream().allMatch(NodeStats.State.SILENT::equals)
-        : others.get(to) == NodeStats.State.SILENT) {
-      throw new BlipException.Conflict(
-          (to.isEmpty() ? "no other node is responding" : to + " is not responding")
-              + ", so the lead stays here; see blipmq cluster");
-    }
+    exchange.slowly(
+        () -> {
+          if (!changed.hearsFrom(to, HEARING)) {
+            throw new BlipException.Conflict(
+                (to.isEmpty() ? "no other node is responding" : to + " is not responding")
+                    + ", so the lead stays here; see blipmq cluster");
+          }
+          return to;
+        },
+        node -> moveLeader(exchange, changed, node));
+  }
+
+  private static void moveLeader(Exchange exchange, Cluster changed, String to) {
     exchange.changed("cluster.leader_moved", to);
     exchange.answer(Response.empty(HttpResponseStatus.ACCEPTED));
     var ignored =
