@@ -48,9 +48,10 @@ final class LogRepair {
   /**
    * Cuts off a torn end, or sets a damaged log aside, so that the node joins as a new one.
    *
+   * @param node this node's name
    * @param applied the index of the last entry that the journal has
    */
-  static void repair(Path folder, long applied) throws IOException {
+  static void repair(Path folder, String node, long applied) throws IOException {
     List<Path> groups;
     try (Stream<Path> all = Files.list(folder)) {
       groups =
@@ -59,19 +60,28 @@ final class LogRepair {
               .toList();
     }
     for (Path group : groups) {
+      if (!TermNote.restore(folder, group, node)) {
+        setAside(folder, group, group.resolve("current/raft-meta"));
+        continue;
+      }
       for (LogSegment segment : LogSegment.newestFirst(group.resolve("current"))) {
         if (!mend(segment, applied)) {
-          Path aside = folder.resolve(ASIDE + UUID.randomUUID());
-          LOG.error(
-              "event=cluster_log_damaged file={} set_aside={}: this node joins the others anew",
-              segment.file(),
-              aside);
-          Files.writeString(folder.resolve(ClusterConfig.LOST), "");
-          Files.move(group, aside);
+          setAside(folder, group, segment.file());
           break;
         }
       }
     }
+    TermNote.clear(folder);
+  }
+
+  private static void setAside(Path folder, Path group, Path damaged) throws IOException {
+    Path aside = folder.resolve(ASIDE + UUID.randomUUID());
+    LOG.error(
+        "event=cluster_log_damaged file={} set_aside={}: this node joins the others anew",
+        damaged,
+        aside);
+    Files.writeString(folder.resolve(ClusterConfig.LOST), "");
+    Files.move(group, aside);
   }
 
   /** Returns false if the segment is damaged. */

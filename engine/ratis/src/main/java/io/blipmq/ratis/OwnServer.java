@@ -216,5 +216,14 @@ final class OwnServer implements AutoCloseable {
     } catch (IOException e) {
       LOG.warn("Ratis did not close well", e);
     }
+    division().ifPresent(this::noteTerm);
+  }
+
+  private void noteTerm(Division closed) {
+    try {
+      TermNote.write(config.folder(), closed.getInfo().getCurrentTerm());
+    } catch (IOException e) {
+      LOG.warn("Could not note the Raft term in {}", config.folder(), e);
+    }
   }
 }

@@ -115,7 +115,7 @@ final class RatisReplicator implements Replicator {
   public void start(LogPosition stored, Applier applier) {
     OwnServer started;
     try {
-      LogRepair.repair(config.folder(), stored.index());
+      LogRepair.repair(config.folder(), config.node(), stored.index());
       started = OwnServer.start(config, self, stored, applier, port, parameters());
     } catch (IOException e) {
       throw new UncheckedIOException(e);

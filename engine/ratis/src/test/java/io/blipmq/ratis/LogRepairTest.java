@@ -59,7 +59,7 @@ class LogRepairTest {
     Path file = segment(name);
     Files.write(file, new byte[1_000], StandardOpenOption.APPEND);
     byte[] before = Files.readAllBytes(file);
-    LogRepair.repair(folder, 0);
+    LogRepair.repair(folder, "a", 0);
     assertThat(file).hasBinaryContent(before);
   }
 
@@ -68,7 +68,7 @@ class LogRepairTest {
     Path file = segment(OPEN);
     long twoEntries = 8 + (Files.size(file) - 8) / 3 * 2;
     overwrite(file, 4_608, 5_120, 0);
-    LogRepair.repair(folder, 1);
+    LogRepair.repair(folder, "a", 1);
     assertThat(file).hasSize(twoEntries);
     assertThat(folder.resolve(ClusterConfig.LOST)).doesNotExist();
   }
@@ -87,12 +87,12 @@ class LogRepairTest {
       throws IOException {
     Path file = segment(name);
     overwrite(file, from, to, value);
-    LogRepair.repair(folder, applied);
+    LogRepair.repair(folder, "a", applied);
     assertThat(file).as(what).doesNotExist();
     assertThat(folder).isDirectoryRecursivelyContaining("glob:**/damaged-*/current/" + name);
 
     Files.delete(folder.resolve(ClusterConfig.LOST));
-    LogRepair.repair(folder, applied);
+    LogRepair.repair(folder, "a", applied);
     assertThat(folder.resolve(ClusterConfig.LOST)).doesNotExist();
   }
 }

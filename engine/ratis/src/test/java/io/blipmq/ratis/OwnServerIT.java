@@ -6,6 +6,7 @@ import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.LogPosition;
 import io.blipmq.cluster.Member;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,24 +41,28 @@ class OwnServerIT {
   private TestNode applier;
   private OwnServer own;
   private Division follower;
+  private ClusterConfig config;
 
   @BeforeEach
   void start(@TempDir Path folder) throws IOException {
     List<Member> members = RatisReplicatorIT.members("a");
     applier = new TestNode("a", members, folder, Optional.empty());
-    var config = ClusterConfig.of("a", members, "", folder.resolve("a"));
-    own =
-        OwnServer.start(
-            config,
-            Peers.peer(members.getFirst()),
-            LogPosition.NONE,
-            applier,
-            new NodePort(),
-            new Parameters());
+    config = ClusterConfig.of("a", members, "", folder.resolve("a"));
+    own = startServer();
     CodeInjectionForTesting.put(BEFORE_FIRST_WRITE, (_, _, _) -> disk.join());
     address = members.getFirst().address();
     own.enter(group);
     follower = own.division().orElseThrow();
+  }
+
+  private OwnServer startServer() throws IOException {
+    return OwnServer.start(
+        config,
+        Peers.peer(config.members().getFirst()),
+        LogPosition.NONE,
+        applier,
+        new NodePort(),
+        new Parameters());
   }
 
   @AfterEach
@@ -90,6 +95,40 @@ class OwnServerIT {
     disk.complete(true);
     first.join();
     assertThat(appendOnNewConnection(2).getMatchIndex()).isEqualTo(1);
+  }
+
+  @Test
+  void keepsItsTermWhenAFullDiskHasEmptiedRatisFile() throws IOException {
+    Path meta = closeInTermOne();
+
+    Files.write(meta, new byte[0]);
+    LogRepair.repair(config.folder(), "a", 0);
+
+    assertThat(meta).content().isEqualTo("term=1\nvotedFor=a\n");
+    assertThat(config.folder().resolve(ClusterConfig.LOST)).doesNotExist();
+    own = startServer();
+  }
+
+  @Test
+  void joinsAnewWhenItWasKilledBeforeItCouldNoteItsTerm() throws IOException {
+    Path meta = closeInTermOne();
+    byte[] intact = Files.readAllBytes(meta);
+    LogRepair.repair(config.folder(), "a", 0);
+    assertThat(meta).hasBinaryContent(intact);
+
+    Files.write(meta, new byte[0]);
+    LogRepair.repair(config.folder(), "a", 0);
+
+    assertThat(meta).doesNotExist();
+    assertThat(config.folder().resolve(ClusterConfig.LOST)).exists();
+  }
+
+  /** Returns the file in which Ratis keeps the term. */
+  private Path closeInTermOne() throws IOException {
+    disk.complete(true);
+    append(1).join();
+    own.close();
+    return config.folder().resolve(group.getUuid() + "/current/raft-meta");
   }
 
   private AppendEntriesReplyProto appendOnNewConnection(int entries) throws Exception {
