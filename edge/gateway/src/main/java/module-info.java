@@ -11,6 +11,7 @@ module io.blipmq.gateway {
   requires transitive io.netty.common;
   requires io.netty.handler;
   requires io.netty.transport.classes.epoll;
+  requires io.netty.transport.unix.common;
   requires flatbuffers.java;
   requires transitive tools.jackson.core;
 

@@ -5,6 +5,7 @@ import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.util.AttributeKey;
+import io.netty.channel.unix.Errors.NativeIoException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -94,7 +95,8 @@ public final class ClientConnection {
 
   /** Notes that an exception is about to close the connection, and logs it if it is a bug. */
   public void failing(Throwable failure) {
-    if (failure instanceof IOException) {
+    // Netty wraps the socket's error when reading resumes after the peer has gone.
+    if (failure instanceof IOException || failure.getCause() instanceof NativeIoException) {
       closing(Cause.CONNECTION_LOST, String.valueOf(failure.getMessage()));
     } else {
       LOG.warn("event=connection_failed peer={}", address(), failure);
