@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# How fast our broker is over the loopback beside NATS, Redis, mosquitto and HiveMQ CE, each
+# How fast our broker is over the loopback beside NATS, Valkey, mosquitto and HiveMQ CE, each
 # loaded by `blipmq bench` in a process of its own: workloads W1 to W7, all brokers in turns, each
 # started afresh. Installs the others from Debian's packages and Maven Central where they are
-# missing. Prints a Markdown table at the end: medians, the slowest and the fastest round, and how
+# missing; clients.sh installs Valkey. Prints a Markdown table at the end: medians, the slowest and the fastest round, and how
 # many times as fast ours is, from the ratios of the rounds; for W6 the resident bytes of an idle
 # connection. Where others took more than 0.2 cores, something else was running: measure again.
 #
@@ -12,7 +12,8 @@
 #   5 rounds of 5 seconds after as much warm-up (5 seconds at the least), all workloads unless told
 #   otherwise: half an hour.
 #   For example: bench-network.sh 5 3 W1,W2. Needs a quiet machine. FOLDER=… for another disk than
-#   /tmp's, where journals and append-only files are.
+#   /tmp's, where journals and append-only files are. OTHER_MQTT=127.0.0.1:1883 adds an MQTT broker
+#   that you have started yourself.
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 
@@ -21,7 +22,7 @@ as_root() {
 }
 
 missing=()
-for program in nats-server redis-server mosquitto; do
+for program in nats-server mosquitto; do
   if [[ -z $(PATH=$PATH:/usr/sbin command -v "$program") ]]; then
     missing+=("$program")
   fi

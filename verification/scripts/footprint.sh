@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How long the broker of a release, NATS, Redis and mosquitto take from their start until they have
+# How long the broker of a release, NATS, Valkey and mosquitto take from their start until they have
 # answered a client, and the memory they occupy 15 seconds later, each with a journal where it has one.
 # Prints their sizes on disk, and a Markdown table: medians, the least and the most. Brokers that are not
 # installed are left out (bench-network.sh installs them).
@@ -21,7 +21,7 @@ fi
 mkdir "$work/blipmq-release"
 tar --extract --file "$release"/blipmq-*-linux-*.tar.gz --directory "$work/blipmq-release" --strip-components 1
 ln -s blipmq-release/bin/blipmq "$work/blipmq"
-for program in "$work/blipmq-release" $(command -v nats-server redis-server mosquitto || true); do
+for program in "$work/blipmq-release" $(command -v nats-server valkey-server mosquitto || true); do
   echo "$(basename "$program"): $(($(du --summarize --dereference --bytes "$program" | cut -f 1) / 1000000)) MB"
 done
 

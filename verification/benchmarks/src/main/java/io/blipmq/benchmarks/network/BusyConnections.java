@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
@@ -15,14 +16,11 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
 /**
- * Connections by MQTT, each of which publishes {@value #EACH_PER_SECOND} messages a second to a
+ * Connections by MQTT, each of which publishes to a
  * topic of its own and receives them. One thread does it for all of them, evenly spread over the
  * second; a latency counts from when its message was due, not from when it was sent.
  */
 final class BusyConnections implements AutoCloseable {
-  private static final int EACH_PER_SECOND = 10;
-  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1) / EACH_PER_SECOND;
-
   /** As long as nothing is due, it looks this often for what has come. */
   private static final long LOOK_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
@@ -34,16 +32,19 @@ final class BusyConnections implements AutoCloseable {
 
   private BusyConnections() throws IOException {}
 
-  /** The latencies of so many connections in nanoseconds, after as long a time to warm up. */
-  static Histogram latencies(Contender contender, Running broker, int count, Duration measured)
+  /** So many connections send so many messages a second, all together. */
+  record Load(int connections, int perSecond, Duration warmUp, Duration measured) {}
+
+  /** Returns the latencies in nanoseconds. */
+  static Histogram latencies(Contender contender, Running broker, Load load)
       throws IOException {
     try (BusyConnections all = new BusyConnections()) {
-      for (int i = 0; i < count; i++) {
+      for (int i = 0; i < load.connections; i++) {
         all.connect(contender, broker.port, i);
       }
-      all.exchange(measured);
+      all.exchange(load.warmUp, load.perSecond);
       all.latencies.reset();
-      all.exchange(measured);
+      all.exchange(load.measured, load.perSecond);
       return all.latencies;
     }
   }
@@ -51,6 +52,7 @@ final class BusyConnections implements AutoCloseable {
   private void connect(Contender contender, int port, int number) throws IOException {
     SocketChannel channel =
         SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+    channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
     BusyConnection connection = new BusyConnection(channel, number);
     connections.add(connection);
     connection.subscribe(contender);
@@ -59,8 +61,8 @@ final class BusyConnections implements AutoCloseable {
   }
 
   /** Sends what is due within that time, and waits for the last of it. */
-  private void exchange(Duration time) throws IOException {
-    long gap = PERIOD_NANOS / connections.size();
+  private void exchange(Duration time, int perSecond) throws IOException {
+    long gap = TimeUnit.SECONDS.toNanos(1) / perSecond;
     long total = time.toNanos() / gap;
     long start = System.nanoTime();
     long sent = 0;

@@ -18,9 +18,12 @@ enum Contender {
   BLIPMQ_MQTT("BlipMQ, MQTT", "mqtt", "java"),
   NATS("NATS", "nats", "nats-server"),
   JETSTREAM("NATS JetStream", "nats", "nats-server"),
-  REDIS("Redis", "redis", "redis-server"),
+  REDIS("Valkey", "redis", "valkey-server"),
   MOSQUITTO("mosquitto", "mqtt", "mosquitto"),
-  HIVEMQ("HiveMQ CE", "mqtt", "hivemq");
+  HIVEMQ("HiveMQ CE", "mqtt", "hivemq"),
+
+  /** An MQTT broker that already runs on this machine, at the address in {@code OTHER_MQTT}. */
+  OTHER("other MQTT broker", "mqtt", "");
 
   /** Where bench-network.sh puts the jars of HiveMQ. */
   private static final String HIVEMQ_JARS = "verification/benchmarks/target/hivemq";
@@ -101,6 +104,7 @@ enum Contender {
               place.repository.resolve("verification/benchmarks/hivemq/HiveMq.java").toString(),
               port,
               place.folder.toString());
+      case OTHER -> throw new IllegalStateException("it runs already");
     };
   }
 
@@ -127,10 +131,21 @@ enum Contender {
 
   /** Whether it is installed. */
   boolean isThere(Path repository) {
-    return ours()
-        || (this == HIVEMQ
-            ? Files.isDirectory(repository.resolve(HIVEMQ_JARS))
-            : !find().equals(program));
+    return switch (this) {
+      case BLIPMQ, BLIPMQ_MQTT -> true;
+      case HIVEMQ -> Files.isDirectory(repository.resolve(HIVEMQ_JARS));
+      case OTHER -> System.getenv("OTHER_MQTT") != null;
+      case NATS, JETSTREAM, REDIS, MOSQUITTO -> !find().equals(program);
+    };
+  }
+
+  /** Returns the port of {@link #OTHER}. */
+  static int otherPort() throws IOException {
+    String address = String.valueOf(System.getenv("OTHER_MQTT"));
+    if (!address.matches("(localhost|127\\.0\\.0\\.1):\\d{1,5}")) {
+      throw new IOException("OTHER_MQTT is " + address + "; expected 127.0.0.1:PORT");
+    }
+    return Integer.parseInt(address.substring(address.indexOf(':') + 1));
   }
 
   static String java() {
@@ -159,7 +174,7 @@ enum Contender {
       }
       case NATS, JETSTREAM -> ascii("CONNECT {\"verbose\":false}\r\nPING\r\n");
       case REDIS -> ascii("PING\r\n");
-      case BLIPMQ_MQTT, MOSQUITTO, HIVEMQ ->
+      case BLIPMQ_MQTT, MOSQUITTO, HIVEMQ, OTHER ->
           // CONNECT, MQTT 3.1.1, clean session, no keep-alive, no client id
           HexFormat.of().parseHex("100c00044d51545404020000" + "0000");
     };

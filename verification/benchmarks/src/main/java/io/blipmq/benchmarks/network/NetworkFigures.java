@@ -1,6 +1,7 @@
 package io.blipmq.benchmarks.network;
 
 import io.blipmq.benchmarks.Spread;
+import io.blipmq.benchmarks.network.BusyConnections.Load;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -32,12 +33,21 @@ final class NetworkFigures {
 
   /**
    * A rate, or for W6 bytes for each connection; latencies and the broker's processor time for a
-   * message in µs; how many cores other programs took. NaN is unknown.
+   * message in µs; how many cores other programs took; the broker's peak of resident bytes. NaN
+   * is unknown.
    */
-  private record Figure(double value, double p50, double p99, double broker, double others) {
-    Figure(double value, double p50, double p99) {
-      this(value, p50, p99, Double.NaN, Double.NaN);
+  private record Figure(double value, Latency latency, double broker, double others, double peak) {
+    Figure(double value, Latency latency) {
+      this(value, latency, Double.NaN, Double.NaN, Double.NaN);
     }
+
+    Figure withPeak(long bytes) {
+      return new Figure(value, latency, broker, others, bytes == 0 ? Double.NaN : (double) bytes);
+    }
+  }
+
+  private record Latency(double p50, double p99, double max) {
+    static final Latency UNKNOWN = new Latency(Double.NaN, Double.NaN, Double.NaN);
   }
 
   private NetworkFigures(Path repository, Path folder, String seconds) {
@@ -61,6 +71,9 @@ final class NetworkFigures {
     }
     for (int round = 1; round <= rounds; round++) {
       for (Workload workload : workloads) {
+        if (workload == Workload.W4_COLD && round == 1) {
+          figures.warmUpGenerator();
+        }
         for (Contender contender : workload.contenders()) {
           if (contender.isThere(figures.repository)) {
             figures.run(workload, contender, "round " + round + " of " + rounds);
@@ -69,6 +82,14 @@ final class NetworkFigures {
       }
     }
     figures.print();
+  }
+
+  /** The first seconds of the broker are to be measured, not those of this JVM. */
+  private void warmUpGenerator() throws IOException {
+    try (Running broker = Running.start(Contender.BLIPMQ_MQTT, repository, folder, "")) {
+      var unused =
+          busy(Contender.BLIPMQ_MQTT, broker, new Load(1, 20_000, Duration.ZERO, measured()));
+    }
   }
 
   private void run(Workload workload, Contender contender, String round)
@@ -80,15 +101,16 @@ final class NetworkFigures {
             case W6 ->
                 new Figure(
                     IdleConnections.bytesEach(contender, broker, IDLE_CONNECTIONS),
-                    Double.NaN,
-                    Double.NaN);
-            case W6_BUSY -> busy(contender, broker);
+                    Latency.UNKNOWN);
+            case W4_COLD -> busy(contender, broker, new Load(1, 5_000, Duration.ZERO, measured()));
+            case W6_BUSY ->
+                busy(contender, broker, new Load(BUSY_CONNECTIONS, 10_000, measured(), measured()));
             default -> load(workload, contender, broker);
           };
       figures
           .computeIfAbsent(workload, _ -> new EnumMap<>(Contender.class))
           .computeIfAbsent(contender, _ -> new ArrayList<>())
-          .add(figure);
+          .add(figure.withPeak(broker.peakBytes()));
       outcome =
           String.format("%,.0f; %.2f us; others %.2f", figure.value, figure.broker, figure.others);
     } catch (IOException e) {
@@ -115,10 +137,10 @@ final class NetworkFigures {
     String part = json.substring(json.indexOf(latencies));
     return new Figure(
         number(json, "rate"),
-        number(part, "p50"),
-        number(part, "p99"),
+        new Latency(number(part, "p50"), number(part, "p99"), number(part, "max")),
         number(json, "broker_cpu_us"),
-        number(json, "other_cores"));
+        number(json, "other_cores"),
+        Double.NaN);
   }
 
   /** As long as is measured, and until a JVM has compiled what runs; not where it is only tried. */
@@ -127,13 +149,18 @@ final class NetworkFigures {
     return measured == 1 ? measured : Math.max(measured, LEAST_WARM_UP_SECONDS);
   }
 
-  private Figure busy(Contender contender, Running broker) throws IOException {
-    Duration measured = Duration.ofSeconds(Long.parseLong(seconds));
-    Histogram nanos = BusyConnections.latencies(contender, broker, BUSY_CONNECTIONS, measured);
+  private Duration measured() {
+    return Duration.ofSeconds(Long.parseLong(seconds));
+  }
+
+  private static Figure busy(Contender contender, Running broker, Load load) throws IOException {
+    Histogram nanos = BusyConnections.latencies(contender, broker, load);
     return new Figure(
-        (double) nanos.getTotalCount() / measured.toSeconds(),
-        nanos.getValueAtPercentile(50) / 1e3,
-        nanos.getValueAtPercentile(99) / 1e3);
+        (double) nanos.getTotalCount() / load.measured().toSeconds(),
+        new Latency(
+            nanos.getValueAtPercentile(50) / 1e3,
+            nanos.getValueAtPercentile(99) / 1e3,
+            nanos.getMaxValue() / 1e3));
   }
 
   private static double number(String json, String name) {
@@ -145,21 +172,23 @@ final class NetworkFigures {
     System.out.println();
     System.out.println(
         "| id | work | broker | messages/s; W6: bytes each | from | to | ours / its | from | to"
-            + " | p50 us | p99 us | broker's us a message | others, cores |");
-    System.out.println("|---|---|---|---|---|---|---|---|---|---|---|---|---|");
+            + " | p50 us | p99 us | max us | broker's us a message | peak MiB | others, cores |");
+    System.out.println("|---".repeat(15) + "|");
     figures.forEach((workload, brokers) ->
         brokers.forEach((broker, its) ->
             System.out.printf(
-                "| %s | %s | %s | %s | %s | %s | %s | %s | %s |%n",
+                "| %s | %s | %s | %s | %s | %s | %s | %s | %s | %s | %s |%n",
                 workload,
                 workload.title,
                 broker.title,
                 Spread.of(values(its)),
                 Spread.ofRatios(
                     values(brokers.getOrDefault(Contender.BLIPMQ, List.of())), values(its)),
-                middle(its, Figure::p50),
-                middle(its, Figure::p99),
+                middle(its, figure -> figure.latency.p50),
+                middle(its, figure -> figure.latency.p99),
+                middle(its, figure -> figure.latency.max),
                 middle(its, Figure::broker),
+                middle(its, figure -> figure.peak / (1 << 20)),
                 middle(its, Figure::others))));
   }
 

@@ -12,19 +12,22 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /** A broker's process, from when it listens until it is closed. */
 final class Running implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  private final Process process;
+  /** Null for a broker that somebody else has started. */
+  private final @Nullable Process process;
+
   final int port;
 
   /** Its own; goes away with it. */
   final Path folder;
 
-  private Running(Process process, int port, Path folder) {
+  private Running(@Nullable Process process, int port, Path folder) {
     this.process = process;
     this.port = port;
     this.folder = folder;
@@ -34,6 +37,9 @@ final class Running implements AutoCloseable {
   static Running start(Contender contender, Path repository, Path parent, String fsync)
       throws IOException {
     Path folder = Files.createTempDirectory(parent, "broker");
+    if (contender == Contender.OTHER) {
+      return new Running(null, Contender.otherPort(), folder);
+    }
     int port;
     try (ServerSocket any = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = any.getLocalPort();
@@ -63,7 +69,7 @@ final class Running implements AutoCloseable {
         socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
         return;
       } catch (IOException e) {
-        if (!process.isAlive() || System.nanoTime() - deadline > 0) {
+        if (process == null || !process.isAlive() || System.nanoTime() - deadline > 0) {
           throw new IOException(
               contender.title
                   + " does not start: "
@@ -77,12 +83,24 @@ final class Running implements AutoCloseable {
 
   /** Its resident memory, in bytes; 0 where the system does not tell. */
   long residentBytes() throws IOException {
+    return memoryBytes("VmRSS:");
+  }
+
+  /** The most resident memory that it has had, in bytes; 0 where the system does not tell. */
+  long peakBytes() throws IOException {
+    return memoryBytes("VmHWM:");
+  }
+
+  private long memoryBytes(String name) throws IOException {
+    if (process == null) {
+      return 0;
+    }
     Path status = Path.of("/proc", Long.toString(process.pid()), "status");
     if (!Files.exists(status)) {
       return 0;
     }
     return Files.readAllLines(status).stream()
-        .filter(line -> line.startsWith("VmRSS:"))
+        .filter(line -> line.startsWith(name))
         .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) * 1_024)
         .findFirst()
         .orElse(0);
@@ -91,6 +109,17 @@ final class Running implements AutoCloseable {
   /** Stops it, waits until it is gone, and deletes its folder. */
   @Override
   public void close() throws IOException {
+    if (process != null) {
+      stop(process);
+    }
+    try (var files = Files.walk(folder)) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
+
+  private static void stop(Process process) {
     process.destroy();
     try {
       if (!process.waitFor(PATIENCE)) {
@@ -99,11 +128,6 @@ final class Running implements AutoCloseable {
     } catch (InterruptedException e) {
       process.destroyForcibly();
       Thread.currentThread().interrupt();
-    }
-    try (var files = Files.walk(folder)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
     }
   }
 }

@@ -13,6 +13,7 @@ enum Workload {
       "interval_ms:20",
       "--publishers 4 --subscribers 4 --qos 1 --window 100"),
   W4("1 to 1, 5,000 a second", "", "--rate 5000"),
+  W4_COLD("5,000 a second, from the start", "interval_ms:20", ""),
   W4_JOURNAL("1 to 1, 5,000 a second, QoS 1", "interval_ms:20", "--rate 5000 --qos 1"),
   W5("1 to 1, 16 KiB, QoS 0", "", "--msg-size 16384 --window 1000"),
   W6("10,000 idle connections", "", ""),
@@ -44,18 +45,24 @@ enum Workload {
    */
   List<Contender> contenders() {
     return switch (this) {
-      case W1, W2, W4, W5, W6 ->
-          Stream.of(Contender.values()).filter(one -> one != Contender.JETSTREAM).toList();
+      case W1, W2, W4, W5 -> allBut(Contender.JETSTREAM);
+      case W6 -> allBut(Contender.JETSTREAM, Contender.OTHER);
       case W3, W3_FOUR, W4_JOURNAL ->
           List.of(
               Contender.BLIPMQ,
               Contender.BLIPMQ_MQTT,
               Contender.JETSTREAM,
               Contender.MOSQUITTO,
-              Contender.HIVEMQ);
-      case W6_BUSY -> List.of(Contender.BLIPMQ_MQTT, Contender.MOSQUITTO);
+              Contender.HIVEMQ,
+              Contender.OTHER);
+      case W4_COLD -> List.of(Contender.BLIPMQ_MQTT, Contender.MOSQUITTO);
+      case W6_BUSY -> List.of(Contender.BLIPMQ_MQTT, Contender.MOSQUITTO, Contender.OTHER);
       case W7, W7_WINDOW, W7_SIXTEEN -> List.of(Contender.BLIPMQ, Contender.REDIS);
     };
+  }
+
+  private static List<Contender> allBut(Contender... absent) {
+    return Stream.of(Contender.values()).filter(one -> !List.of(absent).contains(one)).toList();
   }
 
   /** The options of {@code blipmq bench} beside the target and the duration. */
