@@ -139,7 +139,7 @@ final class Quantities {
       throw refused(text, "has no unit after " + parts.substring(at) + "; write for example 1h30m");
     }
     if (at == 0 || at < parts.length()) {
-      throw refused(text, "is no duration; write for example 500ms, 30s, 5m, 12h or 7d");
+      throw refused(text, "is not a duration; write for example 500ms, 30s, 5m, 12h or 7d");
     }
     return sum;
   }
@@ -162,7 +162,7 @@ final class Quantities {
           text,
           name.matches(".*bits?")
               ? "counts bits; write bytes, for example 64K, 512M or 2G"
-              : "is no size; write for example 100B, 64K, 512M, 2G or 1T");
+              : "is not a size; write for example 100B, 64K, 512M, 2G or 1T");
     }
     BigDecimal bytes = number(text, size.group(1)).multiply(unit);
     return whole(text, bytes, Long.MAX_VALUE, "1B", "8388607T");

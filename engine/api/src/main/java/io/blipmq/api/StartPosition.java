@@ -69,7 +69,7 @@ public sealed interface StartPosition {
     return position.orElseThrow(() ->
         Quantities.refused(
             text,
-            "is no position; use earliest, latest, committed, offset:5 or"
+            "is not a position; use earliest, latest, committed, offset:5 or"
                 + " time:2026-01-31T10:00:00Z (or milliseconds since 1970)"));
   }
 

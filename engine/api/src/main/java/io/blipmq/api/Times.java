@@ -136,7 +136,7 @@ final class Times {
       String zone = parts.group("zone");
       // After a day alone, digits are more likely a mistyped time of day than an offset.
       if (zone != null && parts.group("h") == null && zone.matches("[- ]\\d.*")) {
-        throw refused(text, "is no time; write for example " + EXAMPLES);
+        throw refused(text, "is not a time; write for example " + EXAMPLES);
       }
       if (zone != null) {
         return inZone(text, time, zone, local);
@@ -146,7 +146,7 @@ final class Times {
       }
       return time.atZone(local).toInstant();
     } catch (DateTimeException e) {
-      throw refused(text, "is no valid time: " + e.getMessage());
+      throw refused(text, "is not a valid time: " + e.getMessage());
     }
   }
 
@@ -196,7 +196,7 @@ final class Times {
       return time.atZone(ZoneId.of(name.replaceAll("^\\[|]$", ""))).toInstant();
     }
     if (!name.matches("\\p{Alpha}{3,5}")) {
-      throw refused(text, "is no time; write for example " + EXAMPLES);
+      throw refused(text, "is not a time; write for example " + EXAMPLES);
     }
     // Several zones share abbreviations such as CST and IST, so only the local one is known.
     if (local != null) {

@@ -63,7 +63,7 @@ public final class Units {
   private static Instant readTime(String text, @Nullable ZoneId zone) {
     return Times.parse(text, zone)
         .orElseThrow(
-            () -> Quantities.refused(text, "is no time; write for example " + Times.EXAMPLES));
+            () -> Quantities.refused(text, "is not a time; write for example " + Times.EXAMPLES));
   }
 
   /**

@@ -97,7 +97,7 @@ final class StartPositionTest {
   void refusesEverythingElse(String text) {
     assertThatThrownBy(() -> parse(text))
         .isInstanceOf(BlipException.InvalidRequest.class)
-        .hasMessageContaining("is no position; use earliest");
+        .hasMessageContaining("is not a position; use earliest");
   }
 
   private static StartPosition parse(String text) {

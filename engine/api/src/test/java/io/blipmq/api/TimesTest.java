@@ -83,13 +83,13 @@ final class TimesTest {
         "01/02/2030|does not say which number is the month",
         "2030-01-31 08:00 CST|has the abbreviation CST",
         "2030-01-31 08:00 Europe/Nowhere|Europe/Nowhere",
-        "2030-02-30|is no valid time",
-        "2030-01-31T25:00|is no valid time",
-        "2030-01-31 13:00 pm|is no valid time",
-        "2030-01-31 1400|is no time",
-        "2030-01-31 14|is no time",
-        "2030-01-31-14:00|is no time",
-        "noon|is no time; write for example 2030-01-31T09:00:00Z",
+        "2030-02-30|is not a valid time",
+        "2030-01-31T25:00|is not a valid time",
+        "2030-01-31 13:00 pm|is not a valid time",
+        "2030-01-31 1400|is not a time",
+        "2030-01-31 14|is not a time",
+        "2030-01-31-14:00|is not a time",
+        "noon|is not a time; write for example 2030-01-31T09:00:00Z",
       })
   void aRefusalNamesItsCause(String text, String cause) {
     assertThatThrownBy(() -> Units.time(text, BERLIN))

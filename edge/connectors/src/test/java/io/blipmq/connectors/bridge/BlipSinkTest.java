@@ -34,7 +34,7 @@ final class BlipSinkTest {
         assertThat(next.text()).isEqualTo("" + i);
         reader.ack(next);
       }
-      assertThat(refused.join()).contains("'never' is no time");
+      assertThat(refused.join()).contains("'never' is not a time");
       assertThat(ended).isNotDone();
     }
   }
