@@ -2,8 +2,9 @@ package io.blipmq.cli;
 
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * {@code blipmq start} as it is written nearly always, read without picocli: no start-up cache of
@@ -12,43 +13,42 @@ import org.jspecify.annotations.Nullable;
  * {@code --help} included, is left to {@link StartCommand}, which is the same in all else.
  *
  * @param config the file of {@code --config}
+ * @param settings the configuration keys that {@code --port} and {@code --addr} set
  * @param checkOnly whether {@code --check} is given
  */
-record DirectStart(Optional<Path> config, boolean checkOnly) {
+record DirectStart(Optional<Path> config, Map<String, String> settings, boolean checkOnly) {
   private static final String CONFIG = "--config";
+  private static final Map<String, String> KEYS =
+      Map.of(CONFIG, CONFIG, "--port", "server.port", "--addr", "server.bind_addr");
 
   /** What the arguments ask for, if it is nothing but this. */
   static Optional<DirectStart> of(String... arguments) {
     if (arguments.length == 0 || !arguments[0].equals("start")) {
       return Optional.empty();
     }
-    String file = null;
+    Map<String, String> values = new HashMap<>();
     boolean check = false;
     for (int i = 1; i < arguments.length; i++) {
-      String argument = arguments[i];
-      if (argument.equals("--check") && !check) {
+      if (arguments[i].equals("--check") && !check) {
         check = true;
-      } else if (argument.startsWith(CONFIG + "=") && file == null) {
-        file = argument.substring(CONFIG.length() + 1);
-      } else if (argument.equals(CONFIG) && file == null && i + 1 < arguments.length) {
-        file = arguments[++i];
-      } else {
+        continue;
+      }
+      String[] parts = arguments[i].split("=", 2);
+      String key = KEYS.get(parts[0]);
+      String value = parts.length == 2 ? parts[1] : ++i < arguments.length ? arguments[i] : "";
+      if (key == null || !isPlain(value) || values.put(key, value) != null) {
         return Optional.empty();
       }
     }
-    return of(file, check);
-  }
-
-  private static Optional<DirectStart> of(@Nullable String file, boolean check) {
-    if (file == null) {
-      return Optional.of(new DirectStart(Optional.empty(), check));
-    }
     try {
-      return file.isEmpty() || file.startsWith("-")
-          ? Optional.empty()
-          : Optional.of(new DirectStart(Optional.of(Path.of(file)), check));
+      Optional<Path> file = Optional.ofNullable(values.remove(CONFIG)).map(Path::of);
+      return Optional.of(new DirectStart(file, Map.copyOf(values), check));
     } catch (InvalidPathException e) {
       return Optional.empty();
     }
+  }
+
+  private static boolean isPlain(String value) {
+    return !value.isEmpty() && !value.startsWith("-");
   }
 }

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -51,7 +50,7 @@ public final class Main {
     Optional<DirectStart> start = DirectStart.of(arguments);
     System.exit(
         start.isPresent()
-            ? daemon.run(start.get().config(), Map.of(), start.get().checkOnly())
+            ? daemon.run(start.get().config(), start.get().settings(), start.get().checkOnly())
             : CommandLines.of(shell, BlipMQ::connect, daemon).execute(arguments));
   }
 

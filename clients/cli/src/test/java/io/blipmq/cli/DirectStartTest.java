@@ -3,6 +3,7 @@ package io.blipmq.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -12,11 +13,17 @@ final class DirectStartTest {
   void takesAStartWithItsOwnOptions() {
     Optional<Path> file = Optional.of(Path.of("a.toml"));
 
-    assertThat(DirectStart.of("start")).contains(new DirectStart(Optional.empty(), false));
+    assertThat(DirectStart.of("start")).contains(new DirectStart(Optional.empty(), Map.of(), false));
     assertThat(DirectStart.of("start", "--config", "a.toml"))
-        .contains(new DirectStart(file, false));
+        .contains(new DirectStart(file, Map.of(), false));
     assertThat(DirectStart.of("start", "--check", "--config=a.toml"))
-        .contains(new DirectStart(file, true));
+        .contains(new DirectStart(file, Map.of(), true));
+    assertThat(DirectStart.of("start", "--port", "7900", "--addr=0.0.0.0"))
+        .contains(
+            new DirectStart(
+                Optional.empty(),
+                Map.of("server.port", "7900", "server.bind_addr", "0.0.0.0"),
+                false));
   }
 
   @Test
