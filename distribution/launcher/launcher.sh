@@ -34,9 +34,12 @@ is_java() {
 
 find_java() {
   search_java
-  # With Unsafe, Netty is ready a tenth of a second sooner. Later versions of Java take it away.
-  [ "${java_version%%[!0-9]*}" -gt 25 ] ||
-    daemon_flags="--sun-misc-unsafe-memory-access=allow $daemon_flags"
+  # Later versions of Java may not have these flags.
+  [ "${java_version%%[!0-9]*}" -eq 25 ] || return 0
+  # With Unsafe, Netty is ready a tenth of a second sooner.
+  daemon_flags="--sun-misc-unsafe-memory-access=allow $daemon_flags"
+  # The heap grows region by region, and does not double.
+  g1_flags="$g1_flags -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0"
 }
 
 search_java() {
@@ -68,36 +71,98 @@ search_java() {
 # Nothing of the JVM's own on standard output, where messages go, and no word about a start-up cache
 # that does not fit because of an option in BLIPMQ_JAVA_OPTS.
 quiet='-Xlog:disable -Xlog:all=error:stderr -Xlog:aot*=off:stderr -Xlog:cds*=off:stderr'
-# A cache holds only for the collector it was made with, so each role has its own. What the compilers
-# of the JVM have used and freed goes back to the system after ten seconds. With smaller regions, a message
-# of a megabyte would take two of them for itself, twice what the broker counts. The heap that a load
-# has taken goes back after a minute without a collection: only a collection gives memory back, and a
-# broker with little to do has none.
-daemon_flags="-XX:+UseG1GC -XX:G1HeapRegionSize=4m -XX:+UseCompactObjectHeaders"
-daemon_flags="$daemon_flags -XX:+ExitOnOutOfMemoryError"
+# Memory that the JVM's compilers have used and freed goes back to the system after ten seconds.
+daemon_flags="-XX:+UseCompactObjectHeaders -XX:+ExitOnOutOfMemoryError -XX:TrimNativeHeapInterval=10000"
 # A node that returns at another address is found within seconds; the JVM would remember it for 30.
 daemon_flags="$daemon_flags -Dsun.net.inetaddr.ttl=2 -Dsun.net.inetaddr.negative.ttl=1"
 # An array for a large payload is not cleared before it is filled: a tenth of what such a message costs.
 daemon_flags="$daemon_flags -Dio.netty.uninitializedArrayAllocationThreshold=4096"
-daemon_flags="$daemon_flags -XX:G1PeriodicGCInterval=60000 -XX:TrimNativeHeapInterval=10000 $quiet"
+daemon_flags="$daemon_flags $quiet"
 command_flags="-XX:+UseSerialGC $quiet"
+
+# G1 keeps pauses short however much state there is. With smaller regions, a message of a megabyte would
+# take two of them, twice what the broker counts. Only a collection gives heap back to the system, so an
+# idle broker runs one every minute.
+g1_flags="-XX:+UseG1GC -XX:G1HeapRegionSize=4m -XX:G1PeriodicGCInterval=60000"
+# Without these, G1 grows the heap to hundreds of megabytes of garbage to save a few collections.
+g1_flags="$g1_flags -XX:MaxGCPauseMillis=10 -XX:GCTimeRatio=1"
+# Below 256 MiB, G1's tables and the optimizing compiler's work space would take too much of the memory.
+# The start-up cache stays at its own address there, which saves a private copy of 12 MB of it.
+small_flags="-XX:+UseSerialGC -XX:NewRatio=4 -XX:TieredStopAtLevel=1"
+small_flags="$small_flags -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
 
 # The start-up cache of role $1, daemon or command, for the Java in use.
 cache() {
   echo "$home/$1-$java_version.aot"
 }
 
-# Sets heap_flag from BLIPMQ_HEAP. It takes sizes as io.blipmq.api.Units does, which cannot be asked
+# Sets memory_kib to the memory of the machine, or to the limit of the container or service if that is
+# less. Where the system does not tell, it assumes that there is plenty. Tests set system_root.
+read_memory() {
+  memory_kib=1073741824
+  proc=${system_root:-}/proc
+  cgroups=${system_root:-}/sys/fs/cgroup
+  [ -r "$proc/meminfo" ] || return 0
+  read -r _ memory_kib _ <"$proc/meminfo"
+  [ -r "$proc/self/cgroup" ] || return 0
+  while IFS=: read -r _ controllers group; do
+    case $controllers in
+      '') read_limits "$cgroups" "$group" memory.max ;;
+      memory) read_limits "$cgroups/memory" "$group" memory.limit_in_bytes ;;
+    esac
+  done <"$proc/self/cgroup"
+}
+
+# read_limits <mount> <group> <file>: lowers memory_kib to the limits of a control group and its parents
+read_limits() {
+  group=${2%/}
+  while :; do
+    limit=max
+    [ ! -r "$1$group/$3" ] || read -r limit <"$1$group/$3" || true
+    case $limit in
+      '' | *[!0-9]*) ;;
+      *) [ $((limit / 1024)) -ge "$memory_kib" ] || memory_kib=$((limit / 1024)) ;;
+    esac
+    [ "$group" != "${group%/*}" ] || return 0
+    group=${group%/*}
+  done
+}
+
+# Sets memory_flags: the collector, and the first and the largest size of the heap.
+choose_memory() {
+  read_memory
+  read_heap
+  memory_flags="$g1_flags $heap_flag"
+  case ${BLIPMQ_JAVA_OPTS:-} in
+    *-Xm[nsx]* | *HeapSize=* | *NewSize=* | *RAM*) ;;
+    *) [ "$kib" -lt 65536 ] || memory_flags="$memory_flags -Xms56m" ;;
+  esac
+  case ${BLIPMQ_JAVA_OPTS:-} in
+    *Use*GC*) ;;
+    *) [ "$memory_kib" -ge 262144 ] || memory_flags="$small_flags $heap_flag" ;;
+  esac
+}
+
+# The heap unless BLIPMQ_HEAP sets it: at most 1 GiB, and at least half of the memory. In between, it
+# leaves 112 MiB for the JVM and an eighth of the memory for buffers.
+default_heap() {
+  kib=$((memory_kib * 7 / 8 - 114688))
+  kib=$((kib > memory_kib / 2 ? kib : memory_kib / 2))
+  heap=$((kib < 1048576 ? kib : 1048576))k
+}
+
+# Sets heap_flag and kib from BLIPMQ_HEAP. It takes sizes as io.blipmq.api.Units does, which cannot be asked
 # because Java does not run yet: 4g, 4GB, 1.5 GiB, 512Mi, a number of bytes, or 50%.
 read_heap() {
-  heap=${BLIPMQ_HEAP:-1g}
+  heap=${BLIPMQ_HEAP:-}
+  [ -n "$heap" ] || default_heap
   heap=${heap#"${heap%%[![:space:]]*}"}
   heap=${heap%"${heap##*[![:space:]]}"}
   number=${heap%%[!0-9.,]*}
   unit=${heap#"$number"}
   unit=${unit#"${unit%%[![:space:]]*}"}
   case $number in
-    '' | [.,] | *[.,]*[.,]* | ??????????????*) bad_heap "is no size" ;;
+    '' | [.,] | *[.,]*[.,]* | ??????????????*) bad_heap "is not a size" ;;
     [1-9]*,???) bad_heap "has a comma that could separate thousands or decimals" ;;
   esac
   whole=${number%%[.,]*}
@@ -110,6 +175,7 @@ read_heap() {
     %)
       [ $thousandths -gt 0 ] && [ $thousandths -le 100000 ] || bad_heap "is not between 0% and 100%"
       heap_flag=-XX:MaxRAMPercentage=${whole:-0}.$fraction
+      kib=$((memory_kib * thousandths / 100000))
       return
       ;;
     '' | [bB] | [bB]ytes) kib=$((thousandths / 1024000)) ;;
@@ -118,7 +184,7 @@ read_heap() {
     [mM] | [mM][bBiI] | [mM][iI][bB] | [mM]e[gb][ai]byte*) kib=$((thousandths * 128 / 125)) ;;
     [gG] | [gG][bBiI] | [gG][iI][bB] | [gG]i[gb][ai]byte*) kib=$((thousandths * 131072 / 125)) ;;
     [tT] | [tT][bBiI] | [tT][iI][bB]) kib=$((thousandths * 134217728 / 125)) ;;
-    *) bad_heap "is no size" ;;
+    *) bad_heap "is not a size" ;;
   esac
   if [ $kib -lt 8192 ]; then
     [ -n "$unit" ] || bad_heap "has no unit"
@@ -146,8 +212,8 @@ run() {
   case ${1:-} in
     start)
       role=daemon
-      read_heap
-      flags="$daemon_flags $heap_flag"
+      choose_memory
+      flags="$daemon_flags $memory_flags"
       ;;
     pub | pubfile | sub | bench) flags=$command_flags ;;
     # Over before the second compiler would be of use.
@@ -159,7 +225,7 @@ run() {
 
   aot=$(cache $role)
   # "cluster demo" starts brokers itself.
-  set -- "-Dblipmq.command=$called" "-Dblipmq.daemon=$daemon_flags" -jar "$home/blipmq.jar" "$@"
+  set -- "-Dblipmq.command=$called" "-Dblipmq.daemon=$daemon_flags $g1_flags" -jar "$home/blipmq.jar" "$@"
   [ ! -s "$aot" ] || set -- "-XX:AOTCache=$aot" "$@"
   set -f
   # shellcheck disable=SC2086 # both are words

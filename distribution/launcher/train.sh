@@ -30,7 +30,7 @@ cd "$work"
 # shellcheck disable=SC2086 # the flags are words
 env -i PATH="$PATH" HOME="$work" LC_ALL=C.UTF-8 BIND_ADDR=127.0.0.1 PORT=$port \
   METRICS_ADDR=127.0.0.1 METRICS_PORT=$((port + 1)) WAL_PATH="$work/wal" \
-  "$java_home/bin/java" $daemon_flags -Xmx1g -XX:AOTCacheOutput="$work/daemon.aot" \
+  "$java_home/bin/java" $daemon_flags $g1_flags -Xmx1g -XX:AOTCacheOutput="$work/daemon.aot" \
   -jar "$home/blipmq.jar" start &
 daemon=$!
 
@@ -55,6 +55,12 @@ until once stats; do
 done
 printf 'one\ntwo\n' | once pub training --qos 1 --lines -
 once sub training --group training --from earliest --count 2
+# So that the first MQTT messages do not wait for classes to be loaded.
+for qos in 0 1; do
+  # shellcheck disable=SC2086 # the flags are words
+  "$java_home/bin/java" $command_flags -XX:TieredStopAtLevel=1 -jar "$home/blipmq.jar" bench \
+    --target "mqtt://127.0.0.1:$port" --qos $qos --rate 2000 --warmup 0s --duration 500ms || true
+done
 printf 'three\n' | once "-XX:AOTCacheOutput=$work/command.aot" pub training --qos 1 --lines -
 
 kill -TERM $daemon

@@ -83,7 +83,7 @@ class FullBrokerSystemTest {
   private Daemon withHeap(String size) throws IOException {
     Daemon daemon = Daemon.in(folder).withJvmFlag("-Xmx" + size);
     Files.readAllLines(Path.of("../../distribution/launcher/launcher.sh")).stream()
-        .filter(line -> line.contains("daemon_flags="))
+        .filter(line -> line.contains("daemon_flags=") || line.contains("g1_flags="))
         .flatMap(line -> FLAG.matcher(line).results())
         .forEach(flag -> daemon.withJvmFlag(flag.group()));
     return daemon;

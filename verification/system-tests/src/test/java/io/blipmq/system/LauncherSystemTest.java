@@ -75,6 +75,7 @@ final class LauncherSystemTest {
     ProcessBuilder builder =
         new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true);
     builder.environment().put("JAVA_HOME", folder.resolve("jdk").toString());
+    builder.environment().put("system_root", folder.toString());
     builder.environment().merge("PATH", folder.resolve("bin") + ":", (old, bin) -> bin + old);
     Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -140,7 +141,7 @@ final class LauncherSystemTest {
         "1,024M|has a comma that could separate thousands or decimals",
         "150%|is not between 0% and 100%",
         "1k|is too small",
-        "much|is no size",
+        "much|is not a size",
       })
   void aWrongHeapIsRefusedWithItsCause(String heap, String cause) throws Exception {
     built(false);
@@ -148,6 +149,42 @@ final class LauncherSystemTest {
     assertThat(run("env", "BLIPMQ_HEAP=" + heap, "sh", "-c", "./blipmq start; echo $?"))
         .isEqualTo(
             "blipmq: BLIPMQ_HEAP: '%s' %s; write for example 512M, 4G or 50%%\n2\n", heap, cause);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "0::/        | memory.max                   | max        | G1     | -Xmx1048576k -Xms56m",
+        "0::/        | memory.max                   | 536870912  | G1     | -Xmx344064k -Xms56m",
+        "0::/        | memory.max                   | 134217728  | Serial | -Xmx65536k",
+        "0::/a/b     | a/memory.max                 | 134217728  | Serial | -Xmx65536k",
+        "0::/a       | b/memory.max                 | 134217728  | G1     | -Xmx1048576k -Xms56m",
+        "4:memory:/a | memory/memory.limit_in_bytes | 134217728  | Serial | -Xmx65536k",
+        "4:memory:/  | memory/memory.limit_in_bytes | 9223372036854771712 | G1 | -Xmx1048576k -Xms56m",
+      })
+  void theDefaultHeapFitsTheContainer(
+      String group, String file, String limit, String collector, String heap) throws Exception {
+    built(false);
+    file("proc/meminfo", "MemTotal:        8000000 kB\n");
+    file("proc/self/cgroup", group + "\n");
+    file("sys/fs/cgroup/" + file, limit + "\n");
+
+    assertThat(run("./blipmq", "start").replaceFirst("-Dblipmq.daemon=.*", ""))
+        .contains(" " + heap + " ", "-XX:+Use" + collector + "GC")
+        .containsOnlyOnce("-XX:+Use" + collector)
+        .doesNotContain(collector.equals("G1") ? "Serial" : "G1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"-Xmx32m, 8000000, -Xms", "-XX:+UseG1GC, 200000, Serial"})
+  void noFlagContradictsTheUsersOwn(String own, int memoryKib, String absent) throws Exception {
+    built(false);
+    file("proc/meminfo", "MemTotal: " + memoryKib + " kB\n");
+
+    assertThat(run("env", "BLIPMQ_JAVA_OPTS=" + own, "./blipmq", "start"))
+        .contains(own)
+        .doesNotContain(absent);
   }
 
   @Test
