@@ -13,7 +13,8 @@ final class DirectStartTest {
   void takesAStartWithItsOwnOptions() {
     Optional<Path> file = Optional.of(Path.of("a.toml"));
 
-    assertThat(DirectStart.of("start")).contains(new DirectStart(Optional.empty(), Map.of(), false));
+    assertThat(DirectStart.of("start"))
+        .contains(new DirectStart(Optional.empty(), Map.of(), false));
     assertThat(DirectStart.of("start", "--config", "a.toml"))
         .contains(new DirectStart(file, Map.of(), false));
     assertThat(DirectStart.of("start", "--check", "--config=a.toml"))

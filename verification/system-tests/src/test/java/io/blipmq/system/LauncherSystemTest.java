@@ -161,7 +161,8 @@ final class LauncherSystemTest {
         "0::/a/b     | a/memory.max                 | 134217728  | Serial | -Xmx65536k",
         "0::/a       | b/memory.max                 | 134217728  | G1     | -Xmx1048576k -Xms56m",
         "4:memory:/a | memory/memory.limit_in_bytes | 134217728  | Serial | -Xmx65536k",
-        "4:memory:/  | memory/memory.limit_in_bytes | 9223372036854771712 | G1 | -Xmx1048576k -Xms56m",
+        "4:memory:/  | memory/memory.limit_in_bytes | 9223372036854771712 | G1 | -Xmx1048576k"
+            + " -Xms56m",
       })
   void theDefaultHeapFitsTheContainer(
       String group, String file, String limit, String collector, String heap) throws Exception {

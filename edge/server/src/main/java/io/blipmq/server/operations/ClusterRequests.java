@@ -1,6 +1,5 @@
 package io.blipmq.server.operations;
 
-import java.time.Duration;
 import static io.blipmq.gateway.http.Endpoint.managing;
 import static io.blipmq.gateway.http.Endpoint.watching;
 import static io.blipmq.gateway.http.Routes.Route.get;
@@ -22,6 +21,7 @@ import io.blipmq.server.metrics.ClusterView;
 import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -39,7 +39,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
   private static final Logger LOG = Logger.of(ClusterRequests.class);
   private static final String PATH = "/api/v1/cluster";
   private static final String NODES = PATH + "/nodes";
-    private static final Duration HEARING = Duration.ofSeconds(8);
+  private static final Duration HEARING = Duration.ofSeconds(8);
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
   private static final Pattern ADDRESS =
       Pattern.compile("[^\\s:/]+:\\d{1,5}|\\[[^\\s/\\]]+]:\\d{1,5}");

@@ -42,7 +42,8 @@ final class ClusterTest {
           silentViews-- > 0
               ? Map.of()
               : Map.of("n2", new NodeStats.OtherNode(0, Duration.ZERO, 0, true));
-      Standing standing = Standing.outside(List.of(new Member("n1", "a:1"), new Member("n2", "b:1")));
+      Standing standing =
+          Standing.outside(List.of(new Member("n1", "a:1"), new Member("n2", "b:1")));
       var commits = new SyncLatency(new long[0], new long[0], 0, 0);
       var stats = new NodeStats(0, 0, 0, commits, 0, 0, answers, true, Optional.empty());
       return new ClusterView("n1", standing, Optional.empty(), stats);

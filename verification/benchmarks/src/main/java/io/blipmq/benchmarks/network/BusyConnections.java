@@ -16,9 +16,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
 /**
- * Connections by MQTT, each of which publishes to a
- * topic of its own and receives them. One thread does it for all of them, evenly spread over the
- * second; a latency counts from when its message was due, not from when it was sent.
+ * Connections by MQTT, each of which publishes to a topic of its own and receives them. One thread
+ * does it for all of them, evenly spread over the second; a latency counts from when its message
+ * was due, not from when it was sent.
  */
 final class BusyConnections implements AutoCloseable {
   /** As long as nothing is due, it looks this often for what has come. */
@@ -36,8 +36,7 @@ final class BusyConnections implements AutoCloseable {
   record Load(int connections, int perSecond, Duration warmUp, Duration measured) {}
 
   /** Returns the latencies in nanoseconds. */
-  static Histogram latencies(Contender contender, Running broker, Load load)
-      throws IOException {
+  static Histogram latencies(Contender contender, Running broker, Load load) throws IOException {
     try (BusyConnections all = new BusyConnections()) {
       for (int i = 0; i < load.connections; i++) {
         all.connect(contender, broker.port, i);

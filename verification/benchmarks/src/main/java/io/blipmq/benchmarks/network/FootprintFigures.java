@@ -34,7 +34,9 @@ final class FootprintFigures {
     Map<Contender, List<Figure>> figures = new EnumMap<>(Contender.class);
     for (int round = 0; round <= rounds; round++) {
       for (Contender contender : Contender.values()) {
-        if (contender != Contender.BLIPMQ_MQTT && contender != Contender.OTHER && contender.isThere(repository)) {
+        if (contender != Contender.BLIPMQ_MQTT
+            && contender != Contender.OTHER
+            && contender.isThere(repository)) {
           Figure figure = measure(contender, repository, folder);
           List<Figure> its = figures.computeIfAbsent(contender, _ -> new ArrayList<>());
           if (round > 0) {

@@ -33,8 +33,8 @@ final class NetworkFigures {
 
   /**
    * A rate, or for W6 bytes for each connection; latencies and the broker's processor time for a
-   * message in µs; how many cores other programs took; the broker's peak of resident bytes. NaN
-   * is unknown.
+   * message in µs; how many cores other programs took; the broker's peak of resident bytes. NaN is
+   * unknown.
    */
   private record Figure(double value, Latency latency, double broker, double others, double peak) {
     Figure(double value, Latency latency) {
@@ -87,8 +87,7 @@ final class NetworkFigures {
   /** The first seconds of the broker are to be measured, not those of this JVM. */
   private void warmUpGenerator() throws IOException {
     try (Running broker = Running.start(Contender.BLIPMQ_MQTT, repository, folder, "")) {
-      var unused =
-          busy(Contender.BLIPMQ_MQTT, broker, new Load(1, 20_000, Duration.ZERO, measured()));
+      var _ = busy(Contender.BLIPMQ_MQTT, broker, new Load(1, 20_000, Duration.ZERO, measured()));
     }
   }
 
