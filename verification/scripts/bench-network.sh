@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How fast our broker is over the loopback beside NATS, Valkey, mosquitto and HiveMQ CE, each
+# How fast our broker is over the loopback beside NATS, Valkey and mosquitto, each
 # loaded by `blipmq bench` in a process of its own: workloads W1 to W7, all brokers in turns, each
 # started afresh. Installs the others from Debian's packages and Maven Central where they are
 # missing; clients.sh installs Valkey. Prints a Markdown table at the end: medians, the slowest and the fastest round, and how
@@ -13,7 +13,7 @@
 #   otherwise: half an hour.
 #   For example: bench-network.sh 5 3 W1,W2. Needs a quiet machine. FOLDER=… for another disk than
 #   /tmp's, where journals and append-only files are. OTHER_MQTT=127.0.0.1:1883 adds an MQTT broker
-#   that you have started yourself.
+#   that you have started yourself, and HIVEMQ=1 installs and adds HiveMQ CE.
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 
@@ -36,7 +36,7 @@ if ((${#missing[@]} > 0)); then
 fi
 
 hivemq=$root/verification/benchmarks/target/hivemq
-if [[ ! -d $hivemq ]]; then
+if [[ -n ${HIVEMQ:-} && ! -d $hivemq ]]; then
   mvn -B -q -f "$root/verification/benchmarks/hivemq/pom.xml" dependency:copy-dependencies \
     -DoutputDirectory="$hivemq" >&2 || {
     rm -rf "$hivemq"
