@@ -64,6 +64,11 @@ sealed interface RequestAdmission {
       return new Upgraded(requestTarget);
     }
     List<String> path = httpContext.routes().joinTopic(head.method(), requestTarget.segments());
+    Optional<Routes.Match> match =
+        asks ? Optional.empty() : httpContext.routes().find(head.method(), path);
+    if (match.isPresent()) {
+      return admit(head, httpContext, requestTarget, match.get());
+    }
     String allowed = httpContext.routes().allowed(path);
     if (allowed.isEmpty()) {
       return new Answered(httpContext.routes().other(head));
@@ -71,14 +76,10 @@ sealed interface RequestAdmission {
     if (asks) {
       return new Answered(options(head, httpContext, allowed));
     }
-    Optional<Routes.Match> match = httpContext.routes().find(head.method(), path);
-    if (match.isEmpty()) {
-      return new Answered(
-          Problem.of(HttpResponseStatus.METHOD_NOT_ALLOWED, "this path knows " + allowed)
-              .response()
-              .with(HttpHeaderNames.ALLOW, allowed));
-    }
-    return admit(head, httpContext, requestTarget, match.get());
+    return new Answered(
+        Problem.of(HttpResponseStatus.METHOD_NOT_ALLOWED, "this path knows " + allowed)
+            .response()
+            .with(HttpHeaderNames.ALLOW, allowed));
   }
 
   private static void checkHost(HttpRequest head, HttpContext httpContext) {

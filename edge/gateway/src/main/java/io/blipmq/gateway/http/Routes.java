@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** What there is, as a table. Immutable. */
 public final class Routes {
@@ -100,7 +99,7 @@ public final class Routes {
    * is stays so; otherwise the longest template that fits decides where the topic ends.
    */
   List<String> joinTopic(HttpMethod method, List<String> path) {
-    if (entries.stream().anyMatch(entry -> match(entry.segments(), path) != null)) {
+    if (entries.stream().anyMatch(entry -> fits(entry.segments(), path))) {
       return path;
     }
     List<String> best = List.of();
@@ -112,7 +111,7 @@ public final class Routes {
         List<String> joined = new ArrayList<>(path.subList(0, topic));
         joined.add(String.join("/", path.subList(topic, end)));
         joined.addAll(path.subList(end, path.size()));
-        best = match(template, joined) == null ? best : joined;
+        best = fits(template, joined) ? joined : best;
       }
     }
     // Otherwise every misspelt operation would be a topic that lacks the method.
@@ -123,11 +122,8 @@ public final class Routes {
   Optional<Match> find(HttpMethod method, List<String> path) {
     HttpMethod wanted = method.equals(HttpMethod.HEAD) ? HttpMethod.GET : method;
     for (Entry entry : entries) {
-      if (entry.route().method().equals(wanted)) {
-        Map<String, String> parameters = match(entry.segments(), path);
-        if (parameters != null) {
-          return Optional.of(new Match(entry.route(), parameters));
-        }
+      if (fits(entry.segments(), path) && entry.route().method().equals(wanted)) {
+        return Optional.of(new Match(entry.route(), parameters(entry.segments(), path)));
       }
     }
     return Optional.empty();
@@ -137,7 +133,7 @@ public final class Routes {
   String allowed(List<String> path) {
     TreeSet<String> methods = new TreeSet<>();
     for (Entry entry : entries) {
-      if (match(entry.segments(), path) != null) {
+      if (fits(entry.segments(), path)) {
         methods.add(entry.route().method().name());
       }
     }
@@ -151,17 +147,25 @@ public final class Routes {
     return String.join(", ", methods);
   }
 
-  private static @Nullable Map<String, String> match(List<String> template, List<String> path) {
+  private static boolean fits(List<String> template, List<String> path) {
     if (template.size() != path.size()) {
-      return null;
+      return false;
     }
+    // From the end, because templates begin alike.
+    for (int i = template.size() - 1; i >= 0; i--) {
+      if (!template.get(i).startsWith("{") && !template.get(i).equals(path.get(i))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static Map<String, String> parameters(List<String> template, List<String> path) {
     Map<String, String> parameters = new HashMap<>();
     for (int i = 0; i < template.size(); i++) {
       String part = template.get(i);
       if (part.startsWith("{")) {
         parameters.put(part.substring(1, part.length() - 1), path.get(i));
-      } else if (!part.equals(path.get(i))) {
-        return null;
       }
     }
     return parameters;

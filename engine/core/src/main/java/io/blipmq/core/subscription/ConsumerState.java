@@ -35,6 +35,11 @@ import org.jspecify.annotations.Nullable;
  * from this consumer and has not gone to another one can still be accepted.
  */
 public final class ConsumerState implements AutoCloseable {
+  /** Shared and never thrown, because each HTTP request closes a consumer. */
+  @SuppressWarnings("StaticAssignmentOfThrowable")
+  private static final BlipException CLOSED =
+      new BlipException.Closed("this consumer has been closed");
+
   final Subscription subscription;
   volatile QoS qos;
   private final Runnable ready;
@@ -384,7 +389,7 @@ public final class ConsumerState implements AutoCloseable {
   /** Detaches it; what it has not settled goes back. Idempotent. */
   @Override
   public void close() {
-    subscription.detach(this, new BlipException.Closed("this consumer has been closed"));
+    subscription.detach(this, CLOSED);
   }
 
   /** Under the subscription's lock. */
