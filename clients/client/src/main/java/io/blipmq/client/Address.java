@@ -50,7 +50,7 @@ record Address(String host, int port) {
       int end = rest.indexOf(']');
       String after = end < 0 ? "?" : rest.substring(end + 1);
       if (end < 2 || !(after.isEmpty() || after.startsWith(":"))) {
-        throw bad(text, "an IPv6 address stands in brackets, the port behind them");
+        throw bad(text, "put an IPv6 address in brackets, followed by the port");
       }
       return new Address(rest.substring(1, end), port(text, after));
     }
@@ -58,7 +58,7 @@ record Address(String host, int port) {
     boolean bareIpv6 = colon >= 0 && rest.indexOf(':', colon + 1) >= 0;
     String host = colon < 0 || bareIpv6 ? rest : rest.substring(0, colon);
     if (host.isEmpty() || host.chars().anyMatch(c -> c <= ' ' || c == '/' || c == '@')) {
-      throw bad(text, "the host is missing or holds a character that no host has");
+      throw bad(text, "the host is missing or contains an invalid character");
     }
     return new Address(host, port(text, colon < 0 || bareIpv6 ? "" : rest.substring(colon)));
   }
@@ -88,7 +88,7 @@ record Address(String host, int port) {
             + text
             + "\": "
             + why
-            + "; write host:port, for example 127.0.0.1:7878, or several with commas between");
+            + "; write host:port, for example 127.0.0.1:7878, or several separated by commas");
   }
 
   /** Whether {@link #resolve} needs to ask nobody. */

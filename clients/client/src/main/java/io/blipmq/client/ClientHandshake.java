@@ -31,7 +31,9 @@ final class ClientHandshake {
             if (frame instanceof ServerFrame.Welcome welcome) {
               authenticate(connection, apiKey, welcome, outcome);
             } else {
-              failed(new BlipException.InvalidRequest("what answers there is no BlipMQ broker"));
+              failed(
+                  new BlipException.InvalidRequest(
+                      "the server at that address is not a BlipMQ broker"));
             }
           }
         });
@@ -50,7 +52,8 @@ final class ClientHandshake {
     if (apiKey.isEmpty()) {
       outcome.refused(
           new BlipException.Unauthenticated(
-              "the broker wants an API key; pass one with --api-key or ConnectOptions.withApiKey"));
+              "the broker requires an API key; pass one with --api-key or"
+                  + " ConnectOptions.withApiKey"));
       return;
     }
     connection.ask(

@@ -133,8 +133,8 @@ final class ClientSession implements ConnectionListener {
   void checkMayWait() {
     if (loop.inEventLoop()) {
       throw new IllegalStateException(
-          "a callback must not wait: it runs on the thread that would have to bring the answer;"
-              + " use the asynchronous method, or a thread of your own");
+          "a callback must not wait: it runs on the thread that delivers the response;"
+              + " use the asynchronous method, or another thread");
     }
   }
 

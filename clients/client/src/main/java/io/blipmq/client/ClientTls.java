@@ -99,7 +99,7 @@ final class ClientTls {
       handler = contexts.get().newHandler(channel.alloc(), address.host(), address.port());
     } catch (RuntimeException e) {
       var ignored = channel.close();
-      outcome.failed("no TLS with " + address + ": " + reason(e));
+      outcome.failed("cannot set up TLS with " + address + ": " + reason(e));
       return;
     }
     handler.setHandshakeTimeoutMillis(timeoutMillis);
@@ -120,11 +120,12 @@ final class ClientTls {
           } else {
             var ignored = channel.close();
             outcome.failed(
-                "no TLS with "
+                "the TLS handshake with "
                     + address
-                    + ": "
+                    + " failed: "
                     + reason(done.cause())
-                    + "; check that the broker speaks it, and whom this client trusts");
+                    + "; check that the broker has TLS enabled and that this client trusts its"
+                    + " certificate");
           }
         });
     channel.pipeline().addFirst(handler, failures);

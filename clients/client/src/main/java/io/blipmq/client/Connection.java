@@ -180,9 +180,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
     boolean http = bytes.readableBytes() >= Integer.BYTES && bytes.getInt(0) == HTTP;
     return http
-        ? "what answers there speaks HTTP and not BlipMQ's protocol; if it is a broker's metrics"
-            + " port, pass the one for clients (7878 unless configured) with --addr or to connect"
-        : "what answers there does not speak BlipMQ's protocol: " + reason.text();
+        ? "the server at that address speaks HTTP and not BlipMQ's protocol; if this is"
+            + " a broker's metrics port, use its client port instead (7878 by default)"
+        : "the server at that address does not speak BlipMQ's protocol: " + reason.text();
   }
 
   private boolean frame(int type, long id, ByteBuf payload) {
@@ -289,6 +289,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   private BlipException lostReason() {
     return new BlipException.Disconnected(
-        "the connection was lost before the answer came (" + why() + "); it may be done or not");
+        "the connection was lost before the response arrived ("
+            + why()
+            + "); the request may or may not have been carried out");
   }
 }

@@ -426,7 +426,7 @@ final class Inbox {
     if (last) {
       end(
           new BlipException.Closed(
-              "this consumer has received all that its limit of " + limit + " allows"));
+              "this consumer has reached its limit of " + limit + " messages"));
     }
   }
 

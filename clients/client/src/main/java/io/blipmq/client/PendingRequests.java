@@ -140,8 +140,8 @@ sealed interface PendingRequests {
         future.completeExceptionally(
             new BlipException.InvalidRequest(
                 notInFlight
-                    + " of the deliveries are not in flight with this consumer any more: settled"
-                    + " before, past their ack deadline, or of a connection that was lost"));
+                    + " of the deliveries are not in flight with this consumer any more: they were"
+                    + " already settled, their ack deadline passed, or their connection was lost"));
       }
     }
 

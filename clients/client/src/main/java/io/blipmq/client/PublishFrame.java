@@ -185,7 +185,7 @@ final class PublishFrame {
                 + lane.topic()
                 + " within "
                 + kind.terms().deadlineMillis()
-                + " ms; the message may have been accepted or not"));
+                + " ms; the message may or may not have been accepted"));
   }
 
   /** Whether its waiters have been answered already, and nobody waits for the answer. */

@@ -33,8 +33,8 @@ final class Replies {
       Thread.currentThread().interrupt();
       BlipException timedOut =
           new BlipException.TimedOut(
-              "interrupted while waiting for the broker's answer; what was asked may be done or"
-                  + " not");
+              "interrupted while waiting for the broker's response; the request may or may"
+                  + " not have been carried out");
       timedOut.initCause(e);
       throw timedOut;
     }

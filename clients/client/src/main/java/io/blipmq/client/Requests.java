@@ -102,7 +102,7 @@ final class Requests {
                   + " ms; "
                   + (unsent
                       ? "there was no connection, nothing was sent"
-                      : "it may be done or not")));
+                      : "the request may or may not have been carried out")));
     }
   }
 }

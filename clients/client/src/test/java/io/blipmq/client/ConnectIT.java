@@ -129,7 +129,7 @@ final class ConnectIT {
 
   @ParameterizedTest
   @CsvSource({
-    "HTTP/1.1 400 Bad Request,speaks HTTP and not BlipMQ's protocol; if it is a broker's metrics",
+    "HTTP/1.1 400 Bad Request,speaks HTTP and not BlipMQ's protocol; if this is a broker's metrics",
     "SSH-2.0-OpenSSH_9.6,does not speak BlipMQ's protocol: frame length 1397966893"
   })
   void saysThatWhatAnswersIsNoBroker(String answer, String message) {
@@ -149,7 +149,7 @@ final class ConnectIT {
       assertThatThrownBy(
               () -> RemoteBroker.connect(options, ClientConfig.defaults().withTiming(timing)))
           .isInstanceOf(BlipException.Disconnected.class)
-          .hasMessageStartingWith(stranger.address() + ": what answers there " + message);
+          .hasMessageStartingWith(stranger.address() + ": the server at that address " + message);
       answering.join().expectEnd();
     }
   }

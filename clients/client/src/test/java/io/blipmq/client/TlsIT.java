@@ -95,7 +95,7 @@ final class TlsIT {
     try (RunningBroker broker = RunningBroker.withTls(server)) {
       assertThatThrownBy(() -> BlipMQ.connect(to(broker, "127.0.0.1", TlsOptions.defaults())))
           .isInstanceOf(BlipException.Disconnected.class)
-          .hasMessageContaining("no TLS with 127.0.0.1");
+          .hasMessageContaining("the TLS handshake with 127.0.0.1");
       assertThatThrownBy(() -> BlipMQ.connect(to(broker, "localhost", tls)))
           .isInstanceOf(BlipException.Disconnected.class)
           .hasMessageContaining("localhost");
@@ -107,7 +107,7 @@ final class TlsIT {
     try (RunningBroker broker = RunningBroker.inMemory()) {
       assertThatThrownBy(() -> BlipMQ.connect(to(broker, "127.0.0.1", TlsOptions.defaults())))
           .isInstanceOf(BlipException.Disconnected.class)
-          .hasMessageContaining("no TLS with 127.0.0.1")
+          .hasMessageContaining("the TLS handshake with 127.0.0.1")
           .hasMessageNotContaining("null"); // the last attempt may have run out of time instead
     }
   }

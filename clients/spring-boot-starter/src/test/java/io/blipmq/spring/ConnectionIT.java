@@ -184,7 +184,7 @@ final class ConnectionIT {
               "blipmq.ssl.certificate=" + own.certificate(),
               "blipmq.ssl.certificate-private-key=" + own.key())
           .run(context -> {
-            assertThat(health(context).getDetails().toString()).contains("no TLS with");
+            assertThat(health(context).getDetails().toString()).contains("the TLS handshake with");
             // The next attempt reads the files again.
             Files.copy(server.certificate(), trusted, StandardCopyOption.REPLACE_EXISTING);
             awaitHealth(context, Status.UP);

@@ -75,7 +75,7 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
       }
     }
     bytes.release();
-    close(ctx, Cause.PROTOCOL_ERROR, "the first bytes belong to no protocol of this listener");
+    close(ctx, Cause.PROTOCOL_ERROR, "the first bytes match none of this listener's protocols");
   }
 
   private ByteBuf gather(ChannelHandlerContext ctx, ByteBuf read) {
@@ -110,7 +110,7 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
       close(
           ctx,
           Cause.BAD_LOGIN,
-          protocol.name() + " has no way to show an API key, which is demanded here");
+          protocol.name() + " clients cannot send an API key, which this broker requires");
       return;
     }
     ctx.pipeline().replace(this, null, protocol.handler(services));

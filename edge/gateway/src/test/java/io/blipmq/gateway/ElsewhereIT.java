@@ -60,7 +60,7 @@ final class ElsewhereIT {
       peer.expectNack(7, 421, LEADER).expectClosed();
       leader.set(Optional.empty());
       late.send(out -> PollFrameCodec.publish(out, 8, QoS.AT_LEAST_ONCE, "t", Message.of("x")));
-      late.expectNack(8, 421, "nobody leads the cluster at the moment").expectClosed();
+      late.expectNack(8, 421, "the cluster has no leader at the moment").expectClosed();
     }
   }
 

@@ -57,7 +57,7 @@ final class HttpPermissionsIT {
     http.post(T + "in%2Fa/messages", "x", SOME).expect(200);
     assertThat(
             http.post(T + "out%2Fa/messages", "x", SOME).problem(403, 403).get("detail").asString())
-        .isEqualTo("some may not publish to out/a; use an API key that may");
+        .isEqualTo("some may not publish to out/a; use an API key with that permission");
     String[] batch = {"Authorization", "Bearer some", "Content-Type", "application/x-ndjson"};
     refused("POST", T + "out%2Fa/messages", "{\"payload\":\"x\"}\n{\"payload\":\"y\"}", batch);
     assertThat(server.gateway().stats().notPermitted()).isEqualTo(2);

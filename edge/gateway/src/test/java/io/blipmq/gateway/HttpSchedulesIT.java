@@ -69,7 +69,7 @@ final class HttpSchedulesIT {
     assertThat(refusal(DAILY.replace("0 6", "0 25"))).contains("25", "hour");
     assertThat(refusal(DAILY.replace("Berlin", "Berln"))).contains("no time zone");
     assertThat(refusal("{\"cron\":\"@daily\"}")).contains("needs cron and topic");
-    assertThat(refusal(DAILY.replace(MESSAGE, "\"daily\""))).contains("message is no object");
+    assertThat(refusal(DAILY.replace(MESSAGE, "\"daily\""))).contains("message is not an object");
     assertThat(server.broker().schedules().list()).isEmpty();
   }
 

@@ -87,7 +87,8 @@ final class PermissionsIT {
         Push.publish(peer, 3, Push.PLAIN, "in/a", Push.numbered(0, 3));
         assertThat(Push.confirm(peer, 3)).allMatch(ServerFrame.Run::accepted);
         Push.publish(peer, 4, Push.PLAIN, "out/a", Push.numbered(0, 3));
-        peer.expectNack(4, 403, "some may not publish to out/a; use an API key that may");
+        peer.expectNack(
+            4, 403, "some may not publish to out/a; use an API key with that permission");
       }
       assertThat(topics()).containsExactly("in/a");
       refused(2);

@@ -295,7 +295,7 @@ final class RelayIT {
                 Optional.empty(),
                 Duration.ofMillis(50)))
             .port();
-    assertThat(ask(socket(port), WHO)).contains(" 503 ", "nobody leads");
+    assertThat(ask(socket(port), WHO)).contains(" 503 ", "has no leader");
     assertThat(ask(socket(port), "GET /t HTTP/1.1\r\nAccept: text/event-stream\r\n\r\n")).isEmpty();
     assertThat(ask(socket(port), "\020\015\0\4MQTT\4\2\0\0\0\1a")).isEmpty();
   }

@@ -282,7 +282,7 @@ final class TlsIT {
         Files.writeString(
             folder.resolve("l"),
             "-----BEGIN ENCRYPTED PRIVATE KEY-----\n-----END ENCRYPTED PRIVATE KEY-----\n");
-    assertFails(folder.resolve("missing"), key, "there is no such file");
+    assertFails(folder.resolve("missing"), key, "no such file");
     assertFails(folder, key, "is a folder");
     assertFails(text, key, "holds no certificate");
     assertFails(certificate, text, "holds no private key");

@@ -213,7 +213,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   private ClusterNode running() {
     ClusterNode current = node;
     if (current == null) {
-      throw new BlipException.ShuttingDown("this node takes no part yet; try again");
+      throw new BlipException.ShuttingDown("this node has not joined the cluster yet; try again");
     }
     return current;
   }

@@ -65,7 +65,7 @@ public final class ServerMain {
       System.err.println("blipmq: " + e.getMessage());
       return FAILED;
     }
-    System.out.println("the configuration is right");
+    System.out.println("the configuration is valid");
     return OK;
   }
 
@@ -93,7 +93,8 @@ public final class ServerMain {
     return Stream.of("blipmq.toml", "blipmq.yaml", "blipmq.yml")
         .filter(name -> Files.isRegularFile(folder.resolve(name)))
         .findFirst()
-        .map(name -> name + " in this folder is not read; to use it, add --config " + name);
+        .map(name ->
+            name + " in this folder is not loaded automatically; to use it, add --config " + name);
   }
 
   private static Optional<Path> named(Map<String, String> environment) {

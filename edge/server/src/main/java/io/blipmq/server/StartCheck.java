@@ -58,7 +58,7 @@ final class StartCheck {
       journal(config.journal().get());
     }
     return check.brokerRuns
-        ? List.of("a broker is running on this journal or port; stop it before the start")
+        ? List.of("a broker is already running on this journal or port; stop it first")
         : List.of();
   }
 
@@ -112,7 +112,7 @@ final class StartCheck {
           throw new StartFailedException(
               "cluster.nodes: "
                   + member.address()
-                  + " is no valid host name; use letters, digits, dots and hyphens");
+                  + " is not a valid host name; use letters, digits, dots and hyphens");
         }
         InetSocketAddress address = new InetSocketAddress(own.getHost(), own.getPort());
         // A node waits for its own name to be known.

@@ -48,9 +48,9 @@ public final class StartFailedException extends Exception {
     }
     String advice =
         isInUse(e)
-            ? "the port is in use; stop what uses it, or set another " + table + ".port"
+            ? "the port is in use; stop the program that uses it, or set another " + table + ".port"
             : reason.contains("ermission")
-                ? "no permission; use a port from 1024, or another " + table + ".bind_addr"
+                ? "permission denied; use port 1024 or above, or another " + table + ".bind_addr"
                 : reason + "; set another " + table + ".bind_addr";
     return new StartFailedException("cannot listen on " + where + ": " + advice, e);
   }

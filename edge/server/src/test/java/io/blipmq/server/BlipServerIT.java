@@ -107,14 +107,14 @@ final class BlipServerIT {
       assertThatThrownBy(() -> start(Map.of("server.port", taken)))
           .isInstanceOf(StartFailedException.class)
           .hasMessage(
-              "cannot listen on 127.0.0.1:%s: the port is in use; stop what uses it, or set"
+              "cannot listen on 127.0.0.1:%s: the port is in use; stop the program that uses it, or set"
                       .formatted(taken)
                   + " another server.port");
       hangsUp.get(30, TimeUnit.SECONDS);
       assertThatThrownBy(
               () -> start(Map.of("tls.certificates", "none.pem", "tls.keys", "none.pem")))
           .isInstanceOf(StartFailedException.class)
-          .hasMessageContaining("none.pem: there is no such file");
+          .hasMessageContaining("none.pem: no such file");
       assertThatThrownBy(() -> start(Map.of("tls.client_ca", "ca.pem")))
           .isInstanceOf(StartFailedException.class)
           .hasMessageContaining("TLS has 0 certificates and 0 keys");

@@ -51,7 +51,7 @@ final class StartCheckIT {
   @CsvSource(
       delimiter = '|',
       value = {
-        "tls.certificates=none.pem tls.keys=none.key | none.pem: there is no such file",
+        "tls.certificates=none.pem tls.keys=none.key | none.pem: no such file",
         "tls.certificates=JUNK tls.keys=JUNK | holds no certificate",
         "tls.certificates=JUNK | one key for each",
         "tls.required=true | needs a certificate",
@@ -99,7 +99,7 @@ final class StartCheckIT {
       assertThat(StartCheck.run(config("server.port=" + running.port())))
           .singleElement()
           .asString()
-          .contains("a broker is running");
+          .contains("a broker is already running");
     }
   }
 

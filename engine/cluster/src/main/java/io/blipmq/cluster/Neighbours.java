@@ -144,13 +144,15 @@ final class Neighbours {
       long skewMillis = other.getValue().stats().clockSkew().toMillis();
       if (Math.abs(skewMillis) > ALLOWED_SKEW_MILLIS) {
         return Optional.of(
-            "the clock of %s is %d ms ahead of this node's; delays and expiry follow the leader's: set the clocks by NTP"
+            ("the clock of %s is %d ms ahead of this node's; delays and expiry follow the"
+                    + " leader's clock, so synchronize the clocks with NTP")
                 .formatted(other.getKey(), skewMillis));
       }
       String theirs = other.getValue().introduction().keys();
       if (!keys.isEmpty() && !theirs.isEmpty() && !theirs.equals(keys)) {
         return Optional.of(
-            "%s has other API keys than this node, so clients may be refused when the leader changes; configure the same keys on all nodes"
+            ("%s has different API keys from this node, so clients may be refused when the"
+                    + " leader changes; configure the same keys on all nodes")
                 .formatted(other.getKey()));
       }
     }

@@ -107,7 +107,7 @@ final class Proposals {
     if (carriesMessages(next.record) && bytes > 0 && bytes + next.bytes > MOST_BYTES) {
       return Optional.of(
           new BlipException.QueueFull(
-              "%d bytes wait for the other nodes of the cluster, at most %d may; slow down"
+              "%d bytes are waiting to be replicated, and the limit is %d; slow down"
                   .formatted(bytes, MOST_BYTES)));
     }
     bytes += next.bytes;

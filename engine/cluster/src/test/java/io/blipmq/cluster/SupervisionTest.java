@@ -168,7 +168,7 @@ final class SupervisionTest {
     others.keys = "theirs";
     pass(1, true);
     assertThat(supervision.problem(others.standing()).orElseThrow())
-        .contains("a has other API keys");
+        .contains("a has different API keys");
     others.areNow(List.of(A, SELF));
     assertThat(supervision.problem(others.standing()).orElseThrow()).contains("only two members");
   }

@@ -209,7 +209,7 @@ public final class Journal implements MessageLog {
     if (atLeast == Durability.REPLICATED) {
       listener.failed(
           new BlipException.InvalidRequest(
-              "durability replicated; a broker with a disk of its own gives synced at most"));
+              "durability replicated requires a cluster; a single broker offers synced at most"));
       return;
     }
     boolean synced = atLeast == Durability.SYNCED;

@@ -70,17 +70,18 @@ final class SpaceLimit {
   }
 
   private String onlyReserve() {
-    return "the journal's disk is full, and what it had in reserve is kept for acknowledgements and"
+    return "the journal's disk is full, and its reserve is kept for acknowledgements and"
         + " checkpoints"
         + holder()
-        + "; make space there, or settle what holds the journal's; it goes on by itself";
+        + "; free up disk space, or settle the messages that the journal keeps;"
+        + " publishing resumes automatically";
   }
 
   private String full() {
     return "the journal takes %d bytes of the %d that max_bytes allows%s; settle or delete what is"
             .formatted(log.usedBytes(), maxBytes, holder())
-        + " held back, shorten retention, or raise max_bytes; it goes on by itself when space is"
-        + " freed";
+        + " held back, shorten retention, or raise max_bytes; publishing resumes"
+        + " automatically when space is freed";
   }
 
   private String holder() {

@@ -110,7 +110,7 @@ final class BackupSystemTest {
       succeeds(broker, "restore", backup, "--wal", restored);
       assertThat(fails(1, broker, "restore", backup, "--wal", restored)).contains("--replace");
       succeeds(broker, "restore", backup, "--wal", restored, "--replace");
-      assertThat(fails(1, broker, "backup", restored)).contains("no backup");
+      assertThat(fails(1, broker, "backup", restored)).contains("not a backup");
       assertThat(fails(1, broker, "backup", folder + "/wal")).contains("in use by process");
     }
     for (String journal : List.of("restored", "backup")) {
@@ -185,7 +185,7 @@ final class BackupSystemTest {
     Path backup = folder.resolve("backup");
     try (Daemon broker = Daemon.in(folder).withConfig(config).start()) {
       assertThat(fails(4, broker, "backup", backup.toString(), "--api-key", "monitors-key"))
-          .contains("monitor may not read all that # matches");
+          .contains("monitor may not read every topic that # matches");
       assertThat(backup).doesNotExist();
     }
   }

@@ -71,7 +71,7 @@ final class PermissionsSystemTest {
         .contains("\"payload\":\"on\"")
         .endsWith(" 200");
     assertThat(curl("s3cret-7", "sensors%2F%23/messages?from=earliest"))
-        .contains("sensor-7 may not read all that sensors/# matches")
+        .contains("sensor-7 may not read every topic that sensors/# matches")
         .endsWith(" 403");
     assertThat(curl("s3cret-7", "sensors%2F7%2Ft")).endsWith(" 403");
     assertThat(curl("s3cret-op", "sensors%2F7%2Ft")).contains("\"published\":2").endsWith(" 200");

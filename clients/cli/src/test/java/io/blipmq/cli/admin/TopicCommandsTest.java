@@ -180,7 +180,7 @@ final class TopicCommandsTest {
           .isEqualTo(ExitCode.FAILED);
 
       assertThat(run.errText())
-          .startsWith("blipmq: topic jobs exists with other options: ")
+          .startsWith("blipmq: topic jobs already exists with different options: ")
           .contains("retention", "alter it, or delete it first")
           .doesNotContain("partitions", "TopicOptions[");
     }

@@ -149,7 +149,7 @@ final class MqttConnection implements AutoCloseable {
       throws IOException {
     ByteBuffer body = packet.body();
     if (packet.type() != 2 || body.remaining() < 2) {
-      throw new IOException("the answer is no MQTT; check the URL's scheme and port");
+      throw new IOException("the response is not MQTT; check the URL's scheme and port");
     }
     boolean present = (body.get() & 1) == 1;
     int reason = body.get() & 0xFF;
@@ -161,7 +161,7 @@ final class MqttConnection implements AutoCloseable {
       throw new IOException("the broker refuses the connection" + properties.describe(reason));
     }
     if (properties.number(MqttProperties.MAXIMUM_QOS, 2) < 1) {
-      throw new IOException("the broker has no QoS 1, without which messages would be lost");
+      throw new IOException("the broker does not support QoS 1, so messages would be lost");
     }
     session.accepted(level, present, properties);
     return properties;
@@ -263,7 +263,10 @@ final class MqttConnection implements AutoCloseable {
         patterns.stream().filter(one -> granted.getOrDefault(one, 1) >= REFUSED).toList();
     List<String> lossy =
         patterns.stream().filter(one -> granted.getOrDefault(one, 1) == 0).toList();
-    warn("subscription-refused", "The broker refuses %s, so those topics do not come in.", refused);
+    warn(
+        "subscription-refused",
+        "The broker refuses %s, so those topics are not received.",
+        refused);
     warn(
         "subscription-qos0",
         "The broker grants only QoS 0 for %s, so messages can be lost.",

@@ -96,8 +96,8 @@ final class MqttSession {
         "downgraded",
         level == V5 || mqtt.version().isPresent()
             ? ""
-            : "The broker has no MQTT 5, so messages cross without keys, headers and time to live."
-                + " Set the MQTT version to 3.1.1 to accept that.");
+            : "The broker does not support MQTT 5, so messages lose their keys, headers and"
+                + " time to live. Set the MQTT version to 3.1.1 to accept that.");
     if (bridge.in().isEmpty()) {
       return;
     }

@@ -60,7 +60,8 @@ final class WebSocketStream extends InputStream {
     while (head.indexOf("\r\n\r\n", head.length() - 4) < 0) {
       int next = in.read();
       if (next < 0 || head.length() == MAX_HEAD_BYTES) {
-        throw new IOException("the server has no WebSocket; check the URL's scheme and port");
+        throw new IOException(
+            "the server does not support WebSocket; check the URL's scheme and port");
       }
       head.append((char) next);
     }

@@ -107,7 +107,9 @@ final class HttpExchange {
       int b = in.read();
       if (b < 0 || head.size() == MOST_HEAD_BYTES) {
         throw new IOException(
-            b < 0 ? "the server closed the connection without an answer" : "the answer is no HTTP");
+            b < 0
+                ? "the server closed the connection without an answer"
+                : "the response is not HTTP");
       }
       head.write(b);
       ending = b == '\n' ? ending + 1 : b == '\r' ? ending : 0;
@@ -117,7 +119,7 @@ final class HttpExchange {
 
   private static int status(String head) throws IOException {
     if (!head.matches("(?s)HTTP/1\\.[01] [1-9][0-9][0-9][ \r\n].*")) {
-      throw new IOException("the answer is no HTTP");
+      throw new IOException("the response is not HTTP");
     }
     return Integer.parseInt(head.substring(9, 12));
   }

@@ -44,7 +44,7 @@ final class HostileServerIT {
   @Test
   void endlessHeadersAreNoAnswer() {
     assertThatThrownBy(() -> answer("HTTP/1.1 200 OK\r\n", "a: b\r\n"))
-        .hasMessage("the answer is no HTTP");
+        .hasMessage("the response is not HTTP");
   }
 
   @Test

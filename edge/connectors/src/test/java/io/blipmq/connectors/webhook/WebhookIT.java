@@ -461,7 +461,7 @@ final class WebhookIT {
       publish("a");
       try (Webhook webhook = Webhook.start(broker, "t", GROUP.withMaxRetries(0), endpoint)) {
         await().atMost(LONG).until(() -> webhook.stats().failed() == 1);
-        assertThat(webhook.stats().failure()).contains("the answer is no HTTP");
+        assertThat(webhook.stats().failure()).contains("the response is not HTTP");
       }
     }
   }

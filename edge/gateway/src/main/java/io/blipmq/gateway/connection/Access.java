@@ -29,7 +29,7 @@ public record Access(Principal principal, GatewayStats stats) {
    */
   public void subscribe(String pattern) {
     if (!subscribes(pattern)) {
-      throw refused("read all that " + shown(pattern) + " matches");
+      throw refused("read every topic that " + shown(pattern) + " matches");
     }
   }
 
@@ -41,9 +41,9 @@ public record Access(Principal principal, GatewayStats stats) {
   public void holdPublishersBack(String pattern) {
     if (!principal.permissions().mayHoldPublishersBack(pattern)) {
       throw refused(
-          "hold back who publishes to "
+          "block publishers of "
               + shown(pattern)
-              + ", as the overflow policies block and fail do, without the permission to publish"
+              + ", as the overflow policies block and fail do, without permission to publish"
               + " there or to manage");
     }
   }
@@ -139,7 +139,9 @@ public record Access(Principal principal, GatewayStats stats) {
   private BlipException refused(String what) {
     stats.countNotPermitted();
     String remedy =
-        principal.isUser() ? "give the user that permission" : "use an API key that may";
+        principal.isUser()
+            ? "give the user that permission"
+            : "use an API key with that permission";
     return new BlipException.NotPermitted(principal.name() + " may not " + what + "; " + remedy);
   }
 }

@@ -22,7 +22,7 @@ public enum Cause {
   NOT_LEADER,
   PROTOCOL_ERROR(
       Concern.HIGH,
-      "they break the protocol",
+      "they violate the protocol",
       "Check that the client uses the protocol and the TLS setting of this port."),
   TLS_FAILED(
       Concern.HIGH,
@@ -30,8 +30,8 @@ public enum Cause {
       "Check that the client trusts the broker's certificate, and that its own is valid."),
   HELLO_TIMEOUT(
       Concern.LOW,
-      "they do not introduce themselves in time",
-      "Find out what connects without speaking, or raise server.hello_timeout_ms."),
+      "they do not complete the handshake in time",
+      "Find out what connects without sending anything, or raise server.hello_timeout_ms."),
   KEEP_ALIVE(
       Concern.LOW,
       "their keep alive expires",
@@ -47,7 +47,8 @@ public enum Cause {
   NOT_READING(
       Concern.HIGH,
       "they stop reading or sending halfway",
-      "Find out what keeps the client busy. A larger heap has room for more slow clients."),
+      "Find out what is keeping the client busy. A larger heap has room for more"
+          + " slow clients."),
   BAD_LOGIN(
       Concern.HIGH,
       "their login is missing or wrong",
@@ -63,9 +64,9 @@ public enum Cause {
   INVALID_REQUEST(Concern.LOW, "they are not valid", "Correct the client."),
   NOT_FOUND(
       Concern.LOW,
-      "what they name does not exist",
+      "they refer to something that does not exist",
       "Correct the name in the client, or create the topic or group."),
-  CONFLICT(Concern.LOW, "they conflict with what exists", "Correct the client."),
+  CONFLICT(Concern.LOW, "they conflict with something that exists", "Correct the client."),
   TIMEOUT(Concern.LOW, "they take too long", "Check the client's network and the broker's load."),
   QUEUE_FULL(
       Concern.LOW,

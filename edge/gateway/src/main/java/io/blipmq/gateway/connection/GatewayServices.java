@@ -54,7 +54,9 @@ public record GatewayServices(
     int most = limits.maxSubscriptions();
     if (subscriptions >= most) {
       throw new BlipException.QueueFull(
-          "a client has at most " + most + " subscriptions; end one, or use a second connection");
+          "a client may have at most "
+              + most
+              + " subscriptions; close one, or use a second connection");
     }
   }
 

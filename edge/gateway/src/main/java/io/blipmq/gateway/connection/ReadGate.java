@@ -25,9 +25,9 @@ final class ReadGate {
   /** Why a connection is not read from. */
   enum Reason {
     /** Its publishes are not confirmed yet. */
-    UNCONFIRMED("the broker has still to confirm what the client has published"),
+    UNCONFIRMED("the broker has not yet confirmed what the client published"),
     /** It does not read its answers. */
-    UNREAD_ANSWERS("the client does not read its answers");
+    UNREAD_ANSWERS("the client is not reading its responses");
 
     private final String text;
 

@@ -164,8 +164,7 @@ public abstract class StreamConnection extends Connection {
   private Optional<BlipException> admit(CompletableFuture<Optional<Principal>> checked) {
     if (checked.isCompletedExceptionally()) {
       return Optional.of(
-          new BlipException.QueueFull(
-              "too many passwords wait to be checked; connect again later"));
+          new BlipException.QueueFull("too many password checks are pending; connect again later"));
     }
     Optional<Principal> principal = checked.join();
     principal.ifPresent(this::actAs);

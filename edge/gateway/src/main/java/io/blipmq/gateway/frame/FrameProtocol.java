@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /** The native protocol. Stateless. */
 public final class FrameProtocol implements Protocol {
-  private static final String NOBODY_LEADS = "nobody leads the cluster at the moment";
+  private static final String NOBODY_LEADS = "the cluster has no leader at the moment";
 
   @Override
   public String name() {

@@ -24,7 +24,7 @@ public final class ApiKey {
     if (key.isEmpty()) {
       if (services.authenticator().required()) {
         throw new BlipException.Unauthenticated(
-            "this server wants an API key; send Authorization: Bearer KEY");
+            "this server requires an API key; send Authorization: Bearer KEY");
       }
       return services.authenticator().anonymous();
     }

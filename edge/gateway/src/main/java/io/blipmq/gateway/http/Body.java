@@ -27,9 +27,7 @@ final class Body {
       if (used.addAndGet(more) > limit) {
         used.addAndGet(-more);
         throw new BlipException.QueueFull(
-            "the bodies of requests that are arriving take more than "
-                + limit
-                + " bytes; send again later");
+            "incoming request bodies exceed " + limit + " bytes in total; try again later");
       }
     }
 
@@ -73,7 +71,7 @@ final class Body {
 
   static BlipException tooLarge(int limit) {
     return new BlipException.TooLarge(
-        "the body has more than " + limit + " bytes, which is the limit here; send less at a time");
+        "the body exceeds the limit of " + limit + " bytes; send less at a time");
   }
 
   /** Everything; the body is over. */

@@ -50,11 +50,11 @@ public final class Json {
   public static void object(String what, byte[] bytes, int from, int length, Member member) {
     try (JsonParser json = FACTORY.createParser(ObjectReadContext.empty(), bytes, from, length)) {
       if (json.nextToken() != JsonToken.START_OBJECT) {
-        throw new BlipException.InvalidRequest(what + " is no JSON object");
+        throw new BlipException.InvalidRequest(what + " is not a JSON object");
       }
       members(what, json, member);
       if (json.nextToken() != null) {
-        throw new BlipException.InvalidRequest(what + " has something behind its JSON object");
+        throw new BlipException.InvalidRequest(what + " has extra data after its JSON object");
       }
     } catch (JacksonException e) {
       throw new BlipException.InvalidRequest(
@@ -70,8 +70,7 @@ public final class Json {
       String name = json.currentName();
       json.nextToken();
       if (!member.read(name, json)) {
-        throw new BlipException.InvalidRequest(
-            what + " has a member \"" + name + "\", unknown here");
+        throw new BlipException.InvalidRequest(what + " has an unknown member \"" + name + "\"");
       }
     }
   }
@@ -104,7 +103,7 @@ public final class Json {
       return Values.number(name, text.substring(0, text.length() - ".0".length()), least, most);
     }
     throw new BlipException.InvalidRequest(
-        name + " is no whole number; use one from " + least + " to " + most);
+        name + " is not an integer; use one from " + least + " to " + most);
   }
 
   /** The array of numbers that is the current value. */

@@ -22,7 +22,7 @@ public record LeaderRedirect(Supplier<Optional<String>> leader)
       return new Problem(
               HttpResponseStatus.SERVICE_UNAVAILABLE,
               ErrorCode.NOT_LEADER,
-              "nobody leads the cluster at the moment; try again")
+              "the cluster has no leader at the moment; try again")
           .response();
     }
     Response response =

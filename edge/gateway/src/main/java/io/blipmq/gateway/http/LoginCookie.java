@@ -87,13 +87,13 @@ public final class LoginCookie {
     }
     if (!token(value).equals(head.headers().get(TOKEN))) {
       throw new BlipException.NotPermitted(
-          "a request with a login's cookie needs the token of POST /console/login in the header "
+          "a request with a login cookie needs the token from POST /console/login in the"
+              + " header "
               + TOKEN);
     }
     if (!principal.changes()) {
       throw new BlipException.NotPermitted(
-          "the console may only look (console.read_only); use the command line to change"
-              + " something");
+          "the console is read-only (console.read_only); use the command line to make changes");
     }
   }
 }

@@ -50,7 +50,7 @@ final class Percent {
       }
     }
     throw new BlipException.InvalidRequest(
-        "a % in the request line has no two hexadecimal digits behind it; write % as %25");
+        "a % in the request line is not followed by two hexadecimal digits; write % as %25");
   }
 
   private static String utf8(byte[] bytes, int count, String where) {

@@ -48,7 +48,7 @@ public final class Query {
       throw new BlipException.InvalidRequest("more than " + MOST + " parameters");
     }
     if (parameters.putIfAbsent(name, value) != null) {
-      throw new BlipException.InvalidRequest("parameter " + name + " is there twice");
+      throw new BlipException.InvalidRequest("parameter " + name + " is given twice");
     }
   }
 
@@ -60,7 +60,7 @@ public final class Query {
     for (String name : parameters.keySet()) {
       if (!names.contains(name) && !name.equals(ACCESS_TOKEN)) {
         throw new BlipException.InvalidRequest(
-            "parameter \"" + name + "\" is not known here; there are " + String.join(", ", names));
+            "unknown parameter \"" + name + "\"; use " + String.join(", ", names));
       }
     }
   }

@@ -130,7 +130,7 @@ sealed interface RequestAdmission {
             .authenticator()
             .loggedIn(cookie.get())
             .orElseThrow(
-                () -> new BlipException.Unauthenticated("the login is over; log in again"));
+                () -> new BlipException.Unauthenticated("the login has expired; log in again"));
     LoginCookie.check(head, cookie.get(), principal);
     return principal;
   }
@@ -149,7 +149,7 @@ sealed interface RequestAdmission {
       case io.netty.handler.codec.http.TooLongHttpHeaderException e ->
           Problem.of(
               HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
-              "the headers are too many; a message with many headers goes as a line of"
+              "the headers are too large; send a message with many headers as a line of"
                   + " application/x-ndjson");
       default ->
           Problem.of(

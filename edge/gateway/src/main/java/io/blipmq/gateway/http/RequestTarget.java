@@ -39,7 +39,7 @@ public record RequestTarget(List<String> segments, Query query) {
       origin = slash < 0 ? "/" : target.substring(slash);
     }
     if (!origin.startsWith("/")) {
-      throw new BlipException.InvalidRequest("the request target is no path; begin it with /");
+      throw new BlipException.InvalidRequest("the request target is not a path; begin it with /");
     }
     int question = origin.indexOf('?');
     String path = question < 0 ? origin : origin.substring(0, question);

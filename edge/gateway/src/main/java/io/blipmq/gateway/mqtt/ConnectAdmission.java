@@ -90,7 +90,7 @@ record ConnectAdmission(
     if (assigned && !five && !connect.cleanStart()) {
       // [MQTT-3.1.3-8] of 3.1.1
       throw MalformedPacketException.of(
-          ReasonCode.CLIENT_IDENTIFIER_NOT_VALID, "a session that lasts needs a client identifier");
+          ReasonCode.CLIENT_IDENTIFIER_NOT_VALID, "a persistent session needs a client identifier");
     }
     if (connect.clientId().length() > MAX_CLIENT_ID) {
       throw MalformedPacketException.of(
@@ -169,7 +169,7 @@ record ConnectAdmission(
     return credentials.userName() == null && credentials.password() == null
         ? MalformedPacketException.of(
             ReasonCode.NOT_AUTHORIZED,
-            "this server wants an API key as password, or a user name and password")
+            "this server requires an API key as the password, or a user name and password")
         : MalformedPacketException.of(ReasonCode.BAD_USER_NAME_OR_PASSWORD, text);
   }
 

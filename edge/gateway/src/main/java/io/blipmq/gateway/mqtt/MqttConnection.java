@@ -170,7 +170,8 @@ final class MqttConnection extends StreamConnection {
             admitted.keepAliveSeconds(),
             () ->
                 fail(
-                    ReasonCode.KEEP_ALIVE_TIMEOUT, "nothing heard for one and a half keep alives"));
+                    ReasonCode.KEEP_ALIVE_TIMEOUT,
+                    "no packet received for 1.5 times the keep alive"));
     resume();
   }
 
@@ -218,7 +219,7 @@ final class MqttConnection extends StreamConnection {
           if (open != null && !hasEnded()) {
             open.endWithConnection();
           }
-          leave(ReasonCode.ADMINISTRATIVE_ACTION, "the session has been ended by hand");
+          leave(ReasonCode.ADMINISTRATIVE_ACTION, "the session was deleted by an administrator");
           if (hasEnded()) {
             left.run();
           } else {

@@ -221,7 +221,7 @@ final class PublishFlow {
     }
     String topic = known[alias - 1];
     if (topic == null) {
-      throw MalformedPacketException.protocolError("topic alias " + alias + " stands for nothing");
+      throw MalformedPacketException.protocolError("topic alias " + alias + " is not defined");
     }
     return topic;
   }

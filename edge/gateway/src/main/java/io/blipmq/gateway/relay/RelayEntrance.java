@@ -87,7 +87,7 @@ public final class RelayEntrance extends ByteToMessageDecoder {
     }
     if (!own.admits(protocol)) {
       throw new IllegalArgumentException(
-          protocol.name() + " has no way to show an API key, which is demanded here");
+          protocol.name() + " clients cannot send an API key, which this broker requires");
     }
     ctx.pipeline().addAfter(ctx.name(), null, protocol.handler(own)).remove(this);
   }

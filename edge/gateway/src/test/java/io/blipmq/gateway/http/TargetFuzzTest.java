@@ -45,7 +45,7 @@ final class TargetFuzzTest {
     assertThat(RequestTarget.parse("http://h").segments()).containsExactly("");
     assertThatThrownBy(() -> RequestTarget.parse("/?a=1&a=2"))
         .isInstanceOf(BlipException.InvalidRequest.class)
-        .hasMessageContaining("parameter a is there twice");
+        .hasMessageContaining("parameter a is given twice");
   }
 
   @ParameterizedTest(name = "seed {0}")

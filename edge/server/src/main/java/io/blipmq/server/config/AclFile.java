@@ -45,7 +45,7 @@ final class AclFile {
   private void line(String line) {
     // It would become part of the topic, and a rule that denies would silently match nothing.
     if (line.indexOf('\u00a0') >= 0) {
-      throw invalid("the line has a no-break space; type a plain one");
+      throw invalid("the line contains a no-break space; replace it with a plain space");
     }
     String[] words = line.split("[ \t]+", 2);
     String rest = words.length > 1 ? words[1] : "";

@@ -144,8 +144,8 @@ public final class ApiKeys {
   public static void checkName(String name) {
     if (!KeyEntry.isFree(name)) {
       throw new BlipException.InvalidRequest(
-          "the name of an API key has 1 to 64 letters, digits, \".\", \"_\" and \"-\", and is not"
-              + " anyone, nobody or key- with a number");
+          "an API key's name must be 1 to 64 letters, digits, \".\", \"_\" and \"-\","
+              + " and must not be anyone, nobody, or key- followed by a number");
     }
   }
 

@@ -62,7 +62,7 @@ final class ConfigFile {
     List<String> near = text.lines().skip(Math.max(0, line - 2)).limit(3).toList();
     String safe = Printable.of(withoutWordsOf(near, what));
     if (near.stream().anyMatch(each -> TYPOGRAPHY.matcher(each).find())) {
-      safe += "; near it is a no-break space or a curly quote, type a plain one";
+      safe += "; there is a no-break space or curly quote nearby, replace it with a plain one";
     }
     return yaml
         ? "not YAML: " + safe

@@ -128,8 +128,8 @@ final class ConfigLayer {
     ConfigKeys.all().forEach(key -> names.addAll(key.paths()));
     return (secret ? "unknown key in [auth]" : "unknown key \"" + Printable.of(path) + '"')
         + NearestName.of(path, names)
-            .map(nearest -> "; the nearest known one is " + described(nearest))
-            .orElse("; docs/configuration.md has every key");
+            .map(nearest -> "; the closest known key is " + described(nearest))
+            .orElse("; docs/configuration.md lists all keys");
   }
 
   private static String described(String path) {
@@ -198,7 +198,7 @@ final class ConfigLayer {
     Setting<?> before = settings.putIfAbsent(key, new Setting<>(value, origin));
     if (before != null && !before.value().equals(value)) {
       problems.add(
-          "%s: %s is set to another value than at %s; set it once"
+          "%s: %s is set to a different value at %s; set it once"
               .formatted(origin, key.path(), before.origin()));
     }
   }

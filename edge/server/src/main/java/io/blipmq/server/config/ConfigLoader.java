@@ -147,8 +147,8 @@ final class ConfigLoader {
           text
               + ": "
               + text.protocol()
-              + " has no way to show an API key, and there are keys in [auth]; set"
-              + " anonymous = true if everyone who reaches it may publish and read");
+              + " clients cannot send an API key, but [auth] defines keys; set anonymous ="
+              + " true if anyone who can reach this listener may publish and read");
     }
     if (text.ignoresUnknownLogins() && !text.anonymous()) {
       problem(
@@ -226,7 +226,7 @@ final class ConfigLoader {
     List<NodeText> nodes = get(CLUSTER_NODES);
     if (name.isEmpty()) {
       if (!nodes.isEmpty()) {
-        problem(CLUSTER_NODES, "set cluster.node too, to say which of them this one is");
+        problem(CLUSTER_NODES, "set cluster.node too, to identify this node");
       }
       return Optional.empty();
     }
@@ -237,7 +237,7 @@ final class ConfigLoader {
     }
     checkNodes(nodes);
     if (!get(WAL_ENABLED)) {
-      problem(WAL_ENABLED, "a node of a cluster needs its journal; set it to true");
+      problem(WAL_ENABLED, "a cluster node requires a journal; set it to true");
     }
     return Optional.of(
         new ClusterConfig(
@@ -263,8 +263,8 @@ final class ConfigLoader {
               problem(
                   CLUSTER_NODES,
                   each
-                      + " is a public address, and who reaches it owns the data; use private"
-                      + " addresses, or set cluster.tls_ca"));
+                      + " is a public address, and anyone who can reach it has full access to the"
+                      + " data; use private addresses, or set cluster.tls_ca"));
     }
   }
 
@@ -272,7 +272,7 @@ final class ConfigLoader {
     HostPort set = get(CLUSTER_ADVERTISE);
     InetSocketAddress listens = gateway.address();
     if (listens.getPort() == 0) {
-      problem(SERVER_PORT, "the other nodes send clients here; give it a port of its own, not 0");
+      problem(SERVER_PORT, "the other nodes redirect clients here; use a fixed port, not 0");
     }
     if (!set.host().isEmpty()) {
       return set.port().isPresent()
@@ -283,7 +283,8 @@ final class ConfigLoader {
     if (listens.getAddress().isLoopbackAddress() && !isLoopback(derived.host())) {
       problem(
           SERVER_BIND_ADDR,
-          "clients would be sent to %s, and this node listens on %s alone; listen on 0.0.0.0, or set cluster.advertise"
+          ("clients would be sent to %s, but this node listens only on %s; listen on"
+                  + " 0.0.0.0, or set cluster.advertise")
               .formatted(derived, listens.getAddress().getHostAddress()));
     }
     return derived;
@@ -342,16 +343,16 @@ final class ConfigLoader {
         problem(
             AUTH_KEYS,
             entry
-                + ": its key stands in allowed_api_keys too, which permits everything; leave it"
-                + " out there or here");
+                + ": its key is also in allowed_api_keys, which permits everything; remove it"
+                + " from one of the two");
       }
     }
     if (userSources().aclFile().isPresent()
         && get(AUTH_KEYS).stream().anyMatch(KeyEntry::anonymous)) {
       problem(
           AUTH_ACL_FILE,
-          "it says what anonymous clients may do, and so does an entry of auth.keys; remove that"
-              + " entry");
+          "this file and an entry of auth.keys both define what anonymous clients may"
+              + " do; remove that entry");
     }
     return new ApiKeys(full, get(AUTH_KEYS), userSources().demandLogin());
   }
@@ -416,7 +417,7 @@ final class ConfigLoader {
       }
       return new InetSocketAddress(address, port);
     } catch (UnknownHostException e) {
-      problem(key, "the host " + host + " is not known here; expected " + key.type().expected());
+      problem(key, "cannot resolve the host " + host + "; expected " + key.type().expected());
       return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     }
   }

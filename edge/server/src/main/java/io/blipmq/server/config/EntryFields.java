@@ -127,7 +127,7 @@ final class EntryFields {
     problem(
         "unknown key, not shown; "
             + NearestName.of(member, List.copyOf(asked))
-                .map(nearest -> "the nearest known one is " + nearest)
+                .map(nearest -> "the closest known key is " + nearest)
                 .orElse("known are " + String.join(", ", asked)));
   }
 
@@ -157,7 +157,7 @@ final class EntryFields {
     }
     label += " (" + name + ")";
     if (repeats("name", name)) {
-      problem("an entry before it has the same name; expected another one");
+      problem("an earlier entry has the same name; names must be unique");
     }
     return name;
   }

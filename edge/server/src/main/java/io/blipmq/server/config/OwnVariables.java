@@ -83,8 +83,8 @@ final class OwnVariables {
             Printable.of(name),
             NearestName.of(withoutPrefix(name), names)
                 .map(
-                    nearest -> "the nearest known one is " + ConfigKey.ENVIRONMENT_PREFIX + nearest)
-                .orElse("docs/configuration.md has every key"));
+                    nearest -> "the closest known key is " + ConfigKey.ENVIRONMENT_PREFIX + nearest)
+                .orElse("docs/configuration.md lists all keys"));
   }
 
   private static String withoutPrefix(String name) {

@@ -70,7 +70,7 @@ public final class PasswordHash {
         || !name.equals(name.strip())
         || name.chars().anyMatch(c -> c == ':' || Character.isISOControl(c))) {
       throw new BlipException.InvalidRequest(
-          "a user name has 1 to "
+          "a user name must have 1 to "
               + MAX_NAME_CHARS
               + " characters, no colon or control character, and no space at either end");
     }
@@ -88,7 +88,7 @@ public final class PasswordHash {
     }
     String problem =
         text.startsWith("$6$") || text.startsWith("$7$")
-            ? "the password hash is damaged, or not in mosquitto's form"
+            ? "the password hash is damaged, or not in mosquitto's format"
             : text.startsWith("$")
                 ? "only password hashes that begin with $6$ or $7$ are supported"
                 : "the password is not hashed";

@@ -40,7 +40,7 @@ final class TextFile {
               ? file + ":" + line.group(1) + ": " + line.group(2)
               : file + ": " + e.getMessage());
     } catch (NoSuchFileException e) {
-      throw problem(file + ": there is no such file; give the path of " + kind);
+      throw problem(file + ": no such file; give the path of " + kind);
     } catch (AccessDeniedException e) {
       throw problem(file + ": no permission to read it; change its owner or mode");
     } catch (IOException e) {

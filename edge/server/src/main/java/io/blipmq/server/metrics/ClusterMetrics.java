@@ -17,54 +17,50 @@ final class ClusterMetrics {
     Standing standing = view.standing();
     NodeStats stats = view.stats();
     String role = PREFIX + "role";
-    out.family(role, Exposition.Type.GAUGE, "1 for what the node does, 0 for the other roles.");
+    out.family(
+        role, Exposition.Type.GAUGE, "1 for the node's current role, 0 for the other roles.");
     for (Standing.Role each : Standing.Role.values()) {
       out.sample(role, each == standing.role() ? 1 : 0, "role", ClusterView.text(each));
     }
     out.gauge(
             PREFIX + "caught_up",
-            "1 if the node hears a leader and has what is committed.",
+            "1 if the node is in contact with a leader and has all committed entries.",
             stats.caughtUp() ? 1 : 0)
         .gauge(
             PREFIX + "nodes", "Nodes of the cluster, this one included.", standing.members().size())
-        .gauge(PREFIX + "term", "How often the nodes have voted.", standing.term())
+        .gauge(PREFIX + "term", "The current election term.", standing.term())
         .gauge(
             PREFIX + "committed_index",
-            "The last entry of the log that a majority has.",
+            "Index of the last log entry stored by a majority.",
             standing.committed().index())
         .gauge(
             PREFIX + "applied_index",
-            "The last one that this node has applied.",
+            "Index of the last log entry that this node has applied.",
             standing.applied().index())
-        .counter(
-            PREFIX + "elections_total", "How often another node began to lead.", stats.elections())
+        .counter(PREFIX + "elections_total", "Leader changes.", stats.elections())
         .gauge(
-            PREFIX + "raft_log_bytes",
-            "What the log on which the nodes agree takes on disk.",
-            stats.logBytes())
+            PREFIX + "raft_log_bytes", "Disk space used by the replicated log.", stats.logBytes())
         .gauge(
             PREFIX + "copy_bytes",
             "Bytes copied from other nodes' journals since the start.",
             stats.copiedBytes());
     out.histogram(
-        PREFIX + "commit_seconds",
-        "How long entries took until a majority had them.",
-        stats.commits());
+        PREFIX + "commit_seconds", "Time until a majority had stored an entry.", stats.commits());
     String batch = PREFIX + "batch_records";
     out.family(batch, Exposition.Type.SUMMARY, "Records in the entries that this node proposed.")
         .sample(batch + "_sum", stats.records())
         .sample(batch + "_count", stats.batches());
     out.gauge(
         PREFIX + "healthy",
-        "1 if this node sees nothing wrong with the cluster.",
+        "1 if this node sees no problem with the cluster.",
         view.problems().isEmpty() ? 1 : 0);
     String up = PREFIX + "node_up";
-    out.family(up, Exposition.Type.GAUGE, "1 if another node answers this one.");
+    out.family(up, Exposition.Type.GAUGE, "1 if the other node responds to this one.");
     view.others()
         .forEach(
             (name, state) -> out.sample(up, state == NodeStats.State.SILENT ? 0 : 1, "node", name));
     String caughtUp = PREFIX + "node_caught_up";
-    out.family(caughtUp, Exposition.Type.GAUGE, "1 if another node answers and is caught up.");
+    out.family(caughtUp, Exposition.Type.GAUGE, "1 if the other node responds and is caught up.");
     view.others()
         .forEach((name, state) ->
             out.sample(caughtUp, state == NodeStats.State.OK ? 1 : 0, "node", name));

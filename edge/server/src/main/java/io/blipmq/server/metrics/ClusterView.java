@@ -59,8 +59,9 @@ public record ClusterView(
                 problems.add(
                     new Problem(
                         "cluster-node-silent",
-                        "Node " + name + " does not answer",
-                        "%s gets no answer from %s; start that node, or repair the network, before another one fails"
+                        "Node " + name + " is not responding",
+                        ("%s gets no response from %s; start that node or repair the network before"
+                                + " another node fails")
                             .formatted(node, name)));
             case BEHIND ->
                 problems.add(
@@ -87,9 +88,9 @@ public record ClusterView(
             Optional.of(
                 standing.leader().isPresent()
                     ? "it has not caught up with " + standing.leader().get() + " yet"
-                    : "it hears no leader; there is one while more than half of the "
+                    : "it cannot reach a leader; a leader requires more than half of the "
                         + standing.members().size()
-                        + " nodes see each other"));
+                        + " nodes to be connected"));
   }
 
   /** Says who leads. */
@@ -98,6 +99,6 @@ public record ClusterView(
         .leader()
         .map(name ->
             name + leaderAddress.map(address -> " at " + address).orElse("") + " leads the cluster")
-        .orElse("nobody leads the cluster at the moment");
+        .orElse("the cluster has no leader at the moment");
   }
 }

@@ -15,7 +15,7 @@ record ConnectorMetrics(Exposition out, List<ConnectorStats> connectors) {
         "1 if a bridge is connected, or a webhook's last request did not fail.",
         each -> each.failure().isEmpty() ? 1 : 0);
     family("sent_total", COUNTER, "Messages that the other side confirmed.", ConnectorStats::sent);
-    family("received_total", COUNTER, "Messages that a bridge took in.", ConnectorStats::received);
+    family("received_total", COUNTER, "Messages that a bridge received.", ConnectorStats::received);
     family(
         "failed_total",
         COUNTER,
@@ -26,7 +26,7 @@ record ConnectorMetrics(Exposition out, List<ConnectorStats> connectors) {
         COUNTER,
         "Times that an MQTT broker no longer had a bridge's session.",
         ConnectorStats::sessionsLost);
-    family("warnings", GAUGE, "Problems of a bridge that explain names.", ConnectorStats::warnings);
+    family("warnings", GAUGE, "Bridge problems that explain reports.", ConnectorStats::warnings);
   }
 
   private void family(

@@ -75,32 +75,31 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
         .counter("blipmq_published", "Messages accepted.", stats.published())
         .counter(
             "blipmq_enqueued",
-            "Messages that became visible to subscriptions: accepted, and not waiting for their"
-                + " time any more.",
+            "Messages that became visible to subscriptions: accepted, and no longer delayed.",
             stats.published() - delayed)
         .counter(
             "blipmq_dropped_ttl",
-            "Messages past their TTL, once for each subscription that would have got them.",
+            "Messages past their TTL, once per subscription that would have received them.",
             stats.expired())
         .counter(
             "blipmq_dropped_sub_queue_full",
-            "Messages passed over for capacity, retention or memory, once for each subscription.",
+            "Messages dropped for capacity, retention or memory, once per subscription.",
             stats.dropped())
         .counter(
             "blipmq_dropped_capacity",
-            "Those of them passed over because the subscription was behind by its capacity.",
+            "Messages dropped because the subscription's backlog reached its capacity.",
             stats.drops().capacity())
         .counter(
             "blipmq_dropped_retention",
-            "Those that the retention of their topic let go of.",
+            "Messages dropped by their topic's retention limit.",
             stats.drops().retention())
         .counter(
             "blipmq_dropped_memory",
-            "Those that were in memory only, and left it.",
+            "Messages dropped because they were only in memory and were evicted.",
             stats.drops().memory())
         .counter(
             "blipmq_dropped_unread",
-            "Messages that left the history of their topic before anybody had read them.",
+            "Messages that left their topic's history without being read.",
             stats.drops().unread())
         .counter(
             "blipmq_dropped_damage",
@@ -108,17 +107,19 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
             stats.drops().damage())
         .gauge(
             "blipmq_published_per_second",
-            "Messages accepted a second, over the last seconds.",
+            "Messages accepted per second, over the last few seconds.",
             stats.rates().publishedPerSecond())
         .gauge(
             "blipmq_delivered_per_second",
-            "Messages handed to consumers a second, over the last seconds.",
+            "Messages delivered to consumers per second, over the last few seconds.",
             stats.rates().deliveredPerSecond())
         .gauge(
-            "blipmq_memory_used_bytes", "What topics and subscriptions hold.", stats.memoryBytes())
+            "blipmq_memory_used_bytes",
+            "Memory used by topics and subscriptions.",
+            stats.memoryBytes())
         .gauge(
             "blipmq_memory_limit_bytes",
-            "What topics and subscriptions may hold.",
+            "Memory limit for topics and subscriptions.",
             stats.memoryLimitBytes());
   }
 
@@ -138,7 +139,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     out.gauge("blipmq_connections", "Connections of clients.", stats.connections())
         .counter(
             "blipmq_connections_accepted_total",
-            "Connections of clients since the start.",
+            "Client connections since the broker started.",
             stats.accepted())
         .counter(
             "blipmq_connections_refused_total",
@@ -165,11 +166,11 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
             stats.queueDropped())
         .counter(
             "blipmq_mqtt_refused_unanswered_total",
-            "MQTT publishes of QoS 0 that were refused, for which the protocol has no answer.",
+            "Refused MQTT QoS 0 publishes, which the protocol cannot report to the client.",
             stats.refusedUnanswered())
         .counter(
             "blipmq_authentication_failures_total",
-            "API keys shown that are not valid.",
+            "Invalid API keys presented.",
             stats.authenticationFailures())
         .counter(
             "blipmq_requests_not_permitted_total",
@@ -187,7 +188,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     out.family(
         name,
         Exposition.Type.GAUGE,
-        "Journal bytes that an MQTT session holds while its client is away.");
+        "Journal bytes that an MQTT session holds while its client is offline.");
     sessions.stream()
         .limit(MAX_ABSENT_SESSIONS)
         .forEach(each -> out.sample(name, each.heldBytes(), "client", each.client()));
@@ -215,30 +216,28 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     out.counter("wal_appends_total", "Records appended to the journal.", stats.appends())
         .counter("wal_bytes_total", "Bytes appended to the journal.", stats.bytes())
         .counter("wal_writes_total", "Write calls, each for one or more records.", stats.writes())
-        .gauge("wal_stored_bytes", "What the journal takes on disk.", stats.storedBytes())
+        .gauge("wal_stored_bytes", "Disk space used by the journal.", stats.storedBytes())
         .gauge(
             "wal_limit_bytes",
-            "What the journal may take on disk; 0 if there is no limit.",
+            "Disk space limit for the journal; 0 if there is no limit.",
             stats.maxBytes())
         .gauge(
-            "wal_history_bytes",
-            "What of the journal is kept only for groups that come later.",
-            stats.historyBytes())
+            "wal_history_bytes", "Journal bytes kept only for future groups.", stats.historyBytes())
         .gauge(
             "wal_unneeded_bytes",
-            "What of the journal only a start from its last checkpoints would still read.",
+            "Journal bytes kept only for a start from the last checkpoints.",
             stats.unneededBytes())
         .gauge(
             "wal_since_checkpoint_bytes",
-            "What a start would read beyond the last checkpoint.",
+            "Journal bytes after the last checkpoint, which a start would read.",
             stats.sinceCheckpointBytes())
         .gauge(
             "wal_healthy",
-            "1 if the journal takes appends (or there is none), 0 if it refuses them.",
+            "1 if the journal accepts writes (or is disabled), 0 if it refuses them.",
             journal.health().healthy() ? 1 : 0)
         .gauge(
             "wal_damaged_stretches",
-            "Stretches of the journal that were set aside and not moved away since.",
+            "Damaged parts of the journal that were set aside and have not been moved away.",
             journal.damagedStretches())
         .gauge(
             "wal_fsync_max_seconds",
@@ -274,13 +273,13 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
         out,
         most(all, SubscriptionStats::pinnedBytes),
         "pinned_bytes",
-        "What segments of the journal take that are kept because of messages not settled yet.",
+        "Size of the journal segments that are kept for unsettled messages.",
         SubscriptionStats::pinnedBytes);
     each(
         out,
         most(all, SubscriptionStats::lost),
         "lost",
-        "Messages it never got because the journal could not read them any more.",
+        "Messages that the subscription missed because the journal could not read them.",
         SubscriptionStats::lost);
   }
 

@@ -23,15 +23,16 @@ final class ProcessMetrics {
             ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS)
         .gauge(
             "process_resident_memory_bytes",
-            "Resident memory; 0 where the system does not tell.",
+            "Resident memory; 0 if the system does not report it.",
             residentBytes())
         .gauge("jvm_heap_used_bytes", "Heap in use.", runtime.totalMemory() - runtime.freeMemory())
-        .gauge("jvm_heap_max_bytes", "What the heap may grow to.", runtime.maxMemory())
+        .gauge("jvm_heap_max_bytes", "Maximum heap size.", runtime.maxMemory())
         .gauge(
             "jvm_threads_current",
             "Platform threads.",
             ManagementFactory.getThreadMXBean().getThreadCount());
-    out.family("jvm_gc_collection_seconds", Exposition.Type.SUMMARY, "Time spent in collections.");
+    out.family(
+        "jvm_gc_collection_seconds", Exposition.Type.SUMMARY, "Time spent in garbage collection.");
     for (GarbageCollectorMXBean gc : ManagementFactory.getGarbageCollectorMXBeans()) {
       out.sample(
               "jvm_gc_collection_seconds_sum",

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * from {@code /} the way to the console. Any thread.
  */
 public final class StatusPages {
-  private static final String HINT = "there are /metrics, /healthz, /readyz and /leaderz";
+  private static final String HINT =
+      "the available pages are /metrics, /healthz, /readyz and /leaderz";
 
   private final MetricsPage metrics;
   private volatile @Nullable Running running;
@@ -243,7 +244,7 @@ public final class StatusPages {
     if (state == ServerState.STARTING || state == ServerState.STOPPING) {
       return notReady("the broker is " + state.text());
     } else if (cluster.isEmpty() && !journal.healthy()) {
-      return notReady("the journal takes no messages: " + journal.reason());
+      return notReady("the journal is not accepting messages: " + journal.reason());
     }
     return cluster
         .flatMap(ClusterView::behind)

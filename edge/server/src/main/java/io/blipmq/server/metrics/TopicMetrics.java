@@ -26,24 +26,24 @@ final class TopicMetrics {
     out.family("blipmq_topic_published_total", Exposition.Type.COUNTER, "Messages accepted.");
     each(out, shown, "published_total", TopicStats::published);
     gauge(out, shown, "messages", "Messages kept for late subscribers.", TopicStats::depth);
-    gauge(out, shown, "bytes", "Memory that its messages take.", TopicStats::bytes);
+    gauge(out, shown, "bytes", "Memory used by the topic's messages.", TopicStats::bytes);
     gauge(
         out,
         shown,
         "publishers",
-        "Connections that have published to it and are open.",
+        "Open connections that have published to the topic.",
         TopicStats::publishers);
     gauge(
         out,
         shown,
         "subscriptions",
-        "Its subscriptions, those of patterns included.",
+        "The topic's subscriptions, including pattern subscriptions.",
         topic -> topic.subscriptions().size());
     out.family(
         DROPPED,
         Exposition.Type.COUNTER,
-        "Messages that subscriptions did not get, once for each of them; and unread, that nobody"
-            + " got.");
+        "Messages that subscriptions missed, counted once for each; with unread,"
+            + " messages that no one read.");
     for (TopicStats topic : shown) {
       DropStats drops = topic.drops();
       dropped(out, topic, "capacity", drops.capacity());

@@ -64,8 +64,8 @@ final class ClusterConfigTest {
         "cluster.nodes | n1=127.0.0.1:1,n2=192.0.2.2:1 | n2=192.0.2.2:1 is a public address",
         "cluster.nodes | n1=10.0.0.1:7900 | clients would be sent to 10.0.0.1:7878",
         "cluster.tls_ca | ca.pem | nodes need a certificate",
-        "wal.enabled | false | a node of a cluster needs its journal",
-        "server.port | 0 | give it a port of its own, not 0",
+        "wal.enabled | false | a cluster node requires a journal",
+        "server.port | 0 | use a fixed port, not 0",
       })
   void saysWhatIsWrong(String key, String value, String expected) {
     ConfigException thrown =
@@ -84,7 +84,7 @@ final class ClusterConfigTest {
     assertThat(thrown.problems())
         .singleElement()
         .asString()
-        .contains("set cluster.node too, to say which of them this one is");
+        .contains("set cluster.node too, to identify this node");
   }
 
   @Test

@@ -24,12 +24,12 @@ final class ConfigErrorsTest {
     assertThat(problems("a.toml", "# x\n\nprot = 1"))
         .containsExactly(
             folder.resolve("a.toml")
-                + ":3: unknown key \"prot\"; the nearest known one is port, an integer from 0 to"
+                + ":3: unknown key \"prot\"; the closest known key is port, an integer from 0 to"
                 + " 65535");
     assertThat(problems("a.yaml", "# x\nqueues:\n\n  overflow_polcy: fail\n"))
         .containsExactly(
             folder.resolve("a.yaml")
-                + ":4: unknown key \"queues.overflow_polcy\"; the nearest known one is"
+                + ":4: unknown key \"queues.overflow_polcy\"; the closest known key is"
                 + " queues.overflow_policy, \"drop_oldest\" or \"drop_new\" or \"block\" or"
                 + " \"fail\"");
   }
@@ -77,7 +77,7 @@ final class ConfigErrorsTest {
         "bind_addr = \"127.0.0.1:99999\" | got the text",
         "bind_addr = \"a b\" | got the text",
         "bind_addr = \"[::1\" | got the text",
-        "bind_addr = \"no.such.host.invalid\" | is not known here",
+        "bind_addr = \"no.such.host.invalid\" | cannot resolve the host",
         "fsync_policy = \"sometimes\" | \"always\", \"every_n:N\" (N from 1), \"interval_ms:T\"",
         "fsync_policy = \"interval_ms:0\" | (T from 1 to 3600000)",
         "fsync_policy = \"every_n:0\" | got the text \"every_n:0\"",
@@ -122,13 +122,13 @@ final class ConfigErrorsTest {
     assertThat(problems("a.toml", "port = 5\n[server]\nbind_addr = \"127.0.0.1:6\""))
         .containsExactly(
             folder.resolve("a.toml")
-                + ":3: server.port is set to another value than at "
+                + ":3: server.port is set to a different value at "
                 + folder.resolve("a.toml")
                 + ":1; set it once");
     assertThat(problems("b.yaml", "port: 5\nmetrics_port: 5\nport: 6\n"))
         .singleElement()
         .asString()
-        .contains("b.yaml:3: server.port is set to another value than at", "b.yaml:1");
+        .contains("b.yaml:3: server.port is set to a different value at", "b.yaml:1");
   }
 
   @Test
@@ -179,7 +179,7 @@ final class ConfigErrorsTest {
     assertThat(problems(folder.resolve("none.toml"), Map.of(), Map.of()))
         .singleElement()
         .asString()
-        .contains("none.toml: there is no such file");
+        .contains("none.toml: no such file");
     assertThat(problems(folder, Map.of(), Map.of())).singleElement().asString().contains("folder");
     assertThat(problems("big.toml", "#".repeat((1 << 20) + 1)))
         .singleElement()
@@ -209,7 +209,7 @@ final class ConfigErrorsTest {
     assertThat(problems("a.toml", wrong + " = 1"))
         .singleElement()
         .asString()
-        .contains("; the nearest known one is " + meant);
+        .contains("; the closest known key is " + meant);
   }
 
   @Test
@@ -217,7 +217,7 @@ final class ConfigErrorsTest {
     assertThat(problems("a.toml", "verbosity = 1"))
         .singleElement()
         .asString()
-        .endsWith("unknown key \"verbosity\"; docs/configuration.md has every key");
+        .endsWith("unknown key \"verbosity\"; docs/configuration.md lists all keys");
   }
 
   @ParameterizedTest

@@ -49,16 +49,16 @@ final class OwnVariablesTest {
   void unknownKeysOfATableStopTheStart(String name, String meant) {
     assertThatThrownBy(() -> load(Map.of(name, "x")))
         .isInstanceOf(ConfigException.class)
-        .hasMessage("environment " + name + ": no such key; the nearest known one is " + meant);
+        .hasMessage("environment " + name + ": no such key; the closest known key is " + meant);
   }
 
   @ParameterizedTest
   @CsvSource({
-    "BLIPMQ_PROT, the nearest known one is BLIPMQ_PORT",
-    "BLIPMQ_API_KEYS, the nearest known one is BLIPMQ_ALLOWED_API_KEYS",
-    "BLIPMQ_LOGLEVEL, the nearest known one is BLIPMQ_LOG_LEVEL",
-    "BLIPMQ_CLUSTER_NAME, the nearest known one is BLIPMQ_CLUSTER_NODE",
-    "BLIPMQ_TEAM, docs/configuration.md has every key",
+    "BLIPMQ_PROT, the closest known key is BLIPMQ_PORT",
+    "BLIPMQ_API_KEYS, the closest known key is BLIPMQ_ALLOWED_API_KEYS",
+    "BLIPMQ_LOGLEVEL, the closest known key is BLIPMQ_LOG_LEVEL",
+    "BLIPMQ_CLUSTER_NAME, the closest known key is BLIPMQ_CLUSTER_NODE",
+    "BLIPMQ_TEAM, docs/configuration.md lists all keys",
   })
   void otherUnknownOnesGetAWarning(String name, String advice) throws Exception {
     assertThat(load(Map.of(name, "x")).warnings())

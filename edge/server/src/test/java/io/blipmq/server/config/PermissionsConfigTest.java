@@ -138,7 +138,7 @@ final class PermissionsConfigTest {
         "name = 'b'| 4: auth.key: entry 2 (b): expected key, a text of 1 to 1024 bytes",
         "name = 'b'; key = 5| 4: auth.key: entry 2 (b): expected key",
         "name = 'b'; key = 'k'; anonymous = true| 4: auth.key: entry 2 (b): anonymous is for those",
-        "name = 'a'; key = 'k'| 4: auth.key: entry 2 (a): an entry before it has the same name",
+        "name = 'a'; key = 'k'| 4: auth.key: entry 2 (a): an earlier entry has the same name",
         "name = 'b'; key = 's3cret'| 4: auth.key: entry 2 (b): an entry before it has the same key",
         "name = 'key-3'; key = 'k'| 4: auth.key: entry 2 (key-3): the broker calls others so",
         "name = 'b'; key = 'k'; publish = 5| 4: auth.key: entry 2 (b): publish: expected a list",
@@ -149,7 +149,7 @@ final class PermissionsConfigTest {
         "name = 'b'; key = 'k'; manage = 'maybe'| 4: auth.key: entry 2 (b): manage: expected true"
             + " or",
         "name = 'b'; key = 'k'; publis = ['a']| 4: auth.key: entry 2 (b): unknown key, not shown;"
-            + " the nearest known one is publish",
+            + " the closest known key is publish",
       })
   void saysOnWhichLineWhatIsWrong(String members, String problem) throws Exception {
     String first = "[[auth.key]]\nname = \"a\"\nkey = \"s3cret\"\n";
@@ -186,7 +186,7 @@ final class PermissionsConfigTest {
     assertThat(problems(text, Map.of()))
         .singleElement()
         .asString()
-        .contains("bad.toml:2: auth.keys: a: its key stands in allowed_api_keys too")
+        .contains("bad.toml:2: auth.keys: a: its key is also in allowed_api_keys")
         .doesNotContain("s3cret");
   }
 }

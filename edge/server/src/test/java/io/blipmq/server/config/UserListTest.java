@@ -120,7 +120,7 @@ final class UserListTest {
     "ben:$argon2id$v=19$hunter2, '', passwd:5: only password hashes that begin with $6$ or $7$",
     "'', topic subscribe a/b, acl:11: expected read",
     "'', topic read a/#/b, acl:11: pattern a/#/b",
-    "'', topic deny\u00a0a/b, acl:11: the line has a no-break space",
+    "'', topic deny\u00a0a/b, acl:11: the line contains a no-break space",
     "'', topic, acl:11: expected a topic",
     "'', group admins, acl:11: expected a line that begins with",
     "'', topic read $share/g/a, acl:11: permissions are not given by shared subscription",

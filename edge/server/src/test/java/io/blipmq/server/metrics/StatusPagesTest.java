@@ -288,7 +288,7 @@ final class StatusPagesTest {
     assertThat(text(alive))
         .contains("\"status\":\"degraded\"", "\"healthy\":false", "disk \\\"full\\\"");
     assertThat(notReady.status().code()).isEqualTo(503);
-    assertThat(text(notReady)).contains("the journal takes no messages: disk");
+    assertThat(text(notReady)).contains("the journal is not accepting messages: disk");
     assertThat(samples()).containsEntry("wal_healthy", 0.0);
   }
 
@@ -358,7 +358,7 @@ final class StatusPagesTest {
         StatusPages.health(ServerState.RUNNING, ok, List.of(), Optional.empty(), Optional.of(view));
     assertThat(health.status().code()).isEqualTo(200);
     assertThat(text(health))
-        .contains("degraded", "n2 has not caught up", "n1 gets no answer from n3");
+        .contains("degraded", "n2 has not caught up", "n1 gets no response from n3");
     assertThat(StatusPages.readiness(ServerState.RUNNING, ok, Optional.of(view)).status().code())
         .isEqualTo(200);
     List<Finding> findings = new ArrayList<>();
@@ -366,7 +366,7 @@ final class StatusPagesTest {
     new ClusterCheck(() -> view).run(findings::add);
     assertThat(findings)
         .extracting(Finding::title)
-        .containsExactly("Node n2 is behind", "Node n3 does not answer");
+        .containsExactly("Node n2 is behind", "Node n3 is not responding");
     assertThat(page.text(stats.figures(), Optional.of(view)))
         .contains(
             "blipmq_cluster_healthy 0\n",
@@ -418,7 +418,8 @@ final class StatusPagesTest {
     Map<ClusterView, String> reasons =
         Map.of(
             FixedStats.cluster(Standing.Role.CANDIDATE, Optional.empty(), Optional.empty()),
-            "it hears no leader; there is one while more than half of the 3 nodes see each other",
+            "it cannot reach a leader; a leader requires more than half of the 3 nodes"
+                + " to be connected",
             FixedStats.cluster(
                 Standing.Role.FOLLOWER, Optional.of("n2"), Optional.of("it copies the journal")),
             "it copies the journal");

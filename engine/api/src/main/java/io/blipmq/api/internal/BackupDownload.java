@@ -63,11 +63,13 @@ public final class BackupDownload {
         String newest =
             names.stream().filter(name -> name.endsWith(".wal")).reduce("", (a, b) -> b);
         if (sums.isEmpty()) {
-          throw new IOException(folder + " holds a journal that is no backup; name another folder");
+          throw new IOException(
+              folder + " holds a journal that is not a backup; choose another folder");
         }
         if (!IncomingJournal.sha256(target.current(newest)).equals(sums.get().get(newest))) {
           throw new IOException(
-              folder + " was a backup, but a broker has written to it since; name another folder");
+              folder
+                  + " was a backup, but a broker has written to it since; choose another folder");
         }
       }
       return target;
@@ -151,7 +153,9 @@ public final class BackupDownload {
       Files.delete(incoming);
     }
     throw new IOException(
-        file.name() + " has another checksum here than at the broker, twice; check both disks");
+        "the checksum of "
+            + file.name()
+            + " did not match the broker's in two attempts; check both disks");
   }
 
   /** Adds the bytes that a file still lacks. */

@@ -72,7 +72,7 @@ public final class FolderLock implements AutoCloseable {
               + place
               + " is in use by "
               + holder(channel)
-              + "; stop that one, or configure another wal_path");
+              + "; stop it, or configure another wal_path");
     }
     channel.truncate(0);
     channel.write(

@@ -118,7 +118,7 @@ public final class PemFiles {
           file + ": the private key is encrypted; decrypt it: openssl pkey -in KEY -out NEW");
     }
     if (block.label().startsWith("OPENSSH")) {
-      throw new IOException(file + ": this is a key for SSH; give the key of the certificate");
+      throw new IOException(file + ": this is an SSH key; give the certificate's private key");
     }
     return key(block.decode(file))
         .orElseThrow(() ->
@@ -205,7 +205,7 @@ public final class PemFiles {
     try (InputStream in = Files.newInputStream(file)) {
       bytes = in.readNBytes(MAX_BYTES + 1);
     } catch (NoSuchFileException e) {
-      throw new IOException(file + ": there is no such file; give the path of a PEM file", e);
+      throw new IOException(file + ": no such file; give the path of a PEM file", e);
     } catch (AccessDeniedException e) {
       throw new IOException(file + ": no permission to read it; change its owner or mode", e);
     } catch (IOException e) {

@@ -108,7 +108,7 @@ final class PemFilesTest {
     "ec.crt, ec.crt, ec.crt: holds no private key",
     "ec.key, ec.key, ec.key: holds no certificate",
     "ec.crt, ec521.key, ec521.key: is not the key of the certificate",
-    "ec.crt, none.key, none.key: there is no such file",
+    "ec.crt, none.key, none.key: no such file",
   })
   void saysWhatIsWrong(String certificate, String key, String message) {
     assertThatThrownBy(() -> PemFiles.identity(folder.resolve(certificate), folder.resolve(key)))

@@ -121,7 +121,7 @@ public final class Administration implements Admin {
             registry.make(name, options, TopicOrigin.DECLARED);
           } else if (!existing.options().equals(options)) {
             throw new BlipException.Conflict(
-                "topic %s exists with other options: %s; alter it, or delete it first"
+                "topic %s already exists with different options: %s; alter it, or delete it first"
                     .formatted(name, Previews.differences(existing.options(), options)));
           } else if (existing.origin() != TopicOrigin.DECLARED) {
             registry.topics().alter(existing, options);
@@ -501,8 +501,8 @@ public final class Administration implements Admin {
     caller.checkSubscribe("#");
     if (!caller.seesPayloads()) {
       throw new BlipException.NotPermitted(
-          "this login sees no payloads (console.payloads), and a backup has them; use the command"
-              + " line");
+          "this login cannot see payloads (console.payloads), and a backup contains"
+              + " them; use the command line");
     }
     return new Backups(registry.services().log(), shared.backups());
   }
@@ -566,7 +566,7 @@ public final class Administration implements Admin {
   private static void refuseOwn(String name) {
     if (name.startsWith("$")) {
       throw new BlipException.NotPermitted(
-          "topic " + name + " is the broker's own; use a name that does not begin with $");
+          "topic " + name + " is reserved for the broker; use a name that does not begin with $");
     }
   }
 
@@ -574,7 +574,7 @@ public final class Administration implements Admin {
   private static void refuseOwnMessages(String topic) {
     if (topic.startsWith("$") && !topic.startsWith(DeadLetters.PREFIX)) {
       throw new BlipException.NotPermitted(
-          "topic " + topic + " is the broker's own, and its messages stay");
+          "topic " + topic + " is reserved for the broker, and its messages cannot be deleted");
     }
   }
 }

@@ -30,7 +30,7 @@ public final class Backups implements BackupSource {
   public LogSnapshot snapshot() {
     return log.orElseThrow(() ->
             new BlipException.InvalidRequest(
-                "this broker has no journal, and so nothing that could be backed up"))
+                "this broker has no journal, so there is nothing to back up"))
         .snapshot();
   }
 

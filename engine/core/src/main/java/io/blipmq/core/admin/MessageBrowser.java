@@ -59,7 +59,7 @@ final class MessageBrowser {
   MessageBrowser(Registry registry, String topic, BrowseOptions options, boolean seesPayloads) {
     if (options.text().isPresent() && !seesPayloads) {
       throw new BlipException.NotPermitted(
-          "this login sees no payloads (console.payloads), so it can't search them");
+          "this login cannot see payloads (console.payloads), so it cannot search them");
     }
     Predicate<Message> filter = MessageFilter.parse(options.filter());
     this.wanted = options.text().map(TextSearch::new).map(filter::and).orElse(filter);
@@ -99,7 +99,7 @@ final class MessageBrowser {
       case StartPosition.Earliest ignored -> 0;
       case StartPosition.Latest ignored -> partition.visible();
       case StartPosition.LastCommitted ignored ->
-          throw new BlipException.InvalidRequest("only groups have committed something");
+          throw new BlipException.InvalidRequest("only groups have a committed position");
       case StartPosition.Offset at -> at.offset();
       case StartPosition.Time at -> offset(partition, at.time().toEpochMilli());
     };

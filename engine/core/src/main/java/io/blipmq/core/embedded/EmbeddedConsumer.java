@@ -343,7 +343,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     return left > 0
         ? consumer.ended().orElse(null)
         : new BlipException.Closed(
-            "this consumer has received all that its limit of " + options.limit() + " allows");
+            "this consumer has reached its limit of " + options.limit() + " messages");
   }
 
   @Override

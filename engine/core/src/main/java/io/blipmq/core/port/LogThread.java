@@ -19,8 +19,8 @@ public final class LogThread extends Thread {
     if (Thread.currentThread() instanceof LogThread
         || Thread.currentThread() instanceof EventLoopThread) {
       throw new IllegalStateException(
-          "a callback must not wait: it runs on the thread that would have to bring the answer;"
-              + " use the asynchronous method, or a thread of your own");
+          "a callback must not wait: it runs on the thread that delivers the response;"
+              + " use the asynchronous method, or another thread");
     }
   }
 }

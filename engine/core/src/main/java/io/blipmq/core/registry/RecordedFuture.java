@@ -30,8 +30,8 @@ public final class RecordedFuture extends CompletableFuture<Void>
       completeExceptionally(
           new BlipException.InvalidRequest(
               unknown
-                  + " of these deliveries are not in flight with this consumer any more; they may"
-                  + " come again, see the ack deadline"));
+                  + " of these deliveries are not in flight with this consumer any more; their ack"
+                  + " deadline may have passed, and they may be redelivered"));
     }
   }
 

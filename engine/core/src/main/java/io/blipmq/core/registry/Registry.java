@@ -139,7 +139,9 @@ public final class Registry {
   private static void refusePublishToOwn(String name) {
     if (name.startsWith("$")) {
       throw new BlipException.NotPermitted(
-          "topic " + name + " is the broker's own; publish to a name that does not begin with $");
+          "topic "
+              + name
+              + " is reserved for the broker; publish to a name that does not begin with $");
     }
   }
 

@@ -212,7 +212,7 @@ public final class TopicRegistry {
     log.ifPresent(RetryingLog::refuseIfOwed);
     if (lastId == Integer.MAX_VALUE) {
       throw new BlipException.QueueFull(
-          "this broker has created " + lastId + " topics, and has no number for another one");
+          "this broker has created " + lastId + " topics and has run out of topic ids");
     }
     Collection<Subscription> readers = registry.subscriptions().reading(name);
     long cursors = (long) options.partitions() * readers.size();

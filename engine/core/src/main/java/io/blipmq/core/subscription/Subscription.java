@@ -521,9 +521,9 @@ public final class Subscription {
         throw new BlipException.Conflict(
             "there are "
                 + offsets.size()
-                + " positions, and the group reads "
+                + " positions, but the group reads "
                 + all.size()
-                + " partitions; look again what a move would do");
+                + " partitions; repeat the dry run");
       }
       for (int i = 0; i < all.size(); i++) {
         all.get(i).seek(new StartPosition.Offset(offsets.get(i)));

@@ -50,7 +50,8 @@ public final class DiskFailures {
 
   public static BlipException full(Disk disk, Throwable cause) {
     String text =
-        "the disk that holds %s is full (%s); make space there, and the journal goes on by itself"
+        ("the disk that holds %s is full (%s); free up disk space, and the journal"
+                + " resumes automatically")
             .formatted(disk.place(), said(cause));
     return because(cause, new BlipException.StorageFull(text));
   }

@@ -147,6 +147,7 @@ public final class JournalHealth {
             + ": "
             + damages.stream().map(Damage::file).limit(MOST_SAID).collect(Collectors.joining(", "))
             + described()
-            + "; restore what is lost from a backup or do without, and then move these files away");
+            + "; restore the lost records from a backup or accept the loss, and then move"
+            + " these files away");
   }
 }

@@ -26,7 +26,7 @@ public record Finding(
     /** Bytes are not what was written. */
     CHECKSUM(true, "a checksum is wrong"),
     /** A record with the right checksum makes no sense. */
-    CONTENT(true, "a record makes no sense"),
+    CONTENT(true, "a record is malformed"),
     /** The end of a segment that others follow cannot be read. */
     END(true, "the end of the segment cannot be read"),
     /** Records between two segments are not there. */

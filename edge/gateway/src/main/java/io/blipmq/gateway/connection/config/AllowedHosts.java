@@ -36,9 +36,10 @@ public record AllowedHosts(List<String> names) {
             || names.contains(name);
     if (!allowed) {
       throw new BlipException.NotPermitted(
-          "this server may not be called "
+          "the host name "
               + name
-              + "; use localhost or an IP address, or add the name to http.allowed_hosts");
+              + " is not allowed; use localhost or an IP address, or add the name to"
+              + " http.allowed_hosts");
     }
   }
 }

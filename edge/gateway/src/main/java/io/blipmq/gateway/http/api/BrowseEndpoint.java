@@ -39,7 +39,7 @@ final class BrowseEndpoint {
     Query query = exchange.request().query();
     query.allow(PARAMETERS);
     if (query.text(BEFORE).isPresent() && query.text(AFTER).isPresent()) {
-      throw new BlipException.InvalidRequest("before and after exclude each other; leave one out");
+      throw new BlipException.InvalidRequest("before and after cannot be combined; omit one");
     }
     Optional<String> before = query.text(BEFORE);
     BrowseOptions options =

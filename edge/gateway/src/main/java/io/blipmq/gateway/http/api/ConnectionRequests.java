@@ -73,8 +73,7 @@ final class ConnectionRequests {
           "sort is \"" + sort + "\"; use id, " + String.join(", ", FIGURES.keySet()));
     }
     if (next) {
-      throw new BlipException.InvalidRequest(
-          "after goes with the order of the ids; leave sort or after out");
+      throw new BlipException.InvalidRequest("after requires sorting by id; omit sort or after");
     }
     return Comparator.comparingLong(figure).reversed();
   }

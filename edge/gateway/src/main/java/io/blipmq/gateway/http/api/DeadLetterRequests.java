@@ -109,7 +109,7 @@ final class DeadLetterRequests {
     Json.object("the body", body, 0, body.length, wish::member);
     if (wish.named && wish.offsets.isEmpty()) {
       throw new BlipException.InvalidRequest(
-          "there are no letters; name some, or leave them out for all");
+          "the list of letters is empty; name some, or omit the list to select all");
     }
     return (wish.named ? DeadLetterSelection.of(wish.offsets) : DeadLetterSelection.all())
         .withFilter(wish.filter);

@@ -80,7 +80,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     if (last.isPresent() && !last.get().isEmpty()) {
       if (!numbered) {
         throw new BlipException.InvalidRequest(
-            "the events of a pattern have no ids; leave " + LAST_EVENT_ID + " out");
+            "events for a pattern have no ids; omit " + LAST_EVENT_ID);
       }
       long seen =
           last.get().equals("-1")

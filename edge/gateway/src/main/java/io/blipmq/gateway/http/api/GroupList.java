@@ -82,8 +82,8 @@ final class GroupList {
     String sort = query.text("sort").orElse("name");
     if (sort.equals("lag") && query.text("after").isPresent()) {
       throw new BlipException.InvalidRequest(
-          "groups move while they are sorted by lag, so there is no page behind another; leave"
-              + " after out, or sort by name");
+          "groups sorted by lag cannot be paged, because their order changes; omit"
+              + " after, or sort by name");
     }
     if (!sort.equals("lag") && !sort.equals("name")) {
       throw new BlipException.InvalidRequest("sort is \"" + sort + "\"; use name or lag");

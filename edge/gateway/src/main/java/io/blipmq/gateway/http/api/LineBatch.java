@@ -63,7 +63,7 @@ final class LineBatch {
     }
     if (messages.isEmpty()) {
       throw new BlipException.InvalidRequest(
-          "the batch is empty; send one JSON object a line, {\"payload\":\"…\"}");
+          "the batch is empty; send one JSON object per line, {\"payload\":\"…\"}");
     }
     return messages;
   }

@@ -57,7 +57,7 @@ final class LiveFigures {
       String topic = query.text("topic").orElse("");
       if (!topic.isEmpty() && query.text("topics").isPresent()) {
         throw new BlipException.InvalidRequest(
-            "topic is one by its name, topics what names begin with; leave one of them out");
+            "topic selects by name and topics by prefix; use only one of them");
       }
       String sort = query.text("sort").orElse("name");
       boolean busiest = sort.equals("rate");
@@ -66,8 +66,8 @@ final class LiveFigures {
       }
       if (busiest && query.text("after").isPresent()) {
         throw new BlipException.InvalidRequest(
-            "topics move while they are sorted by rate, so there is no page behind another; leave"
-                + " after out, or sort by name");
+            "topics sorted by rate cannot be paged, because their order changes; omit"
+                + " after, or sort by name");
       }
       return new View(topic, query.text("topics").orElse(""), busiest, Page.of(query));
     }

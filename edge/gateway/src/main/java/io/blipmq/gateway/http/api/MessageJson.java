@@ -98,7 +98,7 @@ final class MessageJson {
   /** Reads a message to be published that is the current value. */
   static Message read(String name, JsonParser json) {
     if (json.currentToken() != JsonToken.START_OBJECT) {
-      throw new BlipException.InvalidRequest(name + " is no object; write {\"payload\":\"…\"}");
+      throw new BlipException.InvalidRequest(name + " is not an object; write {\"payload\":\"…\"}");
     }
     Draft draft = new Draft();
     Json.members(name, json, Json.skipNull(draft::member));
@@ -148,7 +148,7 @@ final class MessageJson {
 
     private static Headers headers(JsonParser json) {
       if (json.currentToken() != JsonToken.START_OBJECT) {
-        throw new BlipException.InvalidRequest("headers is no object");
+        throw new BlipException.InvalidRequest("headers is not an object");
       }
       List<String> pairs = new ArrayList<>();
       Json.members(
@@ -189,7 +189,8 @@ final class MessageJson {
           try {
             return Base64.getDecoder().decode(text);
           } catch (IllegalArgumentException e) {
-            throw new BlipException.InvalidRequest(what + " has a payload that is no base64");
+            throw new BlipException.InvalidRequest(
+                what + " has a payload that is not valid base64");
           }
         }
         default ->

@@ -95,7 +95,7 @@ final class MessageRequest {
       if (name.startsWith(HEADER_PREFIX)) {
         String own = name.substring(HEADER_PREFIX.length());
         if (headers.getOrNull(own) != null) {
-          throw new BlipException.InvalidRequest("header " + own + " is there twice");
+          throw new BlipException.InvalidRequest("header " + own + " is given twice");
         }
         headers = headers.with(own, request.header(each.getKey()).orElse(""));
       }

@@ -21,7 +21,7 @@ record Receipt(long consumer, int cursor, long offset) {
     Matcher matcher = FORM.matcher(text);
     if (!matcher.matches()) {
       throw new BlipException.InvalidRequest(
-          "\"" + text + "\" is no receipt; send those that came with the messages");
+          "\"" + text + "\" is not a receipt; send the receipts that came with the messages");
     }
     return new Receipt(
         HexFormat.fromHexDigitsToLong(matcher.group(1)),

@@ -80,7 +80,8 @@ record RetainedRequests(MqttAdministration mqtt) {
     Query query = exchange.request().query();
     query.allow(List.of("filter", "up_to", "dry_run"));
     if (query.text("filter").isEmpty()) {
-      throw new BlipException.InvalidRequest("say which: filter=sensors/%23, or %23 for all");
+      throw new BlipException.InvalidRequest(
+          "a filter is required: filter=sensors/%23, or %23 for all");
     }
     String filter = filter(query);
     boolean dry = query.flag("dry_run");

@@ -139,10 +139,12 @@ record SettleEndpoint(LeasedConsumers leased, Verb verb) implements Endpoint {
     void check() {
       if (receipts.isEmpty()) {
         throw new BlipException.InvalidRequest(
-            "there are no receipts; send {\"receipts\":[\"…\"]} with those of the messages");
+            "there are no receipts; send {\"receipts\":[\"…\"]} with the receipts of the"
+                + " messages");
       }
       if (deadLetter && delayMillis != BACKOFF) {
-        throw new BlipException.InvalidRequest("a dead letter has no delay_ms; leave one out");
+        throw new BlipException.InvalidRequest(
+            "delay_ms cannot be used for a dead letter; omit one of the two");
       }
     }
 

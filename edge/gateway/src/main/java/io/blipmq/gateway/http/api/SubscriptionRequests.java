@@ -177,7 +177,7 @@ final class SubscriptionRequests {
     boolean dryRun = request.query().flag(TopicRequests.DRY_RUN);
     if (from == null) {
       if (dryRun) {
-        throw new BlipException.InvalidRequest("a dry run finds positions; send it from");
+        throw new BlipException.InvalidRequest("a dry run looks up positions; send from instead");
       }
       Api.change(exchange, admin -> admin.seek(pattern, group, wish.positions));
     } else if (dryRun) {

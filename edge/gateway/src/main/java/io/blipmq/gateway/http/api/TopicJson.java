@@ -182,7 +182,7 @@ final class TopicJson {
         return Optional.empty();
       }
       if (json.currentToken() != JsonToken.START_OBJECT) {
-        throw new BlipException.InvalidRequest("retention is no object");
+        throw new BlipException.InvalidRequest("retention is not an object");
       }
       RetentionDraft draft = new RetentionDraft();
       Json.members("retention", json, Json.skipNull(draft::member));

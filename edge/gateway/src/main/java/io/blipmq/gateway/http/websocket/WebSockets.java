@@ -124,7 +124,7 @@ public final class WebSockets implements Upgrade {
       throw new BlipException.InvalidRequest("a WebSocket begins with GET");
     }
     if (!VERSION.equals(request.headers().get(HttpHeaderNames.SEC_WEBSOCKET_VERSION))) {
-      throw new BlipException.InvalidRequest("WebSocket version " + VERSION + " is spoken here");
+      throw new BlipException.InvalidRequest("this server supports WebSocket version " + VERSION);
     }
   }
 
@@ -140,7 +140,7 @@ public final class WebSockets implements Upgrade {
         .findFirst()
         .orElseThrow(() ->
             new BlipException.InvalidRequest(
-                "none of the sub-protocols is spoken here; there are "
+                "none of the requested sub-protocols is supported; use one of "
                     + String.join(", ", known.stream().map(SubProtocol::name).toList())));
   }
 

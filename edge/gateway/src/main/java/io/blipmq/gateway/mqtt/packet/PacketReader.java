@@ -72,7 +72,7 @@ public final class PacketReader implements AutoCloseable {
   /** [MQTT-3.1.0-1]. */
   private void checkOrder(int first) {
     if (version() == 0 && first >> 4 != PacketDescriptor.CONNECT) {
-      throw protocolError("the first packet is no CONNECT");
+      throw protocolError("the first packet is not CONNECT");
     }
   }
 

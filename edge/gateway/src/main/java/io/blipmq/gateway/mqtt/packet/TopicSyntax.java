@@ -64,7 +64,8 @@ public final class TopicSyntax {
       throw malformed(
           "topic filter \""
               + filter
-              + "\"; + is a whole level, # the last one, and it is not empty");
+              + "\"; a filter must not be empty, + must be a whole level, and # the whole last"
+              + " level");
     }
   }
 }
