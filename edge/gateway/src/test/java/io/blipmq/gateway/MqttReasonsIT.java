@@ -101,6 +101,6 @@ final class MqttReasonsIT {
     MqttPeer worker = client("all", "worker").subscribe("$share/w/jobs", "01");
     client("all", "boss").publish("jobs", "1");
     worker.message(0x32, "jobs", 1, "1").disconnect();
-    reported(Action.DROPPED, Cause.NOT_FOUND, "$share/w/jobs", "1 waiting message", "lasting");
+    reported(Action.DROPPED, Cause.NOT_FOUND, "$share/w/jobs", "1 waiting message", "persistent");
   }
 }
