@@ -181,7 +181,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
     boolean http = bytes.readableBytes() >= Integer.BYTES && bytes.getInt(0) == HTTP;
     return http
         ? "the server at that address speaks HTTP and not BlipMQ's protocol; if this is"
-            + " a broker's metrics port, use its client port instead (7878 by default)"
+            + " a broker's metrics port, pass its client port (7878 by default) to"
+            + " connect or --addr"
         : "the server at that address does not speak BlipMQ's protocol: " + reason.text();
   }
 
