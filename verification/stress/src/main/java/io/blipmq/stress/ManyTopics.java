@@ -45,7 +45,7 @@ final class ManyTopics {
     Path folder = Files.createTempDirectory(Path.of(arguments[1]), "many-topics");
     int topics = Integer.parseInt(arguments[2]);
     boolean passed = false;
-    try (BrokerProcess broker = new BrokerProcess(folder, jar).withJvmFlag("-Xmx1g")) {
+    try (BrokerProcess broker = new BrokerProcess(folder, jar).withJvmFlag("-Xmx2g")) {
       System.out.printf("many-topics: %,d topics, in %s%n", topics, folder);
       new ManyTopics(broker, topics).run();
       passed = true;
