@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
     })
 public final class ClusterDemoCommand implements Callable<Integer> {
   private static final Duration PAUSE = Duration.ofSeconds(10);
-  private static final String HEAP = "-Xmx512m";
+  private static final List<String> HEAP = List.of("-Xms56m", "-Xmx512m");
 
   private final Blipmq blipmq;
 
@@ -120,7 +120,7 @@ public final class ClusterDemoCommand implements Callable<Integer> {
         command.add(flag);
       }
     }
-    command.add(HEAP);
+    command.addAll(HEAP);
     String classPath = System.getProperty("java.class.path", "");
     if (classPath.endsWith("blipmq.jar") && !classPath.contains(File.pathSeparator)) {
       Path jar = Path.of(classPath).toAbsolutePath();
