@@ -94,7 +94,7 @@ final class ConnectionsIT {
           });
       JsonNode found = connections("?sort=buffered_bytes").getFirst();
       assertThat(found.get("buffered_bytes").asInt()).isPositive();
-      assertThat(found.get("waiting").asString()).contains("reads more slowly");
+      assertThat(found.get("waiting").asString()).contains("cannot keep up");
     }
   }
 

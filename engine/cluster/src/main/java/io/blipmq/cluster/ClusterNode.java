@@ -343,7 +343,7 @@ public final class ClusterNode implements AutoCloseable {
     problem = supervision.ownShortage();
     if (failures > MOST_FAILURES) {
       problem =
-          "this node's part in the cluster has ended %d times; see its log, mend it, and start it again"
+          "this node's replication has stopped %d times; check its log, fix the cause, and restart it"
               .formatted(failures);
       LOG.error("event=cluster_node_stopped node={} reason=\"{}\"", config.node(), problem);
     }

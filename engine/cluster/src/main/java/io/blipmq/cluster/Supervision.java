@@ -115,7 +115,7 @@ final class Supervision {
             .filter(other -> other.freeBytes() < config.minFreeBytes())
             .count();
     return full > 0 && 2 * full >= now.members().size()
-        ? "%d of the cluster's %d nodes have less than %d bytes left on their disks; make space there"
+        ? "%d of the cluster's %d nodes have less than %d bytes left on their disks; free up disk space"
             .formatted(full, now.members().size(), config.minFreeBytes())
         : "";
   }
@@ -124,7 +124,7 @@ final class Supervision {
   String ownShortage() {
     long free = freeBytes.getAsLong();
     return free < config.minFreeBytes()
-        ? "the disk of %s has %d bytes left, and a cluster's node needs %d; make space there"
+        ? "the disk of %s has %d bytes left, and a cluster node needs %d; free up disk space"
             .formatted(config.node(), free, config.minFreeBytes())
         : "";
   }
@@ -215,7 +215,8 @@ final class Supervision {
   /** What is wrong, if anything is. */
   Optional<String> problem(Standing now) {
     if (now.leader().isEmpty()) {
-      return Optional.of("nobody leads the cluster: most of its nodes have to see each other");
+      return Optional.of(
+          "the cluster has no leader: a majority of its nodes must be able to reach each other");
     }
     if (isAlone(now)) {
       return Optional.of(

@@ -257,7 +257,7 @@ public final class ClientConnection {
   public Optional<String> waiting() {
     ReadGate reads = gate;
     if (!channel.isWritable()) {
-      return Optional.of("the client reads more slowly than it is sent to");
+      return Optional.of("the client cannot keep up with the messages sent to it");
     }
     return reads == null ? Optional.empty() : reads.why().map(ReadGate.Reason::text);
   }

@@ -49,7 +49,7 @@ record KeyEntry(String key, Principal principal) {
   private static String name(EntryFields fields) {
     String name = fields.name();
     if (TAKEN.matcher(name).matches()) {
-      fields.problem("the broker calls others so; expected another name");
+      fields.problem("this name is reserved; choose another name");
     }
     return name;
   }
@@ -58,20 +58,21 @@ record KeyEntry(String key, Principal principal) {
     if (!(fields.get("key").orElse(null) instanceof RawValue.Text(var key))
         || !ApiKeys.isUsable(key)) {
       fields.problem(
-          "expected key, a text of 1 to 1024 bytes (or anonymous = true, for those who show none)");
+          "expected key, a string of 1 to 1024 bytes (or anonymous = true, for clients without a"
+              + " key)");
       return "";
     }
     if (fields.repeats("key", ApiKeys.stripped(key))) {
-      fields.problem("an entry before it has the same key; expected another one");
+      fields.problem("an earlier entry has the same key; keys must be unique");
     }
     return ApiKeys.stripped(key);
   }
 
   private static String noKey(EntryFields fields) {
     if (fields.get("key").isPresent()) {
-      fields.problem("anonymous is for those who show no key; leave key or anonymous out");
+      fields.problem("anonymous applies to clients without a key; remove either key or anonymous");
     } else if (fields.repeats("key", "")) {
-      fields.problem("an entry before it is for those who show no key; leave one of them out");
+      fields.problem("an earlier entry already applies to anonymous clients; remove one of them");
     }
     return "";
   }

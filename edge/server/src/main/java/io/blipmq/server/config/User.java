@@ -62,7 +62,7 @@ public record User(String name, PasswordHash hash, Rules rules) {
     String name = fields.requiredText("name");
     PasswordHash.checkUserName(name);
     if (fields.repeats("name", name)) {
-      fields.problem("an entry before it has the same name; expected another one");
+      fields.problem("an earlier entry has the same name; names must be unique");
     }
     if (fields.get("password").isPresent()) {
       throw new BlipException.InvalidRequest(

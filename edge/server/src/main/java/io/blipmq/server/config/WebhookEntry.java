@@ -47,7 +47,8 @@ public record WebhookEntry(
       keys.add(SigningKey.of(secret));
     }
     if (keys.isEmpty()) {
-      fields.problem("expected secret, by which the receiver knows that the broker has sent it");
+      fields.problem(
+          "expected secret, which lets the receiver verify that requests come from the broker");
     }
     Duration timeout = fields.millis("timeout_ms", TIMEOUT_MS);
     Endpoint endpoint =

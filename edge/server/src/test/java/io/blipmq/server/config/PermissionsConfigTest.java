@@ -135,12 +135,13 @@ final class PermissionsConfigTest {
       value = {
         "key = 'k'| 4: auth.key: entry 2: expected name, 1 to 64",
         "name = 'a b'; key = 'k'| 4: auth.key: entry 2: expected name",
-        "name = 'b'| 4: auth.key: entry 2 (b): expected key, a text of 1 to 1024 bytes",
+        "name = 'b'| 4: auth.key: entry 2 (b): expected key, a string of 1 to 1024 bytes",
         "name = 'b'; key = 5| 4: auth.key: entry 2 (b): expected key",
-        "name = 'b'; key = 'k'; anonymous = true| 4: auth.key: entry 2 (b): anonymous is for those",
+        "name = 'b'; key = 'k'; anonymous = true| 4: auth.key: entry 2 (b): anonymous applies to"
+            + " clients",
         "name = 'a'; key = 'k'| 4: auth.key: entry 2 (a): an earlier entry has the same name",
-        "name = 'b'; key = 's3cret'| 4: auth.key: entry 2 (b): an entry before it has the same key",
-        "name = 'key-3'; key = 'k'| 4: auth.key: entry 2 (key-3): the broker calls others so",
+        "name = 'b'; key = 's3cret'| 4: auth.key: entry 2 (b): an earlier entry has the same key",
+        "name = 'key-3'; key = 'k'| 4: auth.key: entry 2 (key-3): this name is reserved",
         "name = 'b'; key = 'k'; publish = 5| 4: auth.key: entry 2 (b): publish: expected a list",
         "name = 'b'; key = 'k'; publish = [1]| 4: auth.key: entry 2 (b): publish: expected a list",
         "name = 'b'; key = 'k'; subscribe = ['a#']| 4: auth.key: entry 2 (b): subscribe: pattern"
