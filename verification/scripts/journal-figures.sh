@@ -7,6 +7,11 @@
 #
 #   5 rounds of 5 seconds each, 10000000 messages, 20000000 messages unless told otherwise; to see
 #   that it works: journal-figures.sh 1 0.3 100000 1000000. FOLDER=… for another disk than /tmp's.
+#
+# "In flight" is the number of unconfirmed records. Chronicle answers within the call, so it gets a thread
+# for each. Artemis uses NIO files of 10 MiB. "Bare" only writes and syncs blocks of the size of our
+# records, and so shows the limit. Recovery starts a whole broker, beside a program that only reads the
+# same files, from the disk and from the page cache. The heap is measured after full collections.
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 
