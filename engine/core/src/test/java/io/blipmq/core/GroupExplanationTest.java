@@ -72,6 +72,19 @@ final class GroupExplanationTest {
   }
 
   @Test
+  void aRequestThatHoldsItsMessageForMinutesIsNotProgress() {
+    engine.publish("orders", "m");
+    var options = SubscribeOptions.group("billing").withAckDeadline(Duration.ofHours(1));
+    var request = engine.reader("orders", options);
+    request.consumer.forOneRequest();
+    request.poll();
+    engine.advance(Duration.ofMinutes(5));
+
+    assertThat(group().getFirst().title())
+        .isEqualTo("Group billing of orders has held a message for 5 minutes");
+  }
+
+  @Test
   void requestsThatNeverAcknowledgeAreStuckBetweenThemToo() {
     List<Engine.Reader> requests = new ArrayList<>();
     for (int i = 0; i < 7; i++) {

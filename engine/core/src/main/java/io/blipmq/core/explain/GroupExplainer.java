@@ -49,6 +49,14 @@ record GroupExplainer(Subscription subscription) {
     if (!progress.stuck().isZero()) {
       return GroupCheck.stuck(subscription, progress);
     }
+    Duration oldest =
+        subscription.consumers().stream()
+            .map(ConsumerStatus::oldest)
+            .max(Comparator.naturalOrder())
+            .orElse(Duration.ZERO);
+    if (oldest.compareTo(GroupCheck.PATIENCE) >= 0) {
+      return slow(progress, oldest);
+    }
     if (progress.polled() && progress.alone().compareTo(GroupCheck.PATIENCE) < 0) {
       return polled(progress);
     }
@@ -69,24 +77,27 @@ record GroupExplainer(Subscription subscription) {
     return moving(progress);
   }
 
-  /** With a long ack deadline, a message that is held for long is the first sign of trouble. */
-  private Finding moving(Progress progress) {
-    Duration oldest =
-        subscription.consumers().stream()
-            .map(ConsumerStatus::oldest)
-            .max(Comparator.naturalOrder())
-            .orElse(Duration.ZERO);
-    String why =
-        oldest.compareTo(GroupCheck.PATIENCE) < 0
-            ? "%s, and its consumers are receiving messages."
-                .formatted(GroupCheck.waiting(progress))
-            : "%s. Its consumers hold %s, the oldest for %s."
-                .formatted(
-                    GroupCheck.waiting(progress),
-                    Amounts.count(progress.inFlight(), "unacknowledged message"),
-                    Amounts.duration(oldest));
+  /** A worker that hangs while it extends its deadline looks just like one with a long job. */
+  private Finding slow(Progress progress, Duration oldest) {
     return new Finding(
-        "group-moving", Severity.INFO, Names.of(subscription) + " is making progress", why, "");
+        "group-busy",
+        Severity.INFO,
+        Names.of(subscription) + " has held a message for " + Amounts.duration(oldest),
+        "%s. Its consumers hold %s, the oldest for %s."
+            .formatted(
+                GroupCheck.waiting(progress),
+                Amounts.count(progress.inFlight(), "unacknowledged message"),
+                Amounts.duration(oldest)),
+        "If no job takes that long, a consumer hangs: restart it.");
+  }
+
+  private Finding moving(Progress progress) {
+    return new Finding(
+        "group-moving",
+        Severity.INFO,
+        Names.of(subscription) + " is making progress",
+        "%s, and its consumers are receiving messages.".formatted(GroupCheck.waiting(progress)),
+        "");
   }
 
   /** A request is a consumer only while it has messages: their number and credit say nothing. */
