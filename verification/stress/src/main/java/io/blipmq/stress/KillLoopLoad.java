@@ -390,6 +390,11 @@ final class KillLoopLoad implements AutoCloseable {
       consumers.add(start(() -> group.drain(client, QUIET)));
     }
     BlipMQ client = next.next();
+    try {
+      checkGone(client);
+    } catch (BlipException e) {
+      expectDeath(e);
+    }
     consumers.add(start(() -> letters.drain(client, QUIET)));
     waitForConsumers();
     boolean connected = isConnected();
