@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,12 +36,12 @@ public final class BrokerHttp {
 
   private final ConnectOptions options;
   private final List<Address> hosts;
-  private final Optional<SSLSocketFactory> encryption;
+  private final Optional<ClientTls> encryption;
 
   private BrokerHttp(ConnectOptions options) {
     this.options = options;
     this.hosts = Address.parse(options.address());
-    this.encryption = ClientTls.of(options).map(ClientTls::socketFactory);
+    this.encryption = ClientTls.of(options);
   }
 
   /**
@@ -160,7 +159,7 @@ public final class BrokerHttp {
     URI uri = URI.create(scheme + host + path);
     var connection = (HttpURLConnection) uri.toURL().openConnection();
     if (connection instanceof HttpsURLConnection encrypted) {
-      encryption.ifPresent(encrypted::setSSLSocketFactory);
+      encryption.map(ClientTls::socketFactory).ifPresent(encrypted::setSSLSocketFactory);
     }
     connection.setConnectTimeout((int) options.connectTimeout().toMillis());
     connection.setReadTimeout(SILENCE_MILLIS);

@@ -4,6 +4,8 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.TlsOptions;
 import io.blipmq.api.internal.PemFiles;
+import io.blipmq.api.internal.Renewing;
+import io.blipmq.api.spi.Logger;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -16,6 +18,7 @@ import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 
@@ -24,14 +27,24 @@ final class ClientTls {
   /** What the broker calls the native protocol. */
   private static final String PROTOCOL = "native";
 
-  private final Supplier<SslContext> contexts;
+  private static final Logger LOG = Logger.of(ClientTls.class);
 
-  private ClientTls(Supplier<SslContext> contexts) {
+  private final Supplier<Context> contexts;
+
+  /** Keeps one socket factory, because the JDK reuses HTTPS connections only within a factory. */
+  private record Context(SslContext netty, SSLSocketFactory sockets) {
+    Context(SslContext netty) {
+      this(netty, ((JdkSslContext) netty).context().getSocketFactory());
+    }
+  }
+
+  private ClientTls(Supplier<Context> contexts) {
     this.contexts = contexts;
   }
 
   /**
-   * What the options ask for, by themselves or by the address; empty if nothing.
+   * What the options ask for, by themselves or by the address; empty if nothing. Each new
+   * connection reads the files again if they have changed.
    *
    * @throws BlipException.InvalidRequest if one of the files is not right
    */
@@ -41,6 +54,21 @@ final class ClientTls {
     }
     TlsOptions tls = options.tls().orElseGet(TlsOptions::defaults);
     try {
+      return Optional.of(
+          new ClientTls(
+              Renewing.load(
+                  Stream.of(tls.trust(), tls.certificate(), tls.key())
+                      .flatMap(Optional::stream)
+                      .toList(),
+                  () -> read(tls),
+                  e -> LOG.warn("event=client_tls_not_renewed reason={}", e.getMessage()))));
+    } catch (IOException e) {
+      throw new BlipException.InvalidRequest("TLS: " + e.getMessage());
+    }
+  }
+
+  private static Context read(TlsOptions tls) throws IOException {
+    try {
       SslContextBuilder builder = builder();
       if (tls.trust().isPresent()) {
         builder.trustManager(PemFiles.certificates(tls.trust().get()));
@@ -49,17 +77,16 @@ final class ClientTls {
         PemFiles.Identity own = PemFiles.identity(tls.certificate().get(), tls.key().orElseThrow());
         builder.keyManager(own.key(), own.chain());
       }
-      SslContext context = builder.build();
-      return Optional.of(new ClientTls(() -> context));
-    } catch (IOException | IllegalArgumentException e) {
-      throw new BlipException.InvalidRequest("TLS: " + e.getMessage());
+      return new Context(builder.build());
+    } catch (IllegalArgumentException e) {
+      throw new IOException(e.getMessage(), e);
     }
   }
 
   /** Asks for the keys now, to fail early, and again for each connection. */
   static ClientTls renewing(Supplier<BackgroundClient.Tls> source) {
     var ignored = context(source.get());
-    return new ClientTls(() -> context(source.get()));
+    return new ClientTls(() -> new Context(context(source.get())));
   }
 
   private static SslContext context(BackgroundClient.Tls tls) {
@@ -89,14 +116,14 @@ final class ClientTls {
 
   /** Encrypts sockets without Netty. */
   SSLSocketFactory socketFactory() {
-    return ((JdkSslContext) contexts.get()).context().getSocketFactory();
+    return contexts.get().sockets();
   }
 
   /** Encrypts a channel to that address; tells on the event loop how that went. */
   void encrypt(Channel channel, Address address, int timeoutMillis, Dialer.Outcome outcome) {
     SslHandler handler;
     try {
-      handler = contexts.get().newHandler(channel.alloc(), address.host(), address.port());
+      handler = contexts.get().netty().newHandler(channel.alloc(), address.host(), address.port());
     } catch (RuntimeException e) {
       var ignored = channel.close();
       outcome.failed("cannot set up TLS with " + address + ": " + reason(e));

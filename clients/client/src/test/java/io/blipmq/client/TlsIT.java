@@ -9,6 +9,7 @@ import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TlsOptions;
+import io.blipmq.api.TopicStats;
 import io.blipmq.gateway.TlsConfig;
 import io.blipmq.testkit.tls.CertificateFiles;
 import java.nio.charset.StandardCharsets;
@@ -67,6 +68,44 @@ final class TlsIT {
       BlipMQ.connect(to(broker, "127.0.0.1", with).withConnectTimeout(Duration.ofSeconds(20)))
           .close();
     }
+  }
+
+  @Test
+  void reconnectsWithRenewedFiles() throws Exception {
+    TlsConfig old = mutual(tls("old.example", "EC"));
+    TlsConfig renewed = mutual(tls("renewed.example", "EC"));
+    Path certificate = Files.copy(old.certificates().getFirst(), folder.resolve("own.pem"));
+    Path key = Files.copy(old.keys().getFirst(), folder.resolve("own.key"));
+    TlsOptions tls = TlsOptions.defaults().withTrust(certificate).withCertificate(certificate, key);
+    try (RunningBroker before = RunningBroker.withTls(old);
+        RunningBroker after = RunningBroker.withTls(renewed);
+        CuttingProxy proxy = new CuttingProxy(before.port())) {
+      ConnectOptions options =
+          ConnectOptions.to("blips://" + proxy.address())
+              .withConnectTimeout(Duration.ofSeconds(20))
+              .withTls(tls);
+      BrokerHttp http = BrokerHttp.to(options);
+      try (BlipMQ client = BlipMQ.connect(options)) {
+        // The new certificate does not match the old key, so the old pair stays in use.
+        Files.write(certificate, Files.readAllBytes(renewed.certificates().getFirst()));
+        assertThat(http.send("GET", "/api/v1/topics", Optional.empty()).getResponseCode())
+            .isEqualTo(200);
+
+        Files.write(key, Files.readAllBytes(renewed.keys().getFirst()));
+        proxy.target(after.port());
+        proxy.cut();
+        client.topic("t").publish("renewed");
+        assertThat(client.topics().list()).extracting(TopicStats::name).contains("t");
+        assertThat(http.send("GET", "/api/v1/topics/t", Optional.empty()).getResponseCode())
+            .isEqualTo(200);
+      }
+    }
+  }
+
+  /** Accepts only clients that have the broker's own certificate. */
+  private static TlsConfig mutual(TlsConfig tls) {
+    return new TlsConfig(
+        tls.certificates(), tls.keys(), Optional.of(tls.certificates().getFirst()));
   }
 
   @Test

@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * TLS options for a connection. The client uses TLS 1.3 or 1.2 and requires the broker's
  * certificate to match the host name. All files are in PEM format and are read when the client is
- * opened. Instances are immutable.
+ * opened, and again for a new connection if they have changed. Instances are immutable.
  *
  * @param trust the certificates to trust; if empty, the JVM's default trust store is used
  * @param certificate the client's certificate chain, if the broker requires one

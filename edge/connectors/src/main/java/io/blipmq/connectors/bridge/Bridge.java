@@ -11,14 +11,11 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.TlsOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.Printable;
-import io.blipmq.api.internal.Renewing;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.group.Waits;
-import io.blipmq.connectors.tls.PemTls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,9 +71,6 @@ public final class Bridge implements AutoCloseable {
 
   /** Why the client of another BlipMQ is reconnecting, which it does without failing. */
   private volatile Optional<String> outage = Optional.empty();
-
-  /** The state of the files for TLS when the connection began; only the bridge's thread uses it. */
-  private List<?> tlsStamps = List.of();
 
   private Bridge(BlipMQ local, BridgeOptions options, MqttOptions mqtt) {
     this.local = local;
@@ -174,7 +168,6 @@ public final class Bridge implements AutoCloseable {
     if (closed.isDone()) {
       return "";
     }
-    tlsStamps = tlsStamps();
     List<Consumer> consumers = new ArrayList<>();
     try {
       if (options.remote() instanceof Remote.Blip(var how)) {
@@ -290,20 +283,8 @@ public final class Bridge implements AutoCloseable {
         consumers.add(consume(local, pattern, out, ended));
       }
       established();
-      // The client of another BlipMQ reconnects by itself, with the files that it read at first.
-      while (!ended.isDone()) {
-        Waits.atMost(Duration.ofSeconds(1), ended);
-        if (outage.isPresent() && !tlsStamps.equals(tlsStamps())) {
-          ended.complete("the files for TLS have changed");
-        }
-      }
+      ended.join();
     }
-  }
-
-  private List<?> tlsStamps() {
-    return options.remote() instanceof Remote.Blip(var how)
-        ? Renewing.stamps(PemTls.files(how.tls().orElseGet(TlsOptions::defaults)))
-        : List.of();
   }
 
   private void established() {

@@ -52,7 +52,7 @@ public final class PemTls {
   }
 
   /** Returns the files that the options name. */
-  public static List<Path> files(TlsOptions options) {
+  private static List<Path> files(TlsOptions options) {
     return Stream.of(options.trust(), options.certificate(), options.key())
         .flatMap(Optional::stream)
         .toList();

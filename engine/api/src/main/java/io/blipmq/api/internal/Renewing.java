@@ -64,7 +64,7 @@ public final class Renewing<T> implements Supplier<T> {
   }
 
   /** Returns a value that differs whenever one of the files has been changed or replaced. */
-  public static List<?> stamps(List<Path> files) {
+  private static List<?> stamps(List<Path> files) {
     List<Object> stamps = new ArrayList<>();
     for (Path file : files) {
       try {
