@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
@@ -61,6 +62,21 @@ class LogRepairTest {
     byte[] before = Files.readAllBytes(file);
     LogRepair.repair(folder, "a", 0);
     assertThat(file).hasBinaryContent(before);
+  }
+
+  /** The sample is stored data: never edit it. */
+  @Test
+  void restoresAnEmptiedTermFromTheSampleNote() throws IOException {
+    Path meta = Files.createDirectories(folder.resolve("group/current")).resolve("raft-meta");
+    for (String file : List.of("last-term", "group/current/raft-meta")) {
+      try (var sample = LogRepairTest.class.getResourceAsStream("/emptied-term/" + file)) {
+        Files.copy(sample, folder.resolve(file));
+      }
+    }
+    LogRepair.repair(folder, "a", 0);
+    assertThat(meta).hasContent("term=42\nvotedFor=a\n");
+    assertThat(folder.resolve(ClusterConfig.LOST)).doesNotExist();
+    assertThat(folder.resolve("last-term")).hasContent(" ".repeat(20));
   }
 
   @Test
