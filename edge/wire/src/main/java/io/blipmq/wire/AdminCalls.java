@@ -29,6 +29,7 @@ import io.blipmq.api.DelayedMessage;
 import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Explanation;
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Message;
 import io.blipmq.api.MessagePage;
 import io.blipmq.api.Purge;
 import io.blipmq.api.Schedule;
@@ -40,8 +41,10 @@ import io.blipmq.api.TopicSettings;
 import io.blipmq.api.Topics;
 import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.api.internal.BackupSource;
+import io.blipmq.api.internal.RetainedSource;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -50,7 +53,7 @@ import java.util.function.Supplier;
  * out. The operations of {@link Topics} that have frames of their own are left to the subclass.
  * Thread-safe.
  */
-public abstract class AdminCalls implements Admin {
+public abstract class AdminCalls implements Admin, RetainedSource<Message> {
   private static final String TOPIC = "topic";
   private static final String PATTERN = "pattern";
   private static final String GROUP = "group";
@@ -69,8 +72,8 @@ public abstract class AdminCalls implements Admin {
    * @throws BlipException.InvalidRequest if the operation or an argument is not known
    */
   // style: the table of all operations
-  public static List<Tags> serve(
-      Admin admin, Supplier<BackupSource> backups, String operation, Tags in) {
+  public static <A extends Admin & RetainedSource<Message>> List<Tags> serve(
+      A admin, Supplier<BackupSource> backups, String operation, Tags in) {
     in.knowing();
     return switch (operation) {
       case "topic.settings" -> List.of(Tags.of(admin.topicSettings(topic(in)).toMap()));
@@ -78,6 +81,8 @@ public abstract class AdminCalls implements Admin {
       case "topic.purge" -> rows(admin.purge(topic(in), in.numbers("up_to")));
       case "topic.preview_purge" -> rows(admin.previewPurge(topic(in), in.numbers("up_to")));
       case "topic.browse" -> rows(admin.browse(topic(in), browseOptions(in)));
+      case "retained.list" ->
+          page(admin.retained(pattern(in), in.text("after").orElse(""), max(in)), AdminTags::row);
       case "group.settings" ->
           List.of(Tags.of(admin.groupSettings(pattern(in), group(in)).toMap()));
       case "group.alter" ->
@@ -183,6 +188,12 @@ public abstract class AdminCalls implements Admin {
   @Override
   public MessagePage browse(String topic, BrowseOptions options) {
     return messagePage(call("topic.browse", tags(options).with(TOPIC, topic)));
+  }
+
+  @Override
+  public List<Map.Entry<String, Message>> retained(String pattern, String after, int max) {
+    Tags page = Tags.NONE.with(PATTERN, pattern).with("after", after).with("max", max);
+    return call("retained.list", page).stream().map(AdminTags::retained).toList();
   }
 
   @Override

@@ -260,6 +260,14 @@ final class AdminTags {
                 name -> name.substring(prefix.length()), name -> integer(row.requireNumber(name))));
   }
 
+  static Tags row(Map.Entry<String, Message> retained) {
+    return tags(retained.getValue()).with("topic", retained.getKey());
+  }
+
+  static Map.Entry<String, Message> retained(Tags row) {
+    return Map.entry(row.require("topic"), message(row));
+  }
+
   static Tags row(DelayedMessage delayed) {
     return tags(delayed.message())
         .with("id", delayed.id())

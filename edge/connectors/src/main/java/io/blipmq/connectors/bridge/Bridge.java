@@ -13,6 +13,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.Printable;
+import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.group.Waits;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -173,6 +175,7 @@ public final class Bridge implements AutoCloseable {
       if (options.remote() instanceof Remote.Blip(var how)) {
         try (BlipMQ remote = BlipMQ.connect(watched(how))) {
           sendRetained(new BlipSink(remote, ended), ended);
+          fetchRetained(remote, ended);
           for (String pattern : options.in()) {
             consumers.add(consume(remote, pattern, inward(ended), ended));
           }
@@ -209,30 +212,73 @@ public final class Bridge implements AutoCloseable {
   private void sendRetained(Sink remote, CompletableFuture<String> ended) {
     Forwarder out = new Forwarder(options.name(), remote, sent);
     for (String pattern : options.out()) {
-      String note = "retained " + pattern;
-      for (String after = state.get(note); !after.equals(ALL_SENT); after = state.get(note)) {
-        List<Map.Entry<String, Message>> page = state.retained(pattern, after, RETAINED_PAGE);
-        var answers = page.stream().map(each -> sendRetained(out, each.getKey(), each.getValue()));
-        var all = CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new));
-        CompletableFuture.anyOf(all, ended).join();
-        if (ended.isDone()) {
-          return;
-        }
-        state.put(note, page.size() < RETAINED_PAGE ? ALL_SENT : page.getLast().getKey());
-        if (page.size() == RETAINED_PAGE) {
-          established();
-        }
+      copy(
+          "retained " + pattern,
+          after -> state.retained(pattern, after, RETAINED_PAGE),
+          out,
+          ended);
+    }
+  }
+
+  /**
+   * Fetches another BlipMQ's retained messages that are older than the bridge, also once. The group
+   * is created before the copy and consumed after it, so no change is missed and the newest value
+   * arrives last.
+   */
+  private void fetchRetained(BlipMQ remote, CompletableFuture<String> ended) {
+    for (String pattern : options.in()) {
+      String note = "fetched " + pattern;
+      if (state.isKept() && !state.get(note).equals(ALL_SENT)) {
+        ConnectorGroups.join(remote, pattern, group.withPrefetch(0), GroupSettings.unchanged())
+            .close();
+        copy(note, after -> retainedPage(remote, pattern, after), inward(ended), ended);
       }
     }
   }
 
-  private CompletableFuture<Void> sendRetained(Forwarder out, String topic, Message message) {
+  @SuppressWarnings("unchecked") // a broker retains messages
+  private List<Map.Entry<String, Message>> retainedPage(
+      BlipMQ remote, String pattern, String after) {
+    try {
+      return remote.admin() instanceof RetainedSource<?> source
+          ? ((RetainedSource<Message>) source).retained(pattern, after, RETAINED_PAGE)
+          : List.of();
+    } catch (BlipException.InvalidRequest e) {
+      // An older broker does not know the operation.
+      LOG.info(
+          "event=bridge_retained_not_fetched bridge={} reason={}", options.name(), e.getMessage());
+      return List.of();
+    }
+  }
+
+  /** Copies retained messages page by page, and keeps the last topic that has crossed in a note. */
+  private void copy(
+      String note,
+      Function<String, List<Map.Entry<String, Message>>> pages,
+      Forwarder to,
+      CompletableFuture<String> ended) {
+    for (String after = state.get(note); !after.equals(ALL_SENT); after = state.get(note)) {
+      List<Map.Entry<String, Message>> page = pages.apply(after);
+      var answers = page.stream().map(each -> copy(to, each.getKey(), each.getValue()));
+      var all = CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new));
+      CompletableFuture.anyOf(all, ended).join();
+      if (ended.isDone()) {
+        return;
+      }
+      state.put(note, page.isEmpty() ? ALL_SENT : page.getLast().getKey());
+      if (page.size() == RETAINED_PAGE) {
+        established();
+      }
+    }
+  }
+
+  private CompletableFuture<Void> copy(Forwarder to, String topic, Message message) {
     CompletableFuture<Void> answered = new CompletableFuture<>();
     long ttl = message.ttlMillis();
     if (ttl > 0 && message.createdMillis() + ttl <= System.currentTimeMillis()) {
       return CompletableFuture.completedFuture(null);
     }
-    out.forward(
+    to.forward(
         new Incoming(
             topic,
             message.toBuilder().qos(QoS.AT_LEAST_ONCE).build(),

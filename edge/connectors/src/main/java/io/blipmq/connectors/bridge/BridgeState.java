@@ -27,6 +27,11 @@ final class BridgeState {
     this.prefix = options.name() + " " + options.remote() + " ";
   }
 
+  /** Returns whether notes are kept in the local broker, and so outlast the bridge. */
+  boolean isKept() {
+    return tables != null;
+  }
+
   /** Returns a note; empty if there is none. */
   String get(String name) {
     Message kept = tables == null ? null : tables.entries(BrokerTables.BRIDGES).get(prefix + name);

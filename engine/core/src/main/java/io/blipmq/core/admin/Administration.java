@@ -16,10 +16,12 @@ import io.blipmq.api.Purge;
 import io.blipmq.api.Schedules;
 import io.blipmq.api.SeekPlan;
 import io.blipmq.api.StartPosition;
+import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BackupDownload;
+import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.core.explain.Explainer;
 import io.blipmq.core.explain.Report;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
@@ -30,6 +32,7 @@ import io.blipmq.core.registry.Registry;
 import io.blipmq.core.schedule.Scheduler;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.table.Tables;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayedMessages;
 import java.nio.file.Path;
@@ -53,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  * and its audit event. The Java API, the native protocol and HTTP all call this class. Immutable;
  * any thread that may wait, unless it is {@linkplain #deferring deferring}.
  */
-public final class Administration implements Admin {
+public final class Administration implements Admin, RetainedSource<Message> {
   /** No page of a list is longer. */
   private static final int MAX_PAGE = 2_000;
 
@@ -227,6 +230,19 @@ public final class Administration implements Admin {
     } finally {
       shared.browsers().release();
     }
+  }
+
+  @Override
+  public List<Map.Entry<String, Message>> retained(String pattern, String after, int max) {
+    caller.checkSubscribe(TopicName.checkPattern(pattern));
+    if (!caller.seesPayloads()) {
+      throw new BlipException.NotPermitted("this login cannot see payloads (console.payloads)");
+    }
+    var entries = registry.tables().table(Tables.RETAINED).entries().tailMap(after, false);
+    return entries.entrySet().stream()
+        .filter(entry -> TopicName.matches(pattern, entry.getKey()))
+        .limit(pageSize(max))
+        .toList();
   }
 
   // ---- groups
