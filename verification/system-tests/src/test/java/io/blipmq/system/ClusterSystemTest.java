@@ -38,12 +38,17 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterSystemTest {
   private static final Duration LONG = Duration.ofSeconds(60);
 
+  /** The last node, which {@link RunningCluster#follower} never returns. */
+  private static final String REDIRECTING = "n3";
+
   @TempDir static Path folder;
   private static RunningCluster cluster;
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = new RunningCluster(folder, 3).start();
+    cluster = new RunningCluster(folder, 3);
+    cluster.node(REDIRECTING).with("BLIPMQ_CLUSTER_RELAY", "false");
+    cluster.start();
   }
 
   @AfterAll
@@ -177,9 +182,30 @@ class ClusterSystemTest {
     assertThat(says(follower, "0000000B 01 0000000000000001 0002"))
         .startsWith(HexFormat.of().parseHex("000000"))
         .containsSequence(address.getBytes(StandardCharsets.US_ASCII));
-    // MQTT is accepted: CONNECT, then DISCONNECT. ElsewhereIT has the answers without relaying.
+    // MQTT is accepted: CONNECT, then DISCONNECT.
     assertThat(says(follower, "100d 0004 4d515454 04 02 0000 0001 61 e000"))
         .containsExactly(0x20, 2, 0, 0);
+  }
+
+  @Test
+  void aFollowerThatDoesNotRelayNamesTheLeader() throws Exception {
+    if (cluster.leader().equals(REDIRECTING)) {
+      cluster.moveLeader();
+    }
+    // The follower may not have heard of the leader yet.
+    await()
+        .atMost(LONG)
+        .untilAsserted(() -> {
+          String address = "127.0.0.1:" + cluster.node(cluster.leader()).port();
+          var moved = cluster.send(REDIRECTING, "GET", "/api/v1/topics", "");
+          assertThat(moved.statusCode()).isEqualTo(307);
+          assertThat(moved.headers().firstValue("location"))
+              .hasValue("//" + address + "/api/v1/topics");
+          byte[] connack = says(REDIRECTING, "100e 0004 4d515454 05 02 0000 00 0001 61 e000");
+          assertThat(connack)
+              .startsWith(0x20, connack.length - 2, 0, 0x9C)
+              .endsWith(address.getBytes(StandardCharsets.US_ASCII));
+        });
   }
 
   private static String leaderAddress(String node) throws Exception {
