@@ -53,7 +53,7 @@ public final class BrokerHttp {
     // The JDK would refuse such a header with an exception that shows the key.
     if (options.apiKey().filter(key -> key.chars().anyMatch(Character::isISOControl)).isPresent()) {
       throw new BlipException.Unauthenticated(
-          "invalid API key: it has a line break or another control character");
+          "invalid API key: it contains a line break or another control character");
     }
     return new BrokerHttp(options);
   }

@@ -174,7 +174,8 @@ final class ClientSession implements ConnectionListener {
                   loop,
                   config.request().toNanos(),
                   () ->
-                      ready.completeExceptionally(new BlipException.TimedOut("no answer in time")));
+                      ready.completeExceptionally(
+                          new BlipException.TimedOut("the subscribe request timed out")));
           var ignored = ready.whenComplete((done, failure) -> cancel.run());
         });
     return ready;
@@ -233,7 +234,8 @@ final class ClientSession implements ConnectionListener {
             channel, this, timing, dialer.hasOthers() ? config.withOtherHosts() : config);
     connection = fresh;
     cancelHandshakeTimer =
-        timing.after(loop, timeoutNanos, () -> fresh.close("no answer to HELLO in time"));
+        timing.after(
+            loop, timeoutNanos, () -> fresh.close("timed out waiting for a response to HELLO"));
     fresh.open();
     ClientHandshake.begin(
         fresh,
@@ -283,8 +285,8 @@ final class ClientSession implements ConnectionListener {
     if (follower != null) {
       follower.close(
           dialer.name(leader)
-              ? "it does not lead the cluster, and names " + leader
-              : "it does not lead the cluster: " + leader);
+              ? "this node is not the leader; it redirects to " + leader
+              : "this node is not the leader: " + leader);
     }
   }
 
@@ -356,7 +358,7 @@ final class ClientSession implements ConnectionListener {
         + address
         + " was lost and could not be restored within "
         + options.reconnectLimit().toSeconds()
-        + " s; the last attempt: "
+        + " s; last error: "
         + why;
   }
 
@@ -449,7 +451,7 @@ final class ClientSession implements ConnectionListener {
       return;
     }
     connection = null;
-    end(new BlipException.Disconnected("closed before the broker had confirmed"));
+    end(new BlipException.Disconnected("the client was closed before the broker confirmed"));
     if (last == null) {
       closed.complete(null);
     } else if (atOnce) {

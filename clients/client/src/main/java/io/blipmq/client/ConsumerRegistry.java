@@ -78,7 +78,7 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
     } else if (frame instanceof ServerFrame.Revoked revoked) {
       Attachment attachment = byNumber.get(revoked.subscription());
       if (attachment != null && !attachment.revoked(revoked)) {
-        violated("a revocation of what it has not delivered");
+        violated("a revocation for a message that it never delivered");
       }
     } else if (frame instanceof ServerFrame.Closed closed) {
       closed(closed);
@@ -101,7 +101,7 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
     batch = new ArrayList<>(count);
     expected = count;
     if (receiver != null && cursorState == null) {
-      violated("a delivery from cursor " + cursor + ", which it has not told");
+      violated("a delivery from cursor " + cursor + ", which it never announced");
     }
   }
 

@@ -161,7 +161,7 @@ final class Dialer {
         dial(mostNanos, outcome);
       });
     } catch (UnknownHostException e) {
-      onLoop(() -> outcome.failed("the host " + name.host() + " is not known; check the name"));
+      onLoop(() -> outcome.failed("cannot resolve the host " + name.host() + "; check the name"));
     }
   }
 
@@ -227,7 +227,7 @@ final class Dialer {
     boolean refused =
         cause instanceof ConnectException && String.valueOf(cause.getMessage()).contains("refused");
     if (!refused) {
-      return host + " does not answer: " + cause.getMessage();
+      return host + " is unreachable: " + cause.getMessage();
     }
     return "nothing listens on "
         + host

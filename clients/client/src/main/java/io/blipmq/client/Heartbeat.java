@@ -73,7 +73,7 @@ final class Heartbeat {
     long quiet = timing.nanoTime() - lastReceived;
     long enough = unanswered ? unansweredNanos : idleNanos;
     if (asked) {
-      connection.close("nothing came from the broker for " + quiet / 1_000_000 + " ms");
+      connection.close("received nothing from the broker for " + quiet / 1_000_000 + " ms");
     } else if (quiet >= enough) {
       lookingSoon = true;
       asked = true;

@@ -140,7 +140,7 @@ sealed interface PendingRequests {
         future.completeExceptionally(
             new BlipException.InvalidRequest(
                 notInFlight
-                    + " of the deliveries are not in flight with this consumer any more: they were"
+                    + " of the deliveries are no longer in flight to this consumer: they were"
                     + " already settled, their ack deadline passed, or their connection was lost"));
       }
     }

@@ -129,7 +129,7 @@ final class PublishFrame {
       at = end;
     }
     if (at < waiters.size()) {
-      fail(new BlipException.Disconnected("the broker confirmed only a part of a frame"));
+      fail(new BlipException.Disconnected("the broker confirmed only part of a frame"));
     }
   }
 

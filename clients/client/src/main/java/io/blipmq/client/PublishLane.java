@@ -115,7 +115,7 @@ final class PublishLane {
         throw new BlipException.TooLarge(
             "a frame of "
                 + frame.size()
-                + " bytes; the broker takes at most "
+                + " bytes is too large; the broker accepts at most "
                 + most
                 + ": send smaller messages, or fewer at once");
       }

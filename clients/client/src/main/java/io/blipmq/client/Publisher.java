@@ -144,7 +144,7 @@ final class Publisher {
     return new BlipException.TooLarge(
         "message of "
             + message.size()
-            + " bytes; the broker takes at most "
+            + " bytes is too large; the broker accepts at most "
             + limits.messageBytes()
             + ": split it, or raise max_message_size_bytes there");
   }
@@ -154,9 +154,9 @@ final class Publisher {
       return quota.takeAtOnce(bytes)
           ? null
           : new BlipException.QueueFull(
-              "twice the buffer of "
+              "unconfirmed messages fill twice the buffer of "
                   + quota.limitBytes()
-                  + " bytes is unconfirmed, and a callback must not wait; publish from a thread of"
+                  + " bytes, and a callback must not wait; publish from a thread of"
                   + " your own");
     }
     try {

@@ -114,7 +114,7 @@ final class RemoteBroker implements BlipMQ {
         return reply.broker();
       }
     }
-    throw new BlipException.Disconnected("the broker answered STATS with something else");
+    throw new BlipException.Disconnected("the broker sent an unexpected response to STATS");
   }
 
   @Override

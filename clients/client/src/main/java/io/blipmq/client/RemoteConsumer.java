@@ -79,7 +79,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   @Override
   public List<Delivery> receiveBatch(int max, Duration timeout) throws InterruptedException {
     if (max < 1) {
-      throw new BlipException.InvalidRequest("a batch of " + max + "; use 1 or more");
+      throw new BlipException.InvalidRequest("the batch size is " + max + "; use 1 or more");
     }
     return inbox.take(max, waiting(timeout));
   }

@@ -89,7 +89,7 @@ final class RemoteTopic implements Topic {
   public CompletableFuture<Confirmation> publishBatch(List<Message> messages) {
     List<Message> unit = List.copyOf(messages);
     if (unit.isEmpty()) {
-      throw new BlipException.InvalidRequest("an empty batch; publish at least one message");
+      throw new BlipException.InvalidRequest("the batch is empty; publish at least one message");
     }
     QoS qos = unit.getFirst().qos();
     for (Message message : unit) {

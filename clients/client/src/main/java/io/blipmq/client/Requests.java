@@ -101,7 +101,7 @@ final class Requests {
                   + timeoutNanos / 1_000_000
                   + " ms; "
                   + (unsent
-                      ? "there was no connection, nothing was sent"
+                      ? "there was no connection, so nothing was sent"
                       : "the request may or may not have been carried out")));
     }
   }

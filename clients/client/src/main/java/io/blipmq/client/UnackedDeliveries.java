@@ -312,7 +312,8 @@ final class UnackedDeliveries {
       warnedNanos = now;
       LOG.warn(
           "event=late_acknowledgement topic={} offset={} the broker had taken the message back, and"
-              + " another consumer may run it too; extend the ack deadline, or set a longer one",
+              + " another consumer may process it too; extend the ack deadline, or set a longer"
+              + " one",
           delivery.topic(),
           delivery.offset());
     }

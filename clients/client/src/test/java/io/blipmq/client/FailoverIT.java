@@ -155,9 +155,9 @@ final class FailoverIT {
       assertThatThrownBy(connecting::join)
           .hasCauseInstanceOf(BlipException.Disconnected.class)
           .hasMessageContaining(
-              a.address() + ": it does not lead the cluster, and names " + b.address())
+              a.address() + ": this node is not the leader; it redirects to " + b.address())
           .hasMessageContaining(
-              b.address() + ": it does not lead the cluster, and names " + a.address());
+              b.address() + ": this node is not the leader; it redirects to " + a.address());
       assertThat(asked.get()).isLessThanOrEqualTo(2 * 10_000 / 250 + 2);
     }
   }

@@ -132,7 +132,7 @@ final class SubscribeIT {
     assertThat(cause(returned)).isInstanceOf(BlipException.InvalidRequest.class);
     assertThat(cause(consumer.settle(new Settlement.Accept(List.of(a)))))
         .isInstanceOf(BlipException.InvalidRequest.class)
-        .hasMessageContaining("not in flight");
+        .hasMessageContaining("no longer in flight");
   }
 
   @Test

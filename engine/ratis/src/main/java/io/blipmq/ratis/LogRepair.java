@@ -77,7 +77,8 @@ final class LogRepair {
   private static void setAside(Path folder, Path group, Path damaged) throws IOException {
     Path aside = folder.resolve(ASIDE + UUID.randomUUID());
     LOG.error(
-        "event=cluster_log_damaged file={} set_aside={}: this node joins the others anew",
+        "event=cluster_log_damaged file={} set_aside={} this node will rejoin the cluster as a new"
+            + " node",
         damaged,
         aside);
     Files.writeString(folder.resolve(ClusterConfig.LOST), "");
@@ -106,7 +107,10 @@ final class LogRepair {
     if (index <= applied || !lacksSector(bytes, at, end) || hasEntryBehind(bytes, at)) {
       return false;
     }
-    LOG.warn("event=cluster_log_torn file={} index={}: cut off", segment.file(), index);
+    LOG.warn(
+        "event=cluster_log_torn file={} index={} removed the incomplete entry",
+        segment.file(),
+        index);
     try (FileChannel file = FileChannel.open(segment.file(), StandardOpenOption.WRITE)) {
       file.truncate(at).force(true);
     }

@@ -106,15 +106,15 @@ final class Membership implements Runnable {
       return false;
     }
     if (Files.exists(lost)) {
-      waitFor("a node that has data, because its own were damaged");
+      waitFor("a node that has data, because its own data was damaged");
       return false;
     }
     try {
       own.found();
-      LOG.info("{} founds the cluster", self.getId());
+      LOG.info("{} has created the cluster", self.getId());
       return true;
     } catch (IOException | RuntimeException e) {
-      LOG.warn("can't found the cluster", e);
+      LOG.warn("cannot create the cluster", e);
       return false;
     }
   }
@@ -139,17 +139,19 @@ final class Membership implements Runnable {
       if (entered.isPresent()
           && !own.isMember()
           && !entered.get().getMemberId().getGroupId().equals(group.getGroupId())) {
-        LOG.warn("{} was joining a cluster that is gone, and joins the new one", name(self));
+        LOG.warn("{} was joining a cluster that no longer exists; joining the new one", name(self));
         own.abandon(entered.get());
       }
       if (own.division().isEmpty()) {
         if (!own.mayEnter(group.getGroupId())) {
-          waitFor("its journal to be moved away, which is not from this cluster");
+          waitFor("its journal to be moved away, because the journal is not from this cluster");
           return false;
         }
         if (group.getPeer(self.getId()) != null) {
           configure(peers, group, without(group, self));
-          LOG.warn("{} has lost its data: it has left the cluster, and joins it anew", name(self));
+          LOG.warn(
+              "{} has lost its data; it has left the cluster and will rejoin as a new node",
+              name(self));
         }
         Files.writeString(joining, "");
         // The copy begins before Ratis tells this node who is in the group.
@@ -176,7 +178,7 @@ final class Membership implements Runnable {
   private void waitFor(String whom) {
     if (!whom.equals(waitsFor)) {
       waitsFor = whom;
-      LOG.info("{} is not in the cluster yet: waits for {}", self.getId(), whom);
+      LOG.info("{} is not in the cluster yet; waiting for {}", self.getId(), whom);
     }
   }
 

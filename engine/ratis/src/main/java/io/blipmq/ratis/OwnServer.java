@@ -118,7 +118,7 @@ final class OwnServer implements AutoCloseable {
       forget(found);
     } else if (log.getStartIndex() > stored.index() + 1) {
       LOG.warn(
-          "the journal ends at {}, the cluster's log begins behind it, at {}: starts without data",
+          "the journal ends at {}, but the Raft log begins later, at {}; starting without data",
           stored,
           log.getStartIndex());
       forget(found);
@@ -214,7 +214,7 @@ final class OwnServer implements AutoCloseable {
     try {
       server.close();
     } catch (IOException e) {
-      LOG.warn("Ratis did not close well", e);
+      LOG.warn("Ratis did not close cleanly", e);
     }
     division().ifPresent(this::noteTerm);
   }
@@ -223,7 +223,7 @@ final class OwnServer implements AutoCloseable {
     try {
       TermNote.write(config.folder(), closed.getInfo().getCurrentTerm());
     } catch (IOException e) {
-      LOG.warn("Could not note the Raft term in {}", config.folder(), e);
+      LOG.warn("could not save the Raft term in {}", config.folder(), e);
     }
   }
 }

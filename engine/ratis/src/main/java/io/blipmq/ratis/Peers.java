@@ -82,7 +82,7 @@ final class Peers implements AutoCloseable {
   void tellLeader(Collection<RaftPeer> group, Function<RaftPeerId, RaftClientRequest> request)
       throws IOException {
     Deque<RaftPeer> next = new ArrayDeque<>(group);
-    IOException last = new IOException("no node answers");
+    IOException last = new IOException("no node responded");
     for (int tries = 2 * group.size(); tries > 0 && !next.isEmpty(); tries--) {
       RaftPeer node = next.removeFirst();
       try {
@@ -111,7 +111,8 @@ final class Peers implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       // Otherwise the next request fails at once, too, until a pause that grows is over.
       connections.handleException(node.getId(), e, true);
-      var silent = new ConnectException(node.getId() + " at " + node.getAddress() + " is silent");
+      var silent =
+          new ConnectException(node.getId() + " at " + node.getAddress() + " is not responding");
       silent.initCause(e);
       throw silent;
     }

@@ -127,7 +127,7 @@ final class RatisReplicator implements Replicator {
       return;
     }
     if (started.division().isPresent() && !Files.exists(joining)) {
-      LOG.warn("{} was removed from the cluster, and waits to be added again", config.node());
+      LOG.warn("{} was removed from the cluster and is waiting to be added again", config.node());
       return;
     }
     List<RaftPeer> others =
@@ -214,9 +214,9 @@ final class RatisReplicator implements Replicator {
       long needed = LongStream.of(matches).reduce(appliedByAll, Math::min);
       var unused = group.getRaftLog().purge(Math.min(kept.index(), Math.max(unneeded, needed - 1)));
     } catch (NoSuchFileException e) {
-      LOG.debug("a segment was renamed or deleted meanwhile", e);
+      LOG.debug("a segment was renamed or deleted in the meantime", e);
     } catch (IOException e) {
-      LOG.warn("can't see how much there is of the cluster's log: deletes nothing of it", e);
+      LOG.warn("cannot determine the size of the Raft log; skipping the purge", e);
     }
   }
 
@@ -287,7 +287,7 @@ final class RatisReplicator implements Replicator {
         RaftPeer removed = node(group, remove.node());
         if (config.lacksSecondNode(group.getPeers().size() - 1)) {
           throw new Conflict(
-              "one node would be left, and nothing replicated; add another one first");
+              "only one node would remain, so nothing would be replicated; add another node first");
         }
         Membership.configure(peers, group, Membership.without(group, removed));
       }
@@ -320,7 +320,7 @@ final class RatisReplicator implements Replicator {
         return;
       }
     }
-    LOG.warn("{} keeps the lead: no other node is ready to take it", self.getId());
+    LOG.warn("{} remains the leader: no other node is ready to take over", self.getId());
     throw new IOException("no other node is ready to lead");
   }
 
@@ -358,7 +358,8 @@ final class RatisReplicator implements Replicator {
         .filter(info -> !RaftPeerId.valueOf(info.getServer().getId()).equals(leader))
         .max(Comparator.comparingLong(info -> info.getCommitIndex()))
         .map(info -> RaftPeerId.valueOf(info.getServer().getId()))
-        .orElseThrow(() -> new IOException("no other node answers, of " + group.getPeers()));
+        .orElseThrow(
+            () -> new IOException("no other node responded; the members are " + group.getPeers()));
   }
 
   private RaftGroup group() throws IOException {
@@ -371,7 +372,7 @@ final class RatisReplicator implements Replicator {
     RaftPeer found = group.getPeer(RaftPeerId.valueOf(name));
     if (found == null) {
       Collection<RaftPeer> nodes = group.getPeers();
-      throw new IOException("there is no node " + name + "; there are " + nodes);
+      throw new IOException("there is no node " + name + "; the nodes are " + nodes);
     }
     return found;
   }

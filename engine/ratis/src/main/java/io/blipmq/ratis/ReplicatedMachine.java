@@ -127,7 +127,7 @@ final class ReplicatedMachine extends BaseStateMachine {
   @Override
   public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
     if (!(request.getMessage() instanceof Proposal proposal)) {
-      throw new StateMachineException("only the leader itself proposes", false);
+      throw new StateMachineException("only the leader can propose entries", false);
     }
     return TransactionContext.newBuilder()
         .setStateMachine(this)
@@ -203,7 +203,7 @@ final class ReplicatedMachine extends BaseStateMachine {
   /** Ratis never writes to its log again after that. Takes no part, so that another node leads. */
   @Override
   public void notifyLogFailed(Throwable cause, LogEntryProto entry) {
-    LOG.error("the cluster's log can't be written: this node takes no part", cause);
+    LOG.error("cannot write the Raft log; this node has stopped replicating", cause);
     Thread.ofVirtual().name("blipmq-log-failed").start(() -> division().close());
   }
 
@@ -239,7 +239,7 @@ final class ReplicatedMachine extends BaseStateMachine {
   public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(
       RoleInfoProto roles, TermIndex first) {
     String leader = roles.getFollowerInfo().getLeaderInfo().getId().getId().toStringUtf8();
-    LOG.info("the leader, {}, has entries from {} only: copying its journal", leader, first);
+    LOG.info("the log of the leader, {}, begins at entry {}; copying its journal", leader, first);
     var copied = new CompletableFuture<TermIndex>();
     Thread.ofVirtual().name("blipmq-copy").start(() -> copy(leader, copied));
     return copied;
@@ -254,7 +254,7 @@ final class ReplicatedMachine extends BaseStateMachine {
       copied.complete(last.equals(LogPosition.NONE) ? null : termIndex(last));
     } catch (CompletionException | CancellationException e) {
       // The node has logged the reason, or is stopping.
-      LOG.debug("the copy of the journal failed", e);
+      LOG.debug("copying the journal failed", e);
       copied.completeExceptionally(e);
     } finally {
       turn.release();

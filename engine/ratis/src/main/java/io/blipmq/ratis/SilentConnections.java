@@ -117,7 +117,7 @@ final class SilentConnections {
 
   /** Ratis waits some seconds for the old connections to end by themselves. */
   private static void replace(Division group, RaftPeerId node) {
-    LOG.debug("replaces the connections to {}", node);
+    LOG.debug("replacing the connections to {}", node);
     Thread.ofVirtual()
         .name("blipmq-reconnect")
         .start(() ->

@@ -181,7 +181,7 @@ class RatisReplicatorIT {
     apply(10);
     assertThat(leader().replicator.standing().members()).hasSize(2).doesNotContain(member);
     assertThatThrownBy(leader().replicator.change(new Change.Remove(follower().name()))::join)
-        .hasMessageContaining("one node would be left");
+        .hasMessageContaining("only one node would remain");
 
     other.restart();
     change(new Change.Add(member));

@@ -295,7 +295,7 @@ public final class Bridge implements AutoCloseable {
   private void dropped(String topic, String reason) {
     warnings.raise(
         "message-dropped",
-        "A message of " + topic + " was dropped: " + reason + ". Correct it at its source.",
+        "A message on " + topic + " was dropped: " + reason + ". Correct it at its source.",
         Duration.ofHours(1));
   }
 
@@ -357,7 +357,7 @@ public final class Bridge implements AutoCloseable {
                       () -> consumer.ack(delivery),
                       reason -> consumer.reject(delivery, reason)));
             }
-            ended.complete("the group of " + pattern + " has ended");
+            ended.complete("the subscription to " + pattern + " has ended");
           } catch (BlipException e) {
             ended.complete(String.valueOf(e.getMessage()));
           }

@@ -158,7 +158,7 @@ final class MqttConnection implements AutoCloseable {
     }
     MqttProperties properties = rest(body);
     if (reason != 0) {
-      throw new IOException("the broker refuses the connection" + properties.describe(reason));
+      throw new IOException("the broker refused the connection" + properties.describe(reason));
     }
     if (properties.number(MqttProperties.MAXIMUM_QOS, 2) < 1) {
       throw new IOException("the broker does not support QoS 1, so messages would be lost");

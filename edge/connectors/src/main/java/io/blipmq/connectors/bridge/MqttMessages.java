@@ -98,11 +98,11 @@ final class MqttMessages {
     if (text.length() > MOST_TEXT_BYTES / 3
         && text.getBytes(StandardCharsets.UTF_8).length > MOST_TEXT_BYTES) {
       throw new BlipException.TooLarge(
-          "a header has more than " + MOST_TEXT_BYTES + " bytes, the most that MQTT can carry");
+          "a header is longer than " + MOST_TEXT_BYTES + " bytes, the most that MQTT can carry");
     }
     if (text.codePoints().anyMatch(MqttMessages::isForbidden)) {
       throw new BlipException.InvalidRequest(
-          "the topic, the key or a header has a control character, which MQTT cannot carry");
+          "the topic, the key or a header contains a control character, which MQTT cannot carry");
     }
     return text;
   }

@@ -88,7 +88,7 @@ public final class MqttOptions {
   public MqttOptions withSessionExpiry(Duration expiry) {
     if (expiry.toSeconds() < 1 || expiry.toSeconds() > MAX_SESSION_SECONDS) {
       throw new BlipException.InvalidRequest(
-          "a session expiry of " + expiry.toSeconds() + " s; use 1 to " + MAX_SESSION_SECONDS);
+          "the session expiry is " + expiry.toSeconds() + " s; use 1 to " + MAX_SESSION_SECONDS);
     }
     MqttOptions copy = copy();
     copy.sessionExpiry = expiry;

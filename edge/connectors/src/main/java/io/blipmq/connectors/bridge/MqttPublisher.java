@@ -134,7 +134,11 @@ final class MqttPublisher implements Sink {
     if (packet.length > maxPacketBytes) {
       return () ->
           next.refused()
-              .accept(packet.length + " bytes, and the MQTT broker takes " + maxPacketBytes);
+              .accept(
+                  "the packet has "
+                      + packet.length
+                      + " bytes, but the MQTT broker accepts at most "
+                      + maxPacketBytes);
     }
     session.throttle.sent(System.nanoTime());
     if (once) {
@@ -202,15 +206,15 @@ final class MqttPublisher implements Sink {
   private Runnable refused(Incoming one, int reason, String text) {
     if (concernsMessage(reason) || (!asksToSlowDown(reason) && blame(one, VAGUE_REFUSAL_BLAME))) {
       session.suspects.remove(one.id());
-      return () -> one.refused().accept("the MQTT broker refuses the message" + text);
+      return () -> one.refused().accept("the MQTT broker refused the message" + text);
     }
     if (refused.isEmpty()) {
       session.warnings.raise(
           "throttled",
-          "The broker refused a message of "
+          "The broker refused a message on "
               + one.topic()
               + text
-              + ". The bridge has slowed down and sends it again. If the backlog keeps growing,"
+              + ". The bridge has slowed down and will resend it. If the backlog keeps growing,"
               + " raise the broker's limit.",
           Duration.ofMinutes(1));
     }
@@ -274,6 +278,6 @@ final class MqttPublisher implements Sink {
       session.suspects.remove(oldest.id());
       oldest.refused().accept("each time this message was sent, " + why);
     }
-    return why + ", while a message of " + oldest.topic() + " was unconfirmed";
+    return why + ", while a message on " + oldest.topic() + " was unconfirmed";
   }
 }

@@ -113,8 +113,8 @@ final class MqttSession {
         "session-shortened",
         seconds >= asked
             ? ""
-            : ("The broker keeps messages for an absent bridge for only %s instead of %s. Raise"
-                    + " its limit, or lower the bridge's session expiry to accept that.")
+            : ("The broker keeps messages for a disconnected bridge for only %s instead of %s."
+                    + " Raise its limit, or lower the bridge's session expiry to accept that.")
                 .formatted(
                     Units.text(Duration.ofSeconds(seconds)), Units.text(mqtt.sessionExpiry())));
     subscribed &= present;

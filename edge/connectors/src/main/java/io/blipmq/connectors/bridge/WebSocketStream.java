@@ -69,7 +69,8 @@ final class WebSocketStream extends InputStream {
     if (!answer.startsWith("HTTP/1.1 101") || !answer.contains(accept(key))) {
       String status =
           answer.matches("(?s)HTTP/1\\.. \\d{3}.*") ? answer.substring(9, 12) : "no HTTP";
-      throw new IOException("the server refuses the WebSocket with " + status + "; check the path");
+      throw new IOException(
+          "the server refused the WebSocket upgrade with " + status + "; check the path");
     }
   }
 
@@ -78,7 +79,7 @@ final class WebSocketStream extends InputStream {
       byte[] text = (key + GUID).getBytes(StandardCharsets.US_ASCII);
       return Base64.getEncoder().encodeToString(MessageDigest.getInstance("SHA-1").digest(text));
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-1", e);
+      throw new IllegalStateException("every JVM must support SHA-1", e);
     }
   }
 

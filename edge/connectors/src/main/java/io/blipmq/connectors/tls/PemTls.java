@@ -68,7 +68,7 @@ public final class PemTls {
       context.init(keys(options), trust(options), null);
       return context.getSocketFactory();
     } catch (IOException | GeneralSecurityException e) {
-      throw new IOException("the files for TLS can't be used: " + e.getMessage(), e);
+      throw new IOException("cannot use the TLS files: " + e.getMessage(), e);
     }
   }
 

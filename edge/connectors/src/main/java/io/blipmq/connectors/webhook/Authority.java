@@ -29,7 +29,7 @@ record Authority(String host, Optional<Integer> port) {
       // A part of the name is empty or too long.
     }
     throw new BlipException.InvalidRequest(
-        "a webhook's URL has a host name or an address, and perhaps a port up to 65535");
+        "a webhook's URL must have a host name or an address, and optionally a port up to 65535");
   }
 
   @Override

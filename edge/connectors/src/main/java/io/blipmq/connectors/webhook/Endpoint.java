@@ -100,7 +100,7 @@ public record Endpoint(
     if (taken || !HttpText.isName(name) || !HttpText.isValue(value)) {
       throw new BlipException.InvalidRequest(
           "a webhook can't send the header "
-              + (HttpText.isName(name) ? name : "of that name")
+              + (HttpText.isName(name) ? name : "with an invalid name")
               + (taken ? "; the webhook sets it automatically" : "; use visible ASCII characters"));
     }
   }

@@ -84,7 +84,7 @@ final class HttpExchange {
         endpoint.host()
             + " has the address "
             + addresses[0].getHostAddress()
-            + ", which is not public; allow private addresses if that is wanted");
+            + ", which is not public; allow private addresses if this is intended");
   }
 
   private static Answer answer(Socket socket) throws IOException {

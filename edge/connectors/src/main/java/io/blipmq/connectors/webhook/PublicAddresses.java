@@ -75,7 +75,7 @@ final class PublicAddresses {
     try {
       return contains(InetAddress.getByAddress(Arrays.copyOfRange(v6, from, from + 4)));
     } catch (UnknownHostException e) {
-      throw new IllegalStateException("four bytes are an address", e);
+      throw new IllegalStateException("four bytes are always a valid address", e);
     }
   }
 }

@@ -37,7 +37,7 @@ public final class SigningKey {
     try {
       secret = Base64.getDecoder().decode(text.startsWith(PREFIX) ? text.substring(6) : "?");
     } catch (IllegalArgumentException e) {
-      throw refused("something else");
+      throw refused("text in another format");
     }
     if (secret.length < LEAST_BYTES || secret.length > MOST_BYTES) {
       throw refused(secret.length + " bytes");
@@ -54,7 +54,7 @@ public final class SigningKey {
 
   private static BlipException refused(String got) {
     return new BlipException.InvalidRequest(
-        "a webhook's secret must be whsec_ followed by the base64 of %d to %d random bytes, got %s; \"echo whsec_$(openssl rand -base64 32)\" makes one"
+        "a webhook's secret must be whsec_ followed by the base64 of %d to %d random bytes, got %s; \"echo whsec_$(openssl rand -base64 32)\" generates one"
             .formatted(LEAST_BYTES, MOST_BYTES, got));
   }
 
@@ -66,7 +66,7 @@ public final class SigningKey {
       mac.update((id + "." + seconds + ".").getBytes(StandardCharsets.UTF_8));
       return "v1," + Base64.getEncoder().encodeToString(mac.doFinal(payload));
     } catch (NoSuchAlgorithmException | InvalidKeyException e) {
-      throw new IllegalStateException("every Java has " + ALGORITHM, e);
+      throw new IllegalStateException("every JVM must support " + ALGORITHM, e);
     }
   }
 

@@ -166,7 +166,7 @@ public final class Webhook implements AutoCloseable {
     } catch (BlipException.ShuttingDown | BlipException.Closed e) {
       closed.complete(null);
     } catch (RuntimeException e) {
-      failed("the group can't be joined: " + e.getMessage());
+      failed("cannot join the group: " + e.getMessage());
     }
     return Optional.empty();
   }
@@ -236,7 +236,7 @@ public final class Webhook implements AutoCloseable {
     if (answer.isGone()) {
       gone =
           Optional.of(
-              "the server answered 410 (Gone), so the webhook has stopped until its next start");
+              "the server answered 410 (Gone), so the webhook has stopped until it is restarted");
       pause.complete(null);
       return;
     }

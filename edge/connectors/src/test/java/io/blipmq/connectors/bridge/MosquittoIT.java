@@ -146,7 +146,7 @@ final class MosquittoIT {
         CompletableFuture<String> ended = new CompletableFuture<>();
         try (MqttConnection connection = session.connect(_ -> {}, ended)) {
           connection.sink().send(large);
-          assertThat(ended.join()).contains("a message of t/a");
+          assertThat(ended.join()).contains("a message on t/a");
         }
       }
       assertThat(refused.getNow("")).contains("closed the connection");
@@ -164,7 +164,7 @@ final class MosquittoIT {
       until(() -> bridge.stats().connected());
       local.topic("t/a").publish("x".repeat(2_000));
       retain(local, "t/a", "behind it");
-      until(() -> bridge.stats().failure().orElse("").contains("a message of t/a"));
+      until(() -> bridge.stats().failure().orElse("").contains("a message on t/a"));
       Delivery letter = dead.receive(LONG).orElseThrow();
       assertThat(letter.size()).isEqualTo(2_000);
       assertThat(far.read("t/a")).endsWith("behind it");
