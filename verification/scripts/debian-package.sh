@@ -44,7 +44,8 @@ dpkg-deb -Znone --root-owner-group --build "$work/next" "$root/next.deb" >/dev/n
 rm -rf "$work/next"
 cp "$package" "$root/first.deb"
 
-inside dpkg --install /first.deb
+install=$(snippet docs/install.md 'apt install')
+inside sh -c "$(sed 's/^sudo //; s/blipmq_.*\.deb/first.deb/' <<<"$install")"
 unit=$root/usr/lib/systemd/system/blipmq.service
 inside systemd-analyze verify /usr/lib/systemd/system/blipmq.service
 expect "systemd-analyze verify" "" "$(<"$work/dpkg.err")"

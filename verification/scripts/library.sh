@@ -3,7 +3,7 @@
 # programs and the test of README.md, docs/library.md and docs/testing.md, with the libraries of this
 # build from a local repository that lasts as long as this script. The programs run on the class path
 # and on the module path, on each Java from 21 that is installed, and print nothing but their own lines.
-# The application of docs/spring.md gets what it publishes.
+# The application of docs/spring.md gets what it publishes, and the examples run from their jar.
 #
 #   verification/scripts/library.sh
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
@@ -11,6 +11,8 @@ repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 source "$repository/verification/scripts/broker.sh"
 # shellcheck source=verification/scripts/programs.sh
 source "$repository/verification/scripts/programs.sh"
+# shellcheck source=verification/scripts/manual.sh
+source "$repository/verification/scripts/manual.sh"
 export JAVA_HOME=${java%/bin/java}
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
 
@@ -27,7 +29,7 @@ maven() {
 }
 
 (cd "$root" && maven -DskipTests -Dmaven.compiler.useIncrementalCompilation=false install \
-  -pl distribution/bom,clients/cli,clients/codecs,clients/micrometer,clients/junit,clients/spring-boot-starter -am)
+  -pl distribution/bom,clients/cli,clients/codecs,clients/micrometer,clients/junit,clients/spring-boot-starter,examples -am)
 
 # block <language> <page>: the first of its code blocks that begin so
 block() {
@@ -136,5 +138,9 @@ started+=($!)
 timeout 60 grep -q "^billed: one pair of shoes$" "$work/spring.out" ||
   fail "the listener of the Spring application got nothing"
 stop broker
+
+example=$(snippet examples/README.md examples.QuickStart | tail -n 1)
+expect "$example" "$(<"$root/examples/src/test/resources/io/blipmq/examples/QuickStart.txt")" \
+  "$(cd "$root" && PATH=$JAVA_HOME/bin:$PATH $example 2>&1)"
 
 echo "library: passed"

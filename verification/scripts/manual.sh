@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# To be sourced after broker.sh: checks the manual in a package.
+# To be sourced after broker.sh: checks the manual in a package, and takes code from its pages.
 
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 
@@ -17,4 +17,22 @@ expect_manual() {
       [[ -e $1/$target || ! -e $repository/$target ]] || fail "$1/$page links to the missing $target"
     done < <(grep -oE '\]\([^)#]+' "$1/$page")
   done < <(find "$1" -name '*.md' -printf '%P\n')
+}
+
+# snippet <page> <text>: prints the page's first code block or code span that contains the text,
+# without prompts. Fails if there is none.
+snippet() {
+  awk -v text="$2" '
+    function offer(code) {
+      if (!found && index(code, text)) printf "%s", found = code
+    }
+    /^```/ { offer(block); block = ""; fenced = !fenced; next }
+    fenced { sub(/^\$ /, ""); block = block $0 "\n"; next }
+    /^    / { block = block substr($0, 5) "\n"; next }
+    {
+      offer(block)
+      block = ""
+      for (i = split($0, parts, "`") - 1; i > 1; i -= 2) offer(parts[i] "\n")
+    }
+    END { offer(block); exit !found }' "$repository/$1" || fail "$1 has no code with '$2'"
 }

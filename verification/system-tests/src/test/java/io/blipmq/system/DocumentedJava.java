@@ -103,6 +103,7 @@ final class DocumentedJava {
           .results()
           .map(found -> found.group(1))
           .forEach(name -> body.append(name).append(".main(new String[0]);\n"));
+      body.append(end(methods.size()));
       methods.add("void block" + methods.size() + "() throws Exception {\n" + body + "}\n");
     }
     String given = GIVEN_ON.getOrDefault(String.valueOf(page.getFileName()), "");
@@ -122,6 +123,11 @@ final class DocumentedJava {
         compiler.getTask(errors, null, null, options, null, List.of(new Source(source))).call();
 
     return compiled ? "" : page + "\n" + errors + "\n" + source;
+  }
+
+  /** Returns the comment that ends a block's method; a test can replace it with more code. */
+  static String end(int number) {
+    return "/* end of block " + number + " */";
   }
 
   /** Runs one block of a compiled page. Its {@code broker} is a new one in memory. */

@@ -40,6 +40,7 @@ final class DocumentedLinksTest {
   private static final Pattern LINK = Pattern.compile("]\\((?![a-z]+:)([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
   private static final Pattern MENTION = Pattern.compile("\\b(docs/[\\w/-]+\\.md(?:#[\\w-]+)?)");
+  private static final Pattern SCRIPT = Pattern.compile("\\b(verification/[\\w/-]+\\.(?:sh|py))");
 
   @Test
   void linksOfPagesLeadSomewhere() throws IOException {
@@ -65,6 +66,15 @@ final class DocumentedLinksTest {
       }
     }
     assertThat(broken).isEmpty();
+  }
+
+  @Test
+  void scriptsThatPagesMentionAreExecutable() throws IOException {
+    for (Path page : files("md")) {
+      for (String script : find(SCRIPT, Files.readString(page))) {
+        assertThat(ROOT.resolve(script)).as("on %s", ROOT.relativize(page)).isExecutable();
+      }
+    }
   }
 
   @Test

@@ -1,0 +1,30 @@
+# shellcheck shell=bash
+# For guides.sh: "Move from mosquitto" of docs/devices.md, with a device on another machine.
+
+page=docs/devices.md
+mosquitto_passwd -c -b passwd admin secret
+mosquitto_passwd -b passwd kitchen 'crème brûlée'
+printf '%s\n' 'user admin' 'topic #' 'pattern sensors/%u' >acl
+printf '%s\n' 'user root' 'listener 1883' "password_file $PWD/passwd" "acl_file $PWD/acl" >mosquitto.conf
+spawn mosquitto mosquitto -c mosquitto.conf
+device=(-h 10.0.0.4 -V 5 -q 1 -u kitchen -P 'crème brûlée')
+eventually on n1 mosquitto_pub "${device[@]}" -t sensors/kitchen -r -m 21.5
+
+cp passwd acl /etc/blipmq
+snippet $page '[[connectors.bridge]]' >blipmq.toml
+snippet $page 'blipmq start --config' >start.sh
+eval "$(head -n -1 start.sh)"
+spawn bridged sh -c "exec $(tail -n 1 start.sh)"
+eventually prints sensors/kitchen blipmq retained
+
+end_all
+snippet $page 'protocol = "mqtt"' >blipmq.toml
+spawn moved sh -c "exec $(tail -n 1 start.sh)"
+eventually listens 10.0.0.4 1883
+
+expect "the retained message" 21.5 "$(on n1 mosquitto_sub "${device[@]}" -t sensors/kitchen -C 1 -W 60)"
+expect "the answer to a permitted publish" "" "$(on n1 mosquitto_pub "${device[@]}" -t sensors/kitchen -m 22 2>&1)"
+prints 'Not authorized' on n1 mosquitto_pub "${device[@]}" -t sensors/cellar -m 9 >/dev/null ||
+  fail "the ACL file does not apply"
+! on n1 mosquitto_pub "${device[@]}" -P wrong -t sensors/kitchen -m 0 2>/dev/null ||
+  fail "a wrong password was accepted"

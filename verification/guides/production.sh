@@ -1,0 +1,25 @@
+# shellcheck shell=bash
+# For guides.sh: "Set up a server" of docs/production.md.
+
+page=docs/production.md
+snippet $page '[tls]' >/etc/blipmq/blipmq.toml
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=broker \
+  -addext subjectAltName=IP:10.0.0.4 -keyout /etc/blipmq/key.pem -out /etc/blipmq/cert.pem 2>/dev/null
+check=$(snippet $page --check)
+$check >check.out
+
+spawn broker blipmq start --config /etc/blipmq/blipmq.toml
+eventually listens 10.0.0.4 7878
+export BLIPMQ_API_KEY=a-long-random-text
+remote=(--addr 10.0.0.4:7878 --tls --ca /etc/blipmq/cert.pem)
+on n1 blipmq pub orders 'two hats' "${remote[@]}" >/dev/null
+! on n1 curl --silent --fail --header "Authorization: Bearer $BLIPMQ_API_KEY" \
+  http://10.0.0.4:7878/api/v1/topics || fail "the broker answered without TLS"
+
+on n1 blipmq backup copy "${remote[@]}" >/dev/null
+end_all
+rm -r /var/lib/blipmq
+blipmq restore copy --wal /var/lib/blipmq >/dev/null
+spawn broker blipmq start --config /etc/blipmq/blipmq.toml
+eventually listens 10.0.0.4 7878
+expect "orders after a restore" "two hats" "$(on n1 blipmq sub orders --from earliest --count 1 "${remote[@]}")"
