@@ -24,15 +24,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
-              summary: a takes no QoS 1 messages
-              description: /healthz says why and what to do; usually the disk is full.
+              summary: a is refusing QoS 1 messages
+              description: See /healthz for the cause and the fix. Usually the disk is full.
       - alertname: BlipMQJournalNearlyFull
         eval_time: 10m
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
               summary: a uses 90% of its journal
-              description: When it is full, publishes are refused. blipmq_subscription_pinned_bytes says who holds it.
+              description: When it is full, publishes are refused. blipmq_subscription_pinned_bytes shows which subscriptions hold the space.
       - alertname: BlipMQMessagesLost
         eval_time: 10m
   - interval: 1m
@@ -53,15 +53,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: mq, instance: a}
             exp_annotations:
-              summary: a does not answer
+              summary: a is not responding
               description: The broker has stopped, or Prometheus cannot reach it.
       - alertname: BlipMQConnectorDown
         eval_time: 20m
         exp_alerts:
           - exp_labels: {severity: warning, instance: c, kind: bridge, name: shop}
             exp_annotations:
-              summary: The bridge shop of c does not deliver
-              description: blipmq explain says why. Its messages wait, or become dead letters.
+              summary: The bridge shop of c is not delivering
+              description: Run blipmq explain for the cause. Meanwhile, messages wait or become dead letters.
       - alertname: BlipMQNodeNotCaughtUp
         eval_time: 20m
       - alertname: BlipMQNodeNotCaughtUp
@@ -69,8 +69,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: c}
             exp_annotations:
-              summary: c hears no leader, or is behind it
-              description: Its /healthz says why. Without a majority of the nodes, the cluster serves nobody.
+              summary: c cannot reach a leader, or is behind it
+              description: See its /healthz for the cause. The cluster is unavailable without a majority of its nodes.
   - interval: 1m
     input_series:
       - series: 'blipmq_wal_limit_bytes{instance="a"}'
@@ -89,8 +89,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, client: tablet}
             exp_annotations:
-              summary: The absent MQTT client tablet holds 2kiB of the journal of a
-              description: End its session, or set mqtt.max_session_expiry_ms or mqtt.max_queued_messages.
+              summary: The offline MQTT client tablet holds 2kiB of the journal of a
+              description: Delete its session, or set mqtt.max_session_expiry_ms or mqtt.max_queued_messages.
   - interval: 5s
     input_series:
       - {series: 'blipmq_cluster_node_up{job="b",instance="n1",node="n2"}', values: '1x30'}
@@ -104,7 +104,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: b, node: n3}
             exp_annotations:
-              summary: "Node n3 does not answer"
+              summary: "Node n3 is not responding"
               description: "Start it, or repair the network, before another node fails."
       - eval_time: 1m
         alertname: BlipMQNodeBehind

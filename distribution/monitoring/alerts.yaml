@@ -7,22 +7,22 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} takes no QoS 1 messages"
-          description: "/healthz says why and what to do; usually the disk is full."
+          summary: "{{ $labels.instance }} is refusing QoS 1 messages"
+          description: "See /healthz for the cause and the fix. Usually the disk is full."
 
       - alert: BlipMQJournalDamaged
         expr: blipmq_wal_damaged_stretches > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has set {{ $value }} damaged stretches of its journal aside"
-          description: "/healthz names the files. Move them away once you have seen to them."
+          summary: "{{ $labels.instance }} has set aside damaged parts of its journal: {{ $value }}"
+          description: "/healthz lists the files. Restore the lost records from a backup or accept the loss, then move the files away."
 
       - alert: BlipMQMessagesLost
         expr: increase(blipmq_dropped_damage_total[10m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} could not read messages from its journal"
-          description: "blipmq_subscription_lost says which groups miss them."
+          description: "blipmq_subscription_lost shows which groups missed them."
 
       - alert: BlipMQJournalNearlyFull
         expr: blipmq_wal_stored_bytes / (blipmq_wal_limit_bytes > 0) > 0.85
@@ -30,7 +30,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its journal"
-          description: "When it is full, publishes are refused. blipmq_subscription_pinned_bytes says who holds it."
+          description: "When it is full, publishes are refused. blipmq_subscription_pinned_bytes shows which subscriptions hold the space."
 
       - alert: BlipMQMemoryNearlyFull
         expr: blipmq_memory_used_bytes / blipmq_memory_limit_bytes > 0.9
@@ -54,7 +54,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} dropped messages that subscriptions had not read"
-          description: "blipmq_topic_dropped_total says which topics and why."
+          description: "blipmq_topic_dropped_total shows the topics and the reasons."
 
       - alert: BlipMQSlowDisk
         expr: histogram_quantile(0.99, rate(blipmq_wal_fsync_seconds_bucket[5m])) > 0.5
@@ -62,20 +62,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for its disk"
-          description: "Publishers of confirmed messages wait as long."
+          description: "Confirmations that wait for a sync are delayed by as much. Check the disk."
 
       - alert: BlipMQConnectionsRefused
         expr: increase(blipmq_connections_refused_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses connections"
+          summary: "{{ $labels.instance }} is refusing connections"
           description: "There are more clients than server.max_connections."
 
       - alert: BlipMQClientsLoseMessages
         expr: sum by (instance, reason) (increase(blipmq_client_incidents_total{action="dropped"}[10m])) >= 5
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} drops messages of clients: {{ $labels.reason }}"
+          summary: "{{ $labels.instance }} is dropping client messages: {{ $labels.reason }}"
           description: "blipmq explain and the log (event=dropped) name the clients."
 
       # A target that was a broker within the last day, whatever its job is called.
@@ -84,7 +84,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is not responding"
           description: "The broker has stopped, or Prometheus cannot reach it."
 
       - alert: BlipMQConnectorDown
@@ -92,15 +92,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The {{ $labels.kind }} {{ $labels.name }} of {{ $labels.instance }} does not deliver"
-          description: "blipmq explain says why. Its messages wait, or become dead letters."
+          summary: "The {{ $labels.kind }} {{ $labels.name }} of {{ $labels.instance }} is not delivering"
+          description: "Run blipmq explain for the cause. Meanwhile, messages wait or become dead letters."
 
       # No "for": a node reports another one only after seconds. Silence these during an upgrade.
       - alert: BlipMQNodeSilent
         expr: min by (job, node) (blipmq_cluster_node_up) == 0
         labels: {severity: warning}
         annotations:
-          summary: "Node {{ $labels.node }} does not answer"
+          summary: "Node {{ $labels.node }} is not responding"
           description: "Start it, or repair the network, before another node fails."
 
       - alert: BlipMQNodeBehind
@@ -115,29 +115,29 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} sees a lasting problem with its cluster"
-          description: "blipmq cluster --check says which."
+          summary: "{{ $labels.instance }} reports a persistent cluster problem"
+          description: "Run blipmq cluster --check for details."
 
       - alert: BlipMQNodeNotCaughtUp
         expr: blipmq_cluster_caught_up == 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} hears no leader, or is behind it"
-          description: "Its /healthz says why. Without a majority of the nodes, the cluster serves nobody."
+          summary: "{{ $labels.instance }} cannot reach a leader, or is behind it"
+          description: "See its /healthz for the cause. The cluster is unavailable without a majority of its nodes."
 
       - alert: BlipMQFollowerBehind
         expr: min_over_time(blipmq_cluster_lag_entries[10m]) > 1000
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} stays {{ $value }} entries or more behind {{ $labels.instance }}"
+          summary: "{{ $labels.node }} remains at least {{ $value }} entries behind {{ $labels.instance }}"
           description: "Check that node, its disk and its network before another one fails."
 
       - alert: BlipMQLeaderChangesOften
         expr: increase(blipmq_cluster_elections_total[15m]) > 5
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} keeps seeing new leaders"
+          summary: "{{ $labels.instance }} reports frequent leader changes"
           description: "The network or the disks stall for longer than cluster.election_timeout_ms."
 
       # A tenth of the journal's limit, or 1 GiB if it has none.
@@ -148,5 +148,5 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The absent MQTT client {{ $labels.client }} holds {{ $value | humanize1024 }}B of the journal of {{ $labels.instance }}"
-          description: "End its session, or set mqtt.max_session_expiry_ms or mqtt.max_queued_messages."
+          summary: "The offline MQTT client {{ $labels.client }} holds {{ $value | humanize1024 }}B of the journal of {{ $labels.instance }}"
+          description: "Delete its session, or set mqtt.max_session_expiry_ms or mqtt.max_queued_messages."
