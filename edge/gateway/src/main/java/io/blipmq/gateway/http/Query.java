@@ -59,8 +59,11 @@ public final class Query {
   public void allow(List<String> names) {
     for (String name : parameters.keySet()) {
       if (!names.contains(name) && !name.equals(ACCESS_TOKEN)) {
-        throw new BlipException.InvalidRequest(
-            "unknown parameter \"" + name + "\"; use " + String.join(", ", names));
+        String advice =
+            names.isEmpty()
+                ? "this request takes no parameters"
+                : "use " + String.join(", ", names);
+        throw new BlipException.InvalidRequest("unknown parameter \"" + name + "\"; " + advice);
       }
     }
   }
