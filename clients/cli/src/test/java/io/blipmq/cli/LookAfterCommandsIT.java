@@ -158,7 +158,7 @@ final class LookAfterCommandsIT {
         .isEqualTo("0 retained messages would be cleared\n");
     Run none = as("root");
     assertThat(none.exit("sessions", "delete", "none")).isEqualTo(ExitCode.USAGE);
-    assertThat(none.errText()).contains("there is no session of client none");
+    assertThat(none.errText()).contains("there is no session for client none");
   }
 
   @Test

@@ -71,7 +71,8 @@ final class SavedFilesTest {
 
     assertThat(pub(file, "--lines --text")).isEqualTo(ExitCode.FAILED);
     assertThat(run.errText())
-        .contains("line 2 is not valid UTF-8", "--encoding windows-1252", "the 1 lines before");
+        .contains(
+            "line 2 is not valid UTF-8", "--encoding windows-1252", "1 earlier line confirmed");
     assertThat(published()).containsExactly("a");
 
     assertThat(pub(file, "--encoding windows-1252")).isZero();

@@ -66,7 +66,7 @@ final class BinaryCodec<T> implements Codec<T> {
     }
     T value = (T) type.read(in, 0);
     if (in.left() > 0) {
-      throw new MalformedPayloadException(in.left() + " bytes behind the value");
+      throw new MalformedPayloadException(in.left() + " extra bytes after the value");
     }
     return value;
   }

@@ -28,7 +28,7 @@ sealed interface BinaryContainer extends BinaryType {
     public Object read(ByteReader in, int depth) {
       int present = in.next();
       if (present > 1) {
-        throw new MalformedPayloadException("an optional of " + present + " in " + where);
+        throw new MalformedPayloadException("invalid presence flag " + present + " in " + where);
       }
       return present == 0 ? Optional.empty() : Optional.of(of.read(in, deeper(depth, where)));
     }
@@ -62,7 +62,7 @@ sealed interface BinaryContainer extends BinaryType {
       }
       Set<Object> unique = new LinkedHashSet<>(elements);
       if (unique.size() < count) {
-        throw new MalformedPayloadException("an element twice in the set " + where);
+        throw new MalformedPayloadException("duplicate element in the set " + where);
       }
       return Collections.unmodifiableSet(unique);
     }
@@ -92,7 +92,7 @@ sealed interface BinaryContainer extends BinaryType {
       for (int i = 0; i < count; i++) {
         Object key = keys.read(in, deeper(depth, where));
         if (map.put(key, values.read(in, deeper(depth, where))) != null) {
-          throw new MalformedPayloadException("a key twice in the map " + where);
+          throw new MalformedPayloadException("duplicate key in the map " + where);
         }
       }
       return Collections.unmodifiableMap(map);

@@ -48,8 +48,7 @@ final class BinaryRecord implements BinaryType {
               .asType(MethodType.methodType(Object.class, Object[].class));
     } catch (InaccessibleObjectException | ReflectiveOperationException closed) {
       throw new IllegalArgumentException(
-          "%s cannot be looked into; open its package to io.blipmq.codecs"
-              .formatted(type.getName()),
+          "%s is not accessible; open its package to io.blipmq.codecs".formatted(type.getName()),
           closed);
     }
   }
@@ -87,7 +86,7 @@ final class BinaryRecord implements BinaryType {
               ? components[i].read(in, BinaryContainer.deeper(depth, where(i)))
               : components[i].absent();
       if (values[i] == null) {
-        throw new MalformedPayloadException(where(i) + " is not there, and has no default");
+        throw new MalformedPayloadException(where(i) + " is missing and has no default");
       }
     }
     in.widen(outer);

@@ -132,7 +132,7 @@ record BinaryScalar(
   private static boolean bool(ByteReader in) {
     int value = in.next();
     if (value > 1) {
-      throw new MalformedPayloadException("a boolean of " + value);
+      throw new MalformedPayloadException("invalid boolean " + value);
     }
     return value == 1;
   }
@@ -140,7 +140,7 @@ record BinaryScalar(
   private static char character(ByteReader in) {
     long value = in.varint();
     if (value < 0 || value > Character.MAX_VALUE) {
-      throw new MalformedPayloadException("a character of " + Long.toUnsignedString(value));
+      throw new MalformedPayloadException("invalid character " + Long.toUnsignedString(value));
     }
     return (char) value;
   }
@@ -148,7 +148,7 @@ record BinaryScalar(
   private static long within(ByteReader in, long least, long most) {
     long value = in.zigzag();
     if (value < least || value > most) {
-      throw new MalformedPayloadException(value + " where " + least + " to " + most + " fit");
+      throw new MalformedPayloadException(value + " is outside the range " + least + " to " + most);
     }
     return value;
   }

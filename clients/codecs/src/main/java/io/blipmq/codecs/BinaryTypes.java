@@ -70,7 +70,8 @@ final class BinaryTypes {
 
   private static IllegalArgumentException unknown(Type type, String where) {
     return new IllegalArgumentException(
-        "the binary layout has no place for %s in %s; see docs/codecs.md for the types it has"
+        ("the binary layout does not support %s in %s; see docs/codecs.md for the"
+                + " supported types")
             .formatted(type.getTypeName(), where));
   }
 }

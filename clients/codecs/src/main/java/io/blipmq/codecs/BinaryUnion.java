@@ -33,7 +33,7 @@ final class BinaryUnion implements BinaryType {
         return;
       }
     }
-    throw new IllegalArgumentException(value.getClass().getName() + " is no " + type.getName());
+    throw new IllegalArgumentException(value.getClass().getName() + " is not a " + type.getName());
   }
 
   @Override

@@ -68,7 +68,7 @@ final class ByteReader {
           .decode(ByteBuffer.wrap(array, at - length, length))
           .toString();
     } catch (CharacterCodingException malformed) {
-      throw new MalformedPayloadException("a text that is not UTF-8", malformed);
+      throw new MalformedPayloadException("a string is not valid UTF-8", malformed);
     }
   }
 
@@ -105,7 +105,7 @@ final class ByteReader {
   private int checked(int length) {
     if (length < 0 || length > left()) {
       throw new MalformedPayloadException(
-          Integer.toUnsignedString(length) + " bytes wanted where " + left() + " are left");
+          Integer.toUnsignedString(length) + " bytes expected but only " + left() + " are left");
     }
     return length;
   }

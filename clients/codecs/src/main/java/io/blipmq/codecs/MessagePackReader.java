@@ -28,7 +28,7 @@ final class MessagePackReader {
     var reader = new MessagePackReader(new ByteReader(array, start, length));
     reader.value(0);
     if (reader.in.left() > 0) {
-      throw new MalformedPayloadException(reader.in.left() + " bytes behind the value");
+      throw new MalformedPayloadException(reader.in.left() + " extra bytes after the value");
     }
     return reader.out;
   }
@@ -70,7 +70,7 @@ final class MessagePackReader {
       case 0xD9, 0xDA, 0xDB -> out.writeString(in.text((int) in.next(1 << (type - 0xD9))));
       case 0xDC, 0xDD -> array(in.next(2 << (type - 0xDC)), depth);
       case 0xDE, 0xDF -> map(in.next(2 << (type - 0xDE)), depth);
-      default -> throw new MalformedPayloadException("a byte 0xC1, which means nothing");
+      default -> throw new MalformedPayloadException("the reserved byte 0xC1");
     }
   }
 
@@ -124,19 +124,19 @@ final class MessagePackReader {
       case 0xD3 -> Long.toString(in.next(8));
       default ->
           throw new MalformedPayloadException(
-              "a key of type 0x%02X; use texts or integers".formatted(type));
+              "a key of type 0x%02X; use strings or integers".formatted(type));
     };
   }
 
   private void extension(int length) {
     int type = (byte) in.next();
     if (type != TIMESTAMP) {
-      throw new MalformedPayloadException("the extension " + type + ", which is not known here");
+      throw new MalformedPayloadException("unknown extension " + type);
     }
     try {
       out.writeString(timestamp(length).toString());
     } catch (DateTimeException beyond) {
-      throw new MalformedPayloadException("a timestamp beyond all times", beyond);
+      throw new MalformedPayloadException("a timestamp is out of range", beyond);
     }
   }
 

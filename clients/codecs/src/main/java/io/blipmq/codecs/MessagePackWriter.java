@@ -101,7 +101,7 @@ final class MessagePackWriter {
   private void embedded(Object value) {
     if (!(value instanceof byte[] bytes)) {
       throw new IllegalArgumentException(
-          "MessagePack cannot say a " + (value == null ? "null" : value.getClass().getName()));
+          "MessagePack cannot encode a " + (value == null ? "null" : value.getClass().getName()));
     }
     sized(0xC4, bytes.length);
     out.put(bytes);

@@ -136,13 +136,13 @@ final class BinaryCodecTest {
   @ParameterizedTest
   @CsvSource({
     "02, layout of version 2",
-    "01, 1 bytes wanted where 0",
+    "01, 1 bytes expected but only 0",
     "010501, length of 5",
-    "01030241370000, behind the value",
-    "0104024137ff, bytes wanted",
+    "01030241370000, extra bytes after the value",
+    "0104024137ff, bytes expected",
     "010802413702ffffff0f, length of",
     "010e024137ffffffffffffffffffff01, more than 64 bits",
-    "01080241378080808010, where -2147483648"
+    "01080241378080808010, outside the range -2147483648"
   })
   void badBytesAreNamed(String hex, String what) {
     assertThatThrownBy(() -> decode(orders, hex))

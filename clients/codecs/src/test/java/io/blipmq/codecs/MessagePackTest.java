@@ -100,9 +100,9 @@ final class MessagePackTest {
 
   @ParameterizedTest
   @CsvSource({
-    "c1, means nothing", "a5616263, 5 bytes wanted", "0000, behind the value",
-    "ddffffffff, values in 0 bytes", "c6ffffffff, bytes wanted", "d40500, extension 5",
-    "a1ff, not UTF-8", "81c0c0, key of type 0xC0", "cd01, 2 bytes wanted"
+    "c1, reserved byte 0xC1", "a5616263, 5 bytes expected", "0000, extra bytes after the value",
+    "ddffffffff, values in 0 bytes", "c6ffffffff, bytes expected", "d40500, extension 5",
+    "a1ff, not valid UTF-8", "81c0c0, key of type 0xC0", "cd01, 2 bytes expected"
   })
   void badBytesAreNamed(String hex, String what) {
     assertThatThrownBy(() -> decode(ANY, hex))

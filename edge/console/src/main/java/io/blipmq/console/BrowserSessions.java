@@ -121,8 +121,8 @@ final class BrowserSessions implements Authenticator {
   void login(Exchange exchange) {
     if (!keys.required() && !exchange.isLocal()) {
       throw new BlipException.NotPermitted(
-          "without API keys, the console is only there for browsers on the broker's own machine;"
-              + " set auth.allowed_api_keys to use it from others");
+          "without API keys, the console is available only to browsers on the broker's"
+              + " own machine; set auth.allowed_api_keys to use it from other machines");
     }
     byte[] secret = new byte[RANDOM_BYTES];
     random.nextBytes(secret);

@@ -106,7 +106,7 @@ final class PageFiles {
   }
 
   private static Response missing() {
-    return Problem.of(HttpResponseStatus.NOT_FOUND, "the console has no such file; load it again")
+    return Problem.of(HttpResponseStatus.NOT_FOUND, "the console has no such file; reload the page")
         .response();
   }
 

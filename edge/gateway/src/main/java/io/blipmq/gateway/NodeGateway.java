@@ -81,7 +81,7 @@ public final class NodeGateway implements AutoCloseable {
     Protocols protocols = Protocols.elsewhere(config.http(), own, cluster.leader());
     Supplier<Broker> none =
         () -> {
-          throw new IllegalStateException("a node that does not lead has no broker");
+          throw new IllegalStateException("only the leader runs a broker");
         };
     Gateway following = Gateway.prepare(config, protocols, none, authenticator, false, transport);
     Relays relays =

@@ -38,7 +38,7 @@ record NodeTls(@Nullable Tls tls, boolean isRequired, GatewayStats stats) implem
   private Tls present() {
     if (tls == null) {
       throw new IllegalArgumentException(
-          "a client of TLS is relayed here, and this node has no tls.certificates");
+          "a TLS client was relayed to this node, which has no tls.certificates");
     }
     return tls;
   }

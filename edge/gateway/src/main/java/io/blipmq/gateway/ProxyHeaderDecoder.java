@@ -78,7 +78,9 @@ final class ProxyHeaderDecoder extends ByteToMessageDecoder {
 
   /** Returns false if more bytes are needed. */
   private static boolean read(ByteBuf in, Origin origin) throws UnknownHostException {
-    require(origin.isTrustedProxy(), "this listener is for the proxies in server.trusted_proxies");
+    require(
+        origin.isTrustedProxy(),
+        "this listener accepts only the proxies in server.trusted_proxies");
     String start = start(in);
     if (start.startsWith(TEXT)) {
       return readLine(in, origin);

@@ -141,7 +141,8 @@ final class PushConversationIT {
     Push.publish(peer, 3, synced, "t", List.of(Message.of("x")));
     assertThat(peer.expect(3, ServerFrame.Nack.class))
         .isEqualTo(
-            new ServerFrame.Nack(400, "durability SYNCED; this server gives at most MEMORY"));
+            new ServerFrame.Nack(
+                400, "durability SYNCED is not available; this server offers at most MEMORY"));
   }
 
   @Test

@@ -45,9 +45,9 @@ final class ClusterLibraries {
     if (ServiceLoader.load(ReplicatorProvider.class).findFirst().isEmpty()) {
       thread.setContextClassLoader(before);
       throw new StartFailedException(
-          "the libraries for a cluster are missing: they belong into "
+          "the cluster libraries are missing from "
               + folder
-              + "; install BlipMQ anew, or leave cluster.node out");
+              + "; reinstall BlipMQ, or remove cluster.node from the configuration");
     }
   }
 
@@ -59,7 +59,7 @@ final class ClusterLibraries {
           jars.add(file.toUri().toURL());
         }
       } catch (IOException e) {
-        throw new StartFailedException("can't read the libraries for a cluster: " + e, e);
+        throw new StartFailedException("cannot read the cluster libraries: " + e, e);
       }
     }
     return jars.toArray(URL[]::new);

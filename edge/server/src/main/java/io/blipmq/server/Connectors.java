@@ -34,7 +34,7 @@ import java.util.function.Consumer;
  * with it; as a check, on any thread, it tells which of them fail.
  */
 final class Connectors implements AutoCloseable, Check {
-  private static final String CONNECTING = "the first attempt is under way";
+  private static final String CONNECTING = "the first connection attempt is in progress";
 
   private final Map<WebhookEntry, Webhook> webhooks = new LinkedHashMap<>();
   private final Map<BridgeEntry, Bridge> bridges = new LinkedHashMap<>();
@@ -160,7 +160,7 @@ final class Connectors implements AutoCloseable, Check {
             "webhook-fails",
             Severity.WARNING,
             "The webhook " + entry.name() + " is not delivering",
-            "The last request to %s failed: %s. %d requests were accepted, %d failed."
+            "The last request to %s failed: %s. Requests so far: %d accepted, %d failed."
                 .formatted(entry.endpoint(), reason, stats.delivered(), stats.failed()),
             "Check that server's log. Messages that fail too often become dead letters,"
                 + " which you can resend to the webhook.")
@@ -172,8 +172,7 @@ final class Connectors implements AutoCloseable, Check {
         "bridge-disconnected",
         Severity.WARNING,
         "The bridge " + entry.options().name() + " has no connection",
-        ("%s is unreachable: %s. %d messages were sent and %d received since the broker"
-                + " started.")
+        "%s is unreachable: %s. Messages since the broker started: %d sent, %d received."
             .formatted(
                 entry.target(), stats.failure().orElse(CONNECTING), stats.sent(), stats.received()),
         "Messages wait until the connection is restored. Check the address, the"

@@ -101,8 +101,8 @@ record StartReport(
   private static void writeNoMetrics(ServerConfig config, OptionalInt httpPort) {
     if (httpPort.isEmpty() && config.metrics().gateway().isPresent()) {
       LOG.warn(
-          "event=metrics_off reason=\"{} is in use\" set metrics.port to have /metrics and"
-              + " /healthz",
+          "event=metrics_off reason=\"{} is in use\" set metrics.port to a free port to"
+              + " serve /metrics and /healthz",
           text(config.metrics().gateway().get().address()));
     }
   }

@@ -174,7 +174,7 @@ public final class ClientFrameDecoder {
         return new ClientFrame.Progress(subscription, kind, millis(in), ranges(in));
       }
     }
-    throw MalformedFrameException.payload("PROGRESS of kind " + code + "; use 0 to 4");
+    throw MalformedFrameException.payload("PROGRESS kind " + code + "; use 0 to 4");
   }
 
   static List<ClientFrame.Range> ranges(ByteBuf in) {
@@ -226,7 +226,7 @@ public final class ClientFrameDecoder {
   private static WhenFull whenFull(int code) {
     return ChoiceCodes.whenFull(code)
         .orElseThrow(
-            () -> MalformedFrameException.payload("when full is " + code + "; use 0 to 2"));
+            () -> MalformedFrameException.payload("when-full policy " + code + "; use 0 to 2"));
   }
 
   private static ClientFrame stats(ByteBuf in) {
@@ -236,7 +236,7 @@ public final class ClientFrameDecoder {
           case 0 -> ClientFrame.Stats.What.BROKER;
           case 1 -> ClientFrame.Stats.What.TOPICS;
           case 2 -> ClientFrame.Stats.What.TOPIC;
-          default -> throw MalformedFrameException.payload("STATS of " + code + "; use 0 to 2");
+          default -> throw MalformedFrameException.payload("STATS kind " + code + "; use 0 to 2");
         };
     return new ClientFrame.Stats(what, Fields.readText(in));
   }

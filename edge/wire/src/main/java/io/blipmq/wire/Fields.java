@@ -17,7 +17,7 @@ final class Fields {
   static void need(ByteBuf in, long bytes) {
     if (in.readableBytes() < bytes) {
       throw MalformedFrameException.payload(
-          "payload ends early: " + bytes + " bytes wanted, " + in.readableBytes() + " there");
+          "payload ends early: " + bytes + " bytes expected, " + in.readableBytes() + " left");
     }
   }
 

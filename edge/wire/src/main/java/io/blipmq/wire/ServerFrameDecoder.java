@@ -112,7 +112,7 @@ public final class ServerFrameDecoder {
       case 2 -> StatsReply.Kind.SUBSCRIPTION;
       case 3 -> StatsReply.Kind.POSITION;
       case 4 -> StatsReply.Kind.PARTITION;
-      default -> throw MalformedFrameException.payload("statistics of kind " + code);
+      default -> throw MalformedFrameException.payload("unknown statistics kind " + code);
     };
   }
 

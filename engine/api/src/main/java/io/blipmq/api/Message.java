@@ -138,8 +138,8 @@ public final class Message {
   private void checkBytes() {
     if (reference != null) {
       throw new BlipException.InvalidRequest(
-          "the message holds an object (Codec.reference()) and no bytes: it stays in memory, and is"
-              + " read with that codec");
+          "the message holds an object (Codec.reference()) instead of bytes; it stays in"
+              + " memory, and must be read with that codec");
     }
   }
 

@@ -85,7 +85,7 @@ public final class Schedule {
     if (name.codePoints()
         .anyMatch(c -> Character.isISOControl(c) || Character.getType(c) == Character.SURROGATE)) {
       throw new BlipException.InvalidRequest(
-          "a schedule's name holds a control character or half of a surrogate pair; leave it out");
+          "a schedule's name contains a control character or an unpaired surrogate; remove it");
     }
     return name;
   }

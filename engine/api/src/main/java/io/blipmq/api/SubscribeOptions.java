@@ -205,7 +205,7 @@ public final class SubscribeOptions {
               + filter.length()
               + " characters; use at most "
               + MAX_FILTER_LENGTH
-              + ", for example by comparing only how texts begin, with ^=");
+              + ", for example by comparing only prefixes with ^=");
     }
     SubscribeOptions copy = copy();
     copy.filter = filter;

@@ -160,7 +160,7 @@ final class Times {
         return month.getValue();
       }
     }
-    throw new DateTimeException(parts.group("mo") + " is no English name of a month");
+    throw new DateTimeException(parts.group("mo") + " is not an English month name");
   }
 
   private static LocalTime clock(Matcher parts) {

@@ -43,11 +43,11 @@ final class Applying implements Applier {
       }
       monitor.change(() -> applied = over ? applied : at);
     } catch (NewerRecordException e) {
-      stopAt(at, "has " + e.getMessage() + ", which this BlipMQ does not know; use a newer one");
+      stopAt(at, "has " + e.getMessage() + ", which this BlipMQ does not support; upgrade BlipMQ");
     } catch (MalformedRecordException e) {
       stopAt(at, "is damaged: " + e.getMessage());
     } catch (RuntimeException | Error e) {
-      LOG.error("event=cluster_entry_failed index={}: this node begins anew", at.index(), e);
+      LOG.error("event=cluster_entry_failed index={} restarting this node's engine", at.index(), e);
       fail();
       awaitOver();
     }
@@ -103,8 +103,9 @@ final class Applying implements Applier {
         return true;
       }
       problem =
-          "this node's journal is not from this cluster; to have the node join, stop it and move"
-              + " the journal away. To go on with that journal, see \"restore\" in docs/cluster.md";
+          "this node's journal is not from this cluster; to join the cluster, stop the"
+              + " node and move the journal away. To keep using that journal, see \"restore\""
+              + " in docs/cluster.md";
       return false;
     });
   }

@@ -57,7 +57,7 @@ final class BatchCodec {
   static Batch decode(ByteBuffer entry) throws MalformedRecordException, NewerRecordException {
     ByteBuffer source = entry.duplicate().order(ByteOrder.LITTLE_ENDIAN);
     if (source.remaining() < HEADER_BYTES) {
-      throw new MalformedRecordException("an entry of " + source.remaining() + " bytes");
+      throw new MalformedRecordException("an entry has only " + source.remaining() + " bytes");
     }
     byte format = source.get();
     if (format != FORMAT) {
@@ -72,7 +72,7 @@ final class BatchCodec {
     }
     if (source.hasRemaining()) {
       throw new MalformedRecordException(
-          source.remaining() + " bytes behind the " + count + " records of an entry");
+          source.remaining() + " extra bytes after the " + count + " records of an entry");
     }
     return new Batch(term, number, records);
   }

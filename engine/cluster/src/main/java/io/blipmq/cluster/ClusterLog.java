@@ -116,7 +116,7 @@ final class ClusterLog implements MessageLog {
     } while (next.isEmpty() || next.get().isPresent());
     long leads = monitor.locked(() -> state == State.LEADING ? term : 0);
     if (leads == 0) {
-      throw new BlipException.ShuttingDown("this node has ended before it led the cluster");
+      throw new BlipException.ShuttingDown("this node stopped before it became the leader");
     }
     proposals.begin(leads, owner.leads(leads), this::end);
   }
@@ -172,7 +172,7 @@ final class ClusterLog implements MessageLog {
                   end();
                   listener.failed(
                       new BlipException.StorageFailed(
-                          "the journal of this node is damaged; another node leads soon"));
+                          "this node's journal is damaged; another node will take over as leader"));
                 }
               }
 
@@ -275,7 +275,7 @@ final class ClusterLog implements MessageLog {
     Batch batch = own.get().batch();
     if (!BatchCodec.isOf(entry, batch.term(), batch.number())) {
       LOG.error(
-          "event=cluster_entry_unexpected index={} term={}: this engine ends, another one begins",
+          "event=cluster_entry_unexpected index={} term={} restarting this node's engine",
           at.index(),
           at.term());
       end();

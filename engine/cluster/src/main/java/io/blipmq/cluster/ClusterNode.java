@@ -178,7 +178,7 @@ public final class ClusterNode implements AutoCloseable {
             .findFirst()
             .orElseThrow(() ->
                 new BlipException.InvalidRequest(
-                    "the libraries for clusters are missing: add blipmq-ratis to the class path"));
+                    "the cluster libraries are missing: add blipmq-ratis to the class path"));
     return start(config, journal, lives, found);
   }
 
@@ -224,8 +224,7 @@ public final class ClusterNode implements AutoCloseable {
   /** Waits a little before the next attempt; another node may lead meanwhile. */
   private void failed(String reason, Throwable failure) {
     if (!reason.equals(problem)) {
-      LOG.warn(
-          "event=cluster_node_failed node={}: tries again every second", config.node(), failure);
+      LOG.warn("event=cluster_node_failed node={} retrying every second", config.node(), failure);
     }
     problem = reason;
     try {
@@ -269,7 +268,7 @@ public final class ClusterNode implements AutoCloseable {
         life.close();
       }
     } catch (BlipException.ShuttingDown e) {
-      LOG.debug("this engine has ended before it led", e);
+      LOG.debug("this engine stopped before it became the leader", e);
     } finally {
       serves = false;
       next.close();
@@ -283,7 +282,8 @@ public final class ClusterNode implements AutoCloseable {
   /** The others have what is damaged here: this node joins them as one that has lost its disk. */
   private void replaceJournal() {
     LOG.error(
-        "event=cluster_journal_damaged node={}: sets it aside, and copies that of another node",
+        "event=cluster_journal_damaged node={} setting the journal aside and copying"
+            + " another node's",
         config.node());
     handOver();
     leave();
@@ -349,7 +349,7 @@ public final class ClusterNode implements AutoCloseable {
     }
     while (failures > MOST_FAILURES || !supervision.ownShortage().isEmpty()) {
       if (monitor.until(() -> closing, ROUND_NANOS)) {
-        throw new BlipException.ShuttingDown("this node ends");
+        throw new BlipException.ShuttingDown("this node is shutting down");
       }
     }
   }
@@ -374,7 +374,10 @@ public final class ClusterNode implements AutoCloseable {
       } catch (RuntimeException e) {
         // The replicator may be closed at any time.
         if (participation != null) {
-          LOG.warn("event=cluster_look_failed node={}: looks again", config.node(), e);
+          LOG.warn(
+              "event=cluster_look_failed node={} the health check failed and will be repeated",
+              config.node(),
+              e);
         }
       }
     }

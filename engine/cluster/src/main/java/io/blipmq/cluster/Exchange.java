@@ -139,11 +139,11 @@ final class Exchange {
     var unused = answer.whenComplete((ignored, failure) -> monitor.change(() -> {}));
     boolean done = monitor.until(() -> answer.isDone() || !now.equals(order), ANSWER_NANOS);
     if (!monitor.locked(() -> now.equals(order))) {
-      throw new BlipException.ShuttingDown("nobody waits for this copy any more");
+      throw new BlipException.ShuttingDown("this copy is no longer needed");
     }
     if (!done || answer.isCompletedExceptionally()) {
       throw new BlipException.Disconnected(
-          "%s does not answer while its journal is copied: %s"
+          "%s stopped responding while its journal was being copied: %s"
               .formatted(node, done ? answer.exceptionNow().getMessage() : "timed out"));
     }
     return answer.join().duplicate();
@@ -164,7 +164,8 @@ final class Exchange {
     Order now = monitor.locked(() -> order);
     if (now != null) {
       forget(now);
-      now.done().completeExceptionally(new BlipException.ShuttingDown("this node ends"));
+      now.done()
+          .completeExceptionally(new BlipException.ShuttingDown("this node is shutting down"));
     }
   }
 }

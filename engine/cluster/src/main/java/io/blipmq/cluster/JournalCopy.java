@@ -132,7 +132,7 @@ final class JournalCopy implements ClusterNode.Receiver {
   private static void check(Path path, StoredFile file, String sum) throws IOException {
     if (!IncomingJournal.sha256(path).equals(sum)) {
       Files.delete(path);
-      throw new IOException(file.name() + " has come with another checksum than it has there");
+      throw new IOException("the checksum of " + file.name() + " does not match the source node's");
     }
   }
 }

@@ -94,7 +94,7 @@ final class Proposals {
         size > LARGEST_RECORD
             ? Optional.of(
                 new BlipException.TooLarge(
-                    "a record of %d bytes; a cluster takes at most %d, publish less at once"
+                    "a record of %d bytes exceeds the cluster's limit of %d; publish less at once"
                         .formatted(size, LARGEST_RECORD)))
             : monitor.locked(() -> offer(new Waiting(record, (int) size, listener)));
     refusal.ifPresent(listener::failed);
@@ -125,7 +125,7 @@ final class Proposals {
   }
 
   private static BlipException notLeading() {
-    return new BlipException.ShuttingDown("this node does not lead any more; connect again");
+    return new BlipException.ShuttingDown("this node is no longer the leader; connect again");
   }
 
   /**

@@ -63,7 +63,7 @@ sealed interface Question {
       case 3 -> new Read(bytes.getLong(), bytes.getInt(), bytes.getLong());
       case 4 -> new Digest(bytes.getLong(), bytes.getInt());
       case 5 -> new End(bytes.getLong());
-      default -> throw new IllegalArgumentException("no question of kind " + kind);
+      default -> throw new IllegalArgumentException("unknown request kind " + kind);
     };
   }
 }

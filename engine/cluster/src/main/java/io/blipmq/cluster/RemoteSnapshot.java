@@ -59,7 +59,7 @@ final class RemoteSnapshot implements LogSnapshot {
     while (target.hasRemaining() && at < file.bytes()) {
       ByteBuffer piece = node.apply(new Question.Read(number, files.indexOf(file), at));
       if (!piece.hasRemaining()) {
-        throw new BlipException.StorageFailed(file + " has nothing at " + at);
+        throw new BlipException.StorageFailed(file + " has no data at position " + at);
       }
       piece.limit(piece.position() + Math.min(piece.remaining(), target.remaining()));
       at += piece.remaining();

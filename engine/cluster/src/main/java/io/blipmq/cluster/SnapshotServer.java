@@ -69,7 +69,8 @@ final class SnapshotServer {
   private LogSnapshot snapshot(long number) {
     LogSnapshot found = open.get(number);
     if (found == null) {
-      throw new BlipException.Closed("there is no copy " + number + " of the journal; begin anew");
+      throw new BlipException.Closed(
+          "there is no copy " + number + " of the journal; start a new copy");
     }
     return found;
   }

@@ -133,7 +133,7 @@ final class Supervision {
     Optional<String> withSpace =
         now.role() == Role.LEADER && !ownShortage().isEmpty() ? nodeWithSpace() : Optional.empty();
     if (withSpace.isPresent()) {
-      LOG.warn("event=cluster_lead_given_up node={}: its disk is nearly full", config.node());
+      LOG.warn("event=cluster_lead_given_up node={} its disk is nearly full", config.node());
       var unused = replicator.change(new Change.MoveLeader(withSpace.get()));
     }
   }
@@ -152,7 +152,7 @@ final class Supervision {
     stalledChecks = stalled ? stalledChecks + 1 : 0;
     if (stalledChecks >= (serves || log.isFollowing() ? STALLED_CHECKS : OPENING_CHECKS)) {
       stalledChecks = 0;
-      LOG.warn("event=cluster_lead_given_up node={}: it makes no progress", config.node());
+      LOG.warn("event=cluster_lead_given_up node={} it is making no progress", config.node());
       var unused = replicator.change(new Change.StepDown());
     }
   }
@@ -220,7 +220,7 @@ final class Supervision {
     }
     if (isAlone(now)) {
       return Optional.of(
-          "the cluster has one node, and waits for a second one to copy its journal");
+          "the cluster has only one node, and is waiting for a second one to copy its journal");
     }
     if (!shortage.isEmpty()) {
       return Optional.of(shortage);

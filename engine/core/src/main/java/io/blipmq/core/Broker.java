@@ -526,7 +526,7 @@ public final class Broker implements AutoCloseable {
    * the cluster may have the record.
    */
   public void abandon() {
-    var reason = new BlipException.ShuttingDown("this node does not lead any more; connect again");
+    var reason = new BlipException.ShuttingDown("this node is no longer the leader; connect again");
     abandoned = true;
     state.ifPresent(log -> log.abandon(reason));
     timers.close();

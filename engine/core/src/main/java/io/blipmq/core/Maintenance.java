@@ -86,7 +86,7 @@ final class Maintenance extends Timeout {
       long now = registry.services().nanos();
       if (failures++ == 0 || now - lastFailureLogNanos >= FAILURE_LOG_PERIOD_NANOS) {
         lastFailureLogNanos = now;
-        LOG.error("event=maintenance_failed failures={} the next round tries again", failures, e);
+        LOG.error("event=maintenance_failed failures={} retrying in the next round", failures, e);
       }
     }
   }

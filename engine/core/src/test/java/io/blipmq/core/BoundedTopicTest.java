@@ -61,7 +61,7 @@ class BoundedTopicTest {
     }
     assertThat(publish(3).refusal).isEqualTo(ErrorCode.QUEUE_FULL);
     Reader reader = engine.reader("t", EARLIEST);
-    assertThat(publish(3).text).contains("topic t holds as many messages as it may");
+    assertThat(publish(3).text).contains("topic t is full of unread messages");
     assertThat(reader.poll(2)).hasSize(2);
     publish(3).confirmed();
     publish(4).confirmed();

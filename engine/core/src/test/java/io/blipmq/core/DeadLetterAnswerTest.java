@@ -58,7 +58,7 @@ class DeadLetterAnswerTest {
     engine.settle();
     assertThatThrownBy(answer::await)
         .isInstanceOf(BlipException.StorageFull.class)
-        .hasMessageContaining("its message comes again");
+        .hasMessageContaining("its message will be redelivered");
 
     log.failWith(null);
     engine.advance(Duration.ofSeconds(2));

@@ -182,7 +182,7 @@ final class JobsTest {
         .satisfies(headers -> {
           assertThat(headers.get(DeadLetters.REASON)).contains("worker-lost");
           assertThat(headers.get(DeadLetters.DETAIL))
-              .contains("5 workers died while they had this message, 3 of them while it ran alone");
+              .contains("5 workers died while holding this message, 3 of them while it ran alone");
         });
     assertThat(worker("t", Worker.remote()).texts()).containsExactly("behind");
     assertThat(worker("other", Worker.remote()).texts()).containsExactly("long");

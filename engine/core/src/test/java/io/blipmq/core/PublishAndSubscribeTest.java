@@ -231,7 +231,7 @@ class PublishAndSubscribeTest {
   void aFilterThatIsWrongIsToldWhere(String filter, int character) {
     assertThatThrownBy(() -> engine.reader("t", SubscribeOptions.unnamed().withFilter(filter)))
         .isInstanceOf(BlipException.InvalidRequest.class)
-        .hasMessageContaining("is wrong at character " + character + ";");
+        .hasMessageContaining("is invalid at character " + character + ";");
   }
 
   @Test

@@ -202,7 +202,7 @@ public final class Journal implements MessageLog {
     if (payload > RecordDescriptor.MAX_PAYLOAD_BYTES) {
       listener.failed(
           new BlipException.TooLarge(
-              "a record of %d bytes; the journal takes at most %d, publish less at once"
+              "a record of %d bytes exceeds the journal's limit of %d; publish less at once"
                   .formatted(payload, RecordDescriptor.MAX_PAYLOAD_BYTES)));
       return;
     }

@@ -101,7 +101,7 @@ final class ReadDamage {
     }
     String lost =
         to > pendingFrom
-            ? "%s partition %d offsets %d to %d, as far as they were in the log"
+            ? "%s partition %d offsets %d to %d, if they were in the journal"
                 .formatted(names.of(by.topic()), by.partition(), pendingFrom, to - 1)
             : "none known";
     if (health.describe(damage, lost)) {

@@ -241,7 +241,7 @@ final class SegmentWriter {
   void checkThere() throws IOException {
     if (active != null && !disk.holds(SegmentDescriptor.name(active.firstId()))) {
       throw new IOException(
-          "segment %s, or the whole folder, was removed while it was written to"
+          "segment %s, or the whole folder, was removed while it was being written"
               .formatted(SegmentDescriptor.name(active.firstId())));
     }
   }

@@ -110,8 +110,8 @@ final class Snapshot implements LogSnapshot {
   private void refuseIfClosed() {
     if (closed) {
       throw new BlipException.Closed(
-          "this copy of the journal has ended: it was not read for 5 minutes, or the journal needed"
-              + " the space, or was closed; begin another");
+          "this copy of the journal was cancelled: it was not read for 5 minutes, or the"
+              + " journal needed the space or was closed; start a new copy");
     }
   }
 

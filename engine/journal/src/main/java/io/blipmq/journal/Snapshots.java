@@ -46,7 +46,8 @@ final class Snapshots {
     forgetClosed();
     if (open.size() == MOST) {
       throw new BlipException.QueueFull(
-          "%d copies of the journal are being read; close one, or wait 5 minutes for one that nobody reads any more"
+          ("%d copies of the journal are being read; close one, or wait 5 minutes for an"
+                  + " idle one to expire")
               .formatted(MOST));
     }
     List<StoredFile> files = new ArrayList<>(writer.betweenWrites(log::confirmedFiles));

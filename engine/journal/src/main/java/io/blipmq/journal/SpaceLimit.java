@@ -78,9 +78,10 @@ final class SpaceLimit {
   }
 
   private String full() {
-    return "the journal takes %d bytes of the %d that max_bytes allows%s; settle or delete what is"
+    return ("the journal uses %d bytes of the %d that max_bytes allows%s; settle or delete"
+                + " the pending")
             .formatted(log.usedBytes(), maxBytes, holder())
-        + " held back, shorten retention, or raise max_bytes; publishing resumes"
+        + " messages, shorten retention, or raise max_bytes; publishing resumes"
         + " automatically when space is freed";
   }
 
@@ -105,10 +106,11 @@ final class SpaceLimit {
       return otherwise;
     }
     String near =
-        "the journal takes %d bytes of the %d that max_bytes allows, and beyond that, publishes"
+        ("the journal uses %d bytes of the %d that max_bytes allows, and beyond that,"
+                    + " publishes")
                 .formatted(used, maxBytes)
-            + " with QoS 1 are refused; settle or delete what is held back, shorten retention, or"
-            + " raise max_bytes";
+            + " with QoS 1 are refused; settle or delete the pending messages, shorten"
+            + " retention, or raise max_bytes";
     return new Health(
         true, otherwise.reason().isEmpty() ? near : otherwise.reason() + "; and " + near);
   }

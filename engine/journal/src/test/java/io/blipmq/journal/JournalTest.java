@@ -110,7 +110,7 @@ final class JournalTest {
       replay(journal);
       assertThatThrownBy(() -> Journal.open(config("none")))
           .isInstanceOf(BlipException.StorageFailed.class)
-          .hasMessageContaining("open in this process already");
+          .hasMessageContaining("already open in this process");
       // The refused attempt must not have let go of the lock.
       assertThatThrownBy(() -> Journal.open(config("none")))
           .isInstanceOf(BlipException.StorageFailed.class);

@@ -240,7 +240,7 @@ class ClusterNodeIT {
     }
     nodes.forEach(BrokerNode::start);
     BrokerNode founder = nodes.getFirst();
-    awaitProblem(founder, "waits for a second one");
+    awaitProblem(founder, "is waiting for a second one");
     awaitProblem(nodes.getLast(), "is not from this cluster");
     nodes.getLast().close();
     assertThat(founder.broker()).isEmpty();

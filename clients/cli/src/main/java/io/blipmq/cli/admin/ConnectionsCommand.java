@@ -81,7 +81,7 @@ public final class ConnectionsCommand implements Callable<Integer> {
     blipmq.api().send("DELETE", HttpApi.path(CONNECTIONS, Long.toString(id)));
     blipmq.done(
         new JsonWriter().beginObject().name("id").value(id).name("closed").value(true),
-        "connection " + id + " is closed");
+        "closed connection " + id);
     return ExitCode.OK;
   }
 }

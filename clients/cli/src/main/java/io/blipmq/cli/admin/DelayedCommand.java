@@ -58,7 +58,7 @@ public final class DelayedCommand implements Callable<Integer> {
   Integer deliver(@Parameters(index = "0", paramLabel = "<id>", description = ID) long id)
       throws IOException {
     blipmq.api().send("POST", HttpApi.path(DELAYED, Long.toString(id), "deliver"));
-    return done(id, "delivered", "is visible");
+    return done(id, "delivered", "is now visible");
   }
 
   @Command(
@@ -68,7 +68,7 @@ public final class DelayedCommand implements Callable<Integer> {
   Integer cancel(@Parameters(index = "0", paramLabel = "<id>", description = ID) long id)
       throws IOException {
     blipmq.api().send("DELETE", HttpApi.path(DELAYED, Long.toString(id)));
-    return done(id, "cancelled", "is cancelled");
+    return done(id, "cancelled", "was cancelled");
   }
 
   private Integer done(long id, String member, String words) throws IOException {

@@ -96,7 +96,7 @@ public final class GroupsCommand implements Callable<Integer> {
         "  blipmq groups pause orders --group billing"
       })
   Integer pause(@Mixin GroupOptions group) throws IOException {
-    return send(group, "pause", true, "is paused");
+    return send(group, "pause", true, "paused");
   }
 
   @Command(
@@ -104,13 +104,13 @@ public final class GroupsCommand implements Callable<Integer> {
       description = "Resumes delivery to a paused group.",
       footer = {"", "Example:", "  blipmq groups resume orders --group billing"})
   Integer resume(@Mixin GroupOptions group) throws IOException {
-    return send(group, "resume", false, "is resumed");
+    return send(group, "resume", false, "resumed");
   }
 
   private Integer send(GroupOptions group, String action, boolean paused, String done)
       throws IOException {
     blipmq.api().send("POST", group.path(action));
-    blipmq.done(group.json().name("paused").value(paused), group + " " + done);
+    blipmq.done(group.json().name("paused").value(paused), done + " " + group);
     return ExitCode.OK;
   }
 }

@@ -126,7 +126,7 @@ public final class KeysCommand implements Callable<Integer> {
     blipmq.api().send("DELETE", HttpApi.path(KEYS, name));
     blipmq.done(
         new JsonWriter().beginObject().name("name").value(name).name("revoked").value(true),
-        "API key " + name + " is revoked");
+        "revoked API key " + name);
     return ExitCode.OK;
   }
 

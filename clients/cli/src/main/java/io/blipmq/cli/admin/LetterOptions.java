@@ -1,5 +1,6 @@
 package io.blipmq.cli.admin;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.GroupOptions;
 import io.blipmq.cli.command.HttpApi;
@@ -47,7 +48,11 @@ final class LetterOptions {
     blipmq.found(
         answer,
         dryRun,
-        "%,d dead letters of %s %s%s"
-            .formatted(answer.path("count").asLong(), group, dryRun ? "would be " : "are ", done));
+        "%s of %s %s%s"
+            .formatted(
+                Plural.of(answer.path("count").asLong(), "dead letter"),
+                group,
+                dryRun ? "would be " : "",
+                done));
   }
 }

@@ -1,11 +1,11 @@
 package io.blipmq.cli.admin;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.GroupOptions;
 import io.blipmq.cli.shell.ExitCode;
 import java.io.IOException;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,7 +39,7 @@ public final class ResendCommand implements Callable<Integer> {
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
       sent = broker.topics().resendDeadLetters(group.pattern(), group.name());
     }
-    String words = String.format(Locale.ROOT, "%,d dead letters resent", sent);
+    String words = Plural.of(sent, "dead letter") + " resent";
     blipmq.done(group.json().name("sent").value(sent), words + " to " + group);
     return ExitCode.OK;
   }

@@ -1,5 +1,6 @@
 package io.blipmq.cli.admin;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.command.Listing;
@@ -80,9 +81,8 @@ public final class RetainedCommand implements Callable<Integer> {
     blipmq.found(
         cleared,
         dryRun,
-        "%,d retained messages %s"
-            .formatted(
-                cleared.path("messages").asLong(), dryRun ? "would be cleared" : "are cleared"));
+        Plural.of(cleared.path("messages").asLong(), "retained message")
+            + (dryRun ? " would be cleared" : " cleared"));
     return ExitCode.OK;
   }
 }

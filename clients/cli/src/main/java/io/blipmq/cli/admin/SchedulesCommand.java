@@ -76,7 +76,7 @@ public final class SchedulesCommand implements Callable<Integer> {
     blipmq.api().send("DELETE", HttpApi.path(SCHEDULES, name));
     blipmq.done(
         new JsonWriter().beginObject().name("name").value(name).name("deleted").value(true),
-        "schedule " + name + " is deleted");
+        "deleted schedule " + name);
     return ExitCode.OK;
   }
 }

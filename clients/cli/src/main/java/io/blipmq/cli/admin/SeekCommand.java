@@ -5,6 +5,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.Converters;
 import io.blipmq.cli.command.GroupOptions;
@@ -72,7 +73,7 @@ public final class SeekCommand implements Callable<Integer> {
       // This key may not list groups. Over HTTP, a seek needs only the permission to read.
       blipmq.api().post(group.path("seek"), position());
     }
-    blipmq.done(group.json().name("moved").value(true), group + " is moved");
+    blipmq.done(group.json().name("moved").value(true), "moved " + group);
     return ExitCode.OK;
   }
 
@@ -115,7 +116,10 @@ public final class SeekCommand implements Callable<Integer> {
     blipmq.found(
         found,
         true,
-        "%,d messages would be redelivered and %,d skipped%s"
-            .formatted(found.path("again").asLong(), found.path("skipped").asLong(), from));
+        "%s would be redelivered and %,d skipped%s"
+            .formatted(
+                Plural.of(found.path("again").asLong(), "message"),
+                found.path("skipped").asLong(),
+                from));
   }
 }

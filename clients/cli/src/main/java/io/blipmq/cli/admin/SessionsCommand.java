@@ -61,7 +61,7 @@ public final class SessionsCommand implements Callable<Integer> {
     blipmq.api().send("DELETE", HttpApi.path(SESSIONS, client));
     blipmq.done(
         new JsonWriter().beginObject().name("client").value(client).name("deleted").value(true),
-        "the session of " + client + " is deleted");
+        "deleted the session of " + client);
     return ExitCode.OK;
   }
 }

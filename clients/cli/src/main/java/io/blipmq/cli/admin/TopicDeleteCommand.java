@@ -39,7 +39,7 @@ public final class TopicDeleteCommand implements Callable<Integer> {
     }
     blipmq.done(
         new JsonWriter().beginObject().name("topic").value(topic).name("deleted").value(true),
-        "topic " + topic + " is deleted");
+        "deleted topic " + topic);
     return ExitCode.OK;
   }
 }

@@ -5,6 +5,7 @@ import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.Units;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.TopicSetting;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.wire.JsonWriter;
@@ -31,9 +32,8 @@ final class TopicOptionsReport {
     var line = new JsonWriter();
     line.beginObject().name("topic").value(topic).name(what).value(true);
     line.name("partitions").value(options.partitions()).options(options);
-    var text = new StringBuilder("topic " + topic + " is " + what + ": ");
-    text.append(options.partitions());
-    text.append(options.partitions() == 1 ? " partition" : " partitions");
+    var text = new StringBuilder(what + " topic " + topic + ": ");
+    text.append(Plural.of(options.partitions(), "partition"));
     words(options)
         .forEach((name, value) -> text.append(", ").append(name).append(' ').append(value));
     changes

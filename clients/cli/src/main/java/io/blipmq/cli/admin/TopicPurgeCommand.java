@@ -1,5 +1,6 @@
 package io.blipmq.cli.admin;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.shell.ExitCode;
@@ -46,11 +47,11 @@ public final class TopicPurgeCommand implements Callable<Integer> {
     blipmq.found(
         purged,
         dryRun,
-        "%,d messages of topic %s %s"
+        "%s of topic %s %s"
             .formatted(
-                purged.path("messages").asLong(),
+                Plural.of(purged.path("messages").asLong(), "message"),
                 topic,
-                dryRun ? "would be deleted" : "are deleted"));
+                dryRun ? "would be deleted" : "deleted"));
     return ExitCode.OK;
   }
 }

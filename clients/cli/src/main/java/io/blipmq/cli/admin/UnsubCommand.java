@@ -36,7 +36,7 @@ public final class UnsubCommand implements Callable<Integer> {
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
       broker.topics().deleteGroup(group.pattern(), group.name());
     }
-    blipmq.done(group.json().name("deleted").value(true), group + " is deleted");
+    blipmq.done(group.json().name("deleted").value(true), "deleted " + group);
     return ExitCode.OK;
   }
 }

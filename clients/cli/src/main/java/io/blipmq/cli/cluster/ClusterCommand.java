@@ -173,7 +173,8 @@ public final class ClusterCommand implements Callable<Integer> {
     while (System.nanoTime() - began < MOVING.toNanos()) {
       String now = leader();
       if (node == null ? !now.isEmpty() && !now.equals(before) : now.equals(node)) {
-        blipmq.done(new JsonWriter().beginObject().name(LEADER).value(now), now + " leads now");
+        blipmq.done(
+            new JsonWriter().beginObject().name(LEADER).value(now), now + " is now the leader");
         return ExitCode.OK;
       }
       LockSupport.parkNanos(LOOK_NANOS);

@@ -143,21 +143,21 @@ public final class ClusterDemoCommand implements Callable<Integer> {
             .collect(Collectors.joining(","));
     return """
 
-    Three nodes are running, and %2$s leads. In a second terminal:
+    Three nodes are running, and %2$s is the leader. In a second terminal:
 
         export BLIPMQ_ADDR=%3$s
         %1$s sub demo
 
-    In a third one, with the same BLIPMQ_ADDR:
+    In a third terminal, with the same BLIPMQ_ADDR:
 
         %1$s pub demo hello
 
-    Then kill the node that leads, and publish again:
+    Then kill the leader, and publish again:
 
         kill -9 %4$d
 
-    Who leads: %1$s cluster, or http://localhost:%5$d/console/
-    Ctrl+C ends all three.
+    To see the leader, run %1$s cluster or open http://localhost:%5$d/console/
+    Ctrl+C stops all three nodes.
     """
         .formatted(
             ShellCommand.quote(System.getProperty("blipmq.command", "blipmq")),

@@ -137,7 +137,7 @@ final class DemoCluster {
     } else if (next.id() != leaderId) {
       double seconds = (leaderSeen - leaderLost) / NANOS_PER_SECOND;
       tell(
-          "%s leads now, %.1f s later. To kill it: kill -9 %d"
+          "%s is now the leader, after %.1f s. To kill it: kill -9 %d"
               .formatted(next.name(), seconds, next.id()));
     }
     leaderId = next.id();

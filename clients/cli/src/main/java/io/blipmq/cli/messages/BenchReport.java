@@ -1,5 +1,6 @@
 package io.blipmq.cli.messages;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.bench.Plan;
 import io.blipmq.bench.Result;
 import io.blipmq.wire.JsonWriter;
@@ -24,11 +25,11 @@ final class BenchReport {
     Plan.Shape shape = plan.shape();
     return String.format(
         Locale.ROOT,
-        "%s: %d to %d, %d topics, %,d bytes, QoS %d, window %s%s",
+        "%s: %d to %d, %s, %,d bytes, QoS %d, window %s%s",
         plan.target(),
         shape.publishers(),
         shape.subscribers(),
-        shape.topics(),
+        Plural.of(shape.topics(), "topic"),
         shape.messageBytes(),
         shape.qos(),
         plan.flow().window() == 0

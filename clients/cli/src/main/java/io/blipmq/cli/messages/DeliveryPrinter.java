@@ -2,6 +2,7 @@ package io.blipmq.cli.messages;
 
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.shell.CommandException;
 import io.blipmq.cli.shell.ExitCode;
 import io.blipmq.cli.shell.Failure;
@@ -114,8 +115,9 @@ final class DeliveryPrinter {
     if (failure.isPresent()) {
       throw new CommandException(
           Math.max(ExitCode.FAILED, Failure.of(failure.get()).exitCode()),
-          printed
-              + " messages were printed, but the last acknowledgements were not confirmed, so"
+          "printed "
+              + Plural.of(printed, "message")
+              + ", but the last acknowledgements were not confirmed, so"
               + " some may be redelivered: "
               + failure.get().getMessage(),
           failure.get());

@@ -5,6 +5,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Message;
 import io.blipmq.api.Topic;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.Converters;
 import io.blipmq.cli.shell.CommandException;
@@ -151,8 +152,8 @@ public final class PubCommand implements Callable<Integer> {
           interruption.exitCode(),
           String.format(
               Locale.ROOT,
-              "interrupted; all %d lines that were sent are confirmed, line %d was the first not"
-                  + " sent",
+              "interrupted; all lines sent (%d) were confirmed, and line %d is the first"
+                  + " that was not sent",
               outcome.confirmed(),
               outcome.sent() + 1));
     }
@@ -164,7 +165,7 @@ public final class PubCommand implements Callable<Integer> {
     if (outcome.firstFailed() == 0) {
       return new CommandException(
           why.exitCode(),
-          why.text() + "; the " + outcome.confirmed() + " lines before are confirmed",
+          why.text() + "; " + Plural.of(outcome.confirmed(), "earlier line") + " confirmed",
           reason);
     }
     long first = outcome.firstFailed();

@@ -1,6 +1,7 @@
 package io.blipmq.cli.messages;
 
 import io.blipmq.api.Confirmation;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.shell.CommandException;
 import io.blipmq.cli.shell.ExitCode;
@@ -57,7 +58,14 @@ public final class PublishReport {
           hasOffset
               ? " at partition " + confirmation.partition() + ", offset " + confirmation.offset()
               : "";
-      blipmq.tell(bytes + " bytes in " + topic + where + ", safe in: " + durability);
+      blipmq.tell(
+          "published "
+              + Plural.of(bytes, "byte")
+              + " to "
+              + topic
+              + where
+              + ", durability: "
+              + durability);
     }
   }
 

@@ -7,9 +7,9 @@ import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.GroupOptions;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * Tells a person who sees no message yet where a subscription starts.
@@ -60,7 +60,7 @@ record StartNotice(String pattern, SubscribeOptions options, String group, boole
     if (lag == 0) {
       return group + "waiting for new messages";
     }
-    String messages = String.format(Locale.ROOT, lag == 1 ? "%,d message" : "%,d messages", lag);
+    String messages = Plural.of(lag, "message");
     return isNew && options.start().isEmpty()
         ? group + "starting at the earliest of " + messages
         : group + messages + " to read";

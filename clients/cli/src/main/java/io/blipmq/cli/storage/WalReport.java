@@ -1,5 +1,6 @@
 package io.blipmq.cli.storage;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.cli.command.TextTable;
 import io.blipmq.journal.recovery.Damage;
@@ -107,9 +108,9 @@ final class WalReport {
     line(
         String.format(
             Locale.ROOT,
-            "%s  %,d records  %s",
+            "%s  %s  %s",
             segment.file(),
-            segment.records(),
+            Plural.of(segment.records(), "record"),
             damaged ? "damaged" : "ok"));
     for (Finding finding : findings.subList(0, Math.min(MOST_LINES, findings.size()))) {
       line(String.format(Locale.ROOT, "  %s", sentence(finding)));
@@ -140,7 +141,7 @@ final class WalReport {
               finding.firstLostId() + finding.lostRecords() - 1));
     }
     if (!finding.apparent().isEmpty()) {
-      text.append("; it seems to have been: ").append(Printable.of(finding.apparent()));
+      text.append("; it appears to have been: ").append(Printable.of(finding.apparent()));
     }
     return text.toString();
   }
@@ -168,7 +169,7 @@ final class WalReport {
     }
     long more = inspection.moreLost() + (json ? 0 : Math.max(0, shown - MOST_LINES));
     if (more > 0 && !json) {
-      line(String.format(Locale.ROOT, "and %,d more ranges of offsets", more));
+      line("and " + Plural.of(more, "more range") + " of offsets");
     }
   }
 
@@ -216,10 +217,10 @@ final class WalReport {
     line(
         String.format(
             Locale.ROOT,
-            "%,d segments, %,d records, %,d messages, %,d bytes",
-            inspection.segments().size(),
-            inspection.records(),
-            inspection.messages(),
+            "%s, %s, %s, %,d bytes",
+            Plural.of(inspection.segments().size(), "segment"),
+            Plural.of(inspection.records(), "record"),
+            Plural.of(inspection.messages(), "message"),
             inspection.bytes()));
   }
 

@@ -1,5 +1,6 @@
 package io.blipmq.cli.top;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.cli.command.FindingsText;
 import io.blipmq.cli.top.StyledLine.Style;
@@ -182,8 +183,9 @@ final class TopView {
                     TopTable.age(Duration.ofMillis(broker.path("uptime_ms").asLong(0))))
             : "BlipMQ at " + address;
     String right =
-        "%s topics  %s connections"
-            .formatted(number(stats, "topics"), number(stats, "connections"));
+        Plural.of(stats.path("topics").asLong(0), "topic")
+            + "  "
+            + Plural.of(stats.path("connections").asLong(0), "connection");
     return left + " ".repeat(Math.max(2, width - left.length() - right.length())) + right;
   }
 

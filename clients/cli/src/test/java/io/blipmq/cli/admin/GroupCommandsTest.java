@@ -117,7 +117,7 @@ final class GroupCommandsTest {
     assertThat(exit("resend orders --group billing -v")).isZero();
     assertThat(exit("resend orders --group billing --json")).isZero();
 
-    assertThat(run.errText()).isEqualTo("1 dead letters resent to group billing of orders\n");
+    assertThat(run.errText()).isEqualTo("1 dead letter resent to group billing of orders\n");
     assertThat(run.outText())
         .isEqualTo("{\"topic\":\"orders\",\"group\":\"billing\",\"sent\":0}\n");
     assertThat(next(1)).containsExactly("a");

@@ -83,7 +83,7 @@ final class TopicCommandsTest {
 
     assertThat(run.errText())
         .isEqualTo(
-            "topic jobs is created: 1 partition, retention 90m, when full evict_oldest,"
+            "created topic jobs: 1 partition, retention 90m, when full evict_oldest,"
                 + " default ttl default, capacity default, overflow default\n");
   }
 

@@ -146,7 +146,7 @@ final class ClusterCommandTest {
 
   @Test
   void changesItThroughTheLeader() {
-    assertThat(run("cluster move-leader").errText()).isEqualTo("n3 leads now\n");
+    assertThat(run("cluster move-leader").errText()).isEqualTo("n3 is now the leader\n");
     run("cluster move-leader n3");
     run("cluster add n4=10.0.0.4:7900");
     run("cluster remove n1");

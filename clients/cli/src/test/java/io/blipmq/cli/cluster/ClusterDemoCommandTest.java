@@ -120,7 +120,7 @@ final class ClusterDemoCommandTest {
               long first = nodes.get(0).id();
               leader.set(1);
               ProcessHandle.of(first).orElseThrow().destroyForcibly();
-              Awaitility.await().until(() -> log().contains("n2 leads now"));
+              Awaitility.await().until(() -> log().contains("n2 is now the leader"));
               Awaitility.await().until(() -> log().split("n1  begins").length == 3);
               interruption.raise(SIGINT);
             });

@@ -104,7 +104,7 @@ final class PubCommandTest {
     assertThat(run.exit("pub", "demo", "hello", "-v")).isEqualTo(ExitCode.OK);
 
     assertThat(run.errText())
-        .isEqualTo("5 bytes in demo at partition 0, offset 0, safe in: synced\n");
+        .isEqualTo("published 5 bytes to demo at partition 0, offset 0, durability: synced\n");
   }
 
   @Test
@@ -267,8 +267,8 @@ final class PubCommandTest {
     assertThat(texts()).containsExactly("a", "b");
     assertThat(run.errText())
         .isEqualTo(
-            "blipmq: interrupted; all 2 lines that were sent are confirmed,"
-                + " line 3 was the first not sent\n");
+            "blipmq: interrupted; all lines sent (2) were confirmed, and line 3 is the first that"
+                + " was not sent\n");
   }
 
   @Test

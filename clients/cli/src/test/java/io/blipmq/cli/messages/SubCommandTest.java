@@ -274,7 +274,7 @@ final class SubCommandTest {
     assertThat(run.outText()).isEqualTo("a\n");
     assertThat(run.errText())
         .isEqualTo(
-            "blipmq: 1 messages were printed, but the last acknowledgements were not confirmed,"
+            "blipmq: printed 1 message, but the last acknowledgements were not confirmed,"
                 + " so some may be redelivered: gone\n");
   }
 

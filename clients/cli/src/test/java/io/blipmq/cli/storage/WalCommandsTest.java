@@ -119,7 +119,7 @@ final class WalCommandsTest {
     assertThat(text.outText().lines().toList().get(1))
         .startsWith("00000000000000000001.wal ")
         .contains(" 2023-11-14T22:13:20Z ");
-    assertThat(text.outText()).contains("1 segments, ").contains("3 messages, ");
+    assertThat(text.outText()).contains("1 segment, ").contains("3 messages, ");
     assertThat(json.outText().lines().toList().getFirst())
         .startsWith(
             "{\"kind\":\"segment\",\"segment\":\"00000000000000000001.wal\",\"first_id\":1,")
@@ -149,7 +149,7 @@ final class WalCommandsTest {
     assertThat(text.outText())
         .contains("records  damaged\n")
         .contains("a checksum is wrong; record ")
-        .contains("it seems to have been: offset 1 of topic orders, partition 0\n")
+        .contains("it appears to have been: offset 1 of topic orders, partition 0\n")
         .contains("topic orders, partition 0: offsets 1 to 1 are lost");
     assertThat(text.errText())
         .startsWith("blipmq: the journal in " + folder + " is damaged in 1 place; restore")
@@ -170,7 +170,8 @@ final class WalCommandsTest {
         .contains("topic_created        the creation of topic orders\n")
         .contains("publish              offset 0 of topic orders, partition 0\n")
         .contains("\"payload\":\"first\"}\n")
-        .contains("subscription billing (orders) has settled all below offset 1 of topic orders")
+        .contains(
+            "subscription billing (orders) has settled everything below offset 1 of topic orders")
         .doesNotContain("subscription_opened");
     assertThat(json.outText().lines()).hasSize(1);
     assertThat(json.outText())
@@ -233,7 +234,7 @@ final class WalCommandsTest {
   void exportRefusesAGroupThatIsNotThere() {
     Run run = wal(ExitCode.FAILED, "export", "--unsettled-by", "biling");
 
-    assertThat(run.errText()).contains("no subscription in the log has the name biling");
+    assertThat(run.errText()).contains("the journal has no subscription named biling");
   }
 
   @Test
@@ -244,7 +245,7 @@ final class WalCommandsTest {
     Run run = wal(ExitCode.OK, "repair");
 
     assertThat(run.outText())
-        .contains("would mark what cannot be read as lost")
+        .contains("would mark the unreadable part as lost")
         .contains("kept in damaged-1-at-")
         .endsWith("nothing was changed; add --apply to make these repairs\n");
     assertThat(Files.readAllBytes(segment())).isEqualTo(before);
@@ -257,7 +258,7 @@ final class WalCommandsTest {
     Run run = wal(ExitCode.OK, "repair", "--apply");
     Run again = wal(ExitCode.OK, "repair", "--apply", "--json");
 
-    assertThat(run.outText()).contains("did mark what cannot be read as lost");
+    assertThat(run.outText()).contains("did mark the unreadable part as lost");
     assertThat(again.outText()).isEqualTo("{\"kind\":\"result\",\"steps\":0,\"applied\":true}\n");
     assertThat(wal(ExitCode.OK, "verify").outText()).contains("records  ok\n");
     assertThat(wal(ExitCode.OK, "ls").outText()).contains("set aside: damaged-1-at-");
@@ -289,7 +290,7 @@ final class WalCommandsTest {
       assertThat(journal.health().healthy()).isTrue();
       for (String command : List.of("ls", "verify", "dump", "repair", "export")) {
         Run run = wal(ExitCode.FAILED, command);
-        assertThat(run.errText()).contains("is open in this process already");
+        assertThat(run.errText()).contains("is already open in this process");
         assertThat(run.errText().lines()).hasSize(1);
       }
     }

@@ -127,7 +127,7 @@ final class TopViewTest {
     view.show(figures(1, ""));
     view.type('p');
     view.show(figures(2, ""));
-    assertThat(page(80, 24).getFirst()).contains(" 1 topics");
+    assertThat(page(80, 24).getFirst()).contains(" 1 topic  ");
     assertThat(page(80, 24).getLast()).startsWith("PAUSED");
     view.type('p');
     view.show(figures(2, ""));

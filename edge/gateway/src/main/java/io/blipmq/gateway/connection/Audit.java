@@ -100,7 +100,8 @@ public record Audit(Supplier<Broker> broker) {
   }
 
   private static void notPublished(String reason) {
-    LOG.warn("event=audit_not_published reason=\"{}\" the log has the event alone", reason);
+    LOG.warn(
+        "event=audit_not_published reason=\"{}\" the event is recorded only in this log", reason);
   }
 
   private static final class Published implements PublishListener {

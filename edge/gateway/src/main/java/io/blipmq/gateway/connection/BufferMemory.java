@@ -203,7 +203,8 @@ public final class BufferMemory {
       ClientConnection.of(channel)
           .closing(
               Cause.NOT_READING,
-              "it held %d bytes without progress while all connections together were over their limit of %d"
+              ("it held %d bytes without progress while the total for all connections"
+                      + " exceeded the limit of %d")
                   .formatted(now, limit));
       stats.countEvicted();
       // From the head: a handler behind it may want to say goodbye, and wait for an answer.

@@ -99,7 +99,7 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
       ClientConnection.of(channel)
           .dropped(
               Cause.TIMEOUT,
-              "the client has left, and its last requests could not be handled within "
+              "the client disconnected, and its last requests could not be handled within "
                   + PATIENCE_SECONDS
                   + " seconds");
       runWaiting();

@@ -63,7 +63,7 @@ sealed interface ClientCommand {
         case 1 -> new Subscribe(topic());
         case 2 -> new Unsubscribe(topic());
         case 3 -> new Quit();
-        default -> throw new MalformedBufferException("action " + action + "; there are 0 to 3");
+        default -> throw new MalformedBufferException("unknown action " + action + "; use 0 to 3");
       };
     }
 
@@ -84,7 +84,7 @@ sealed interface ClientCommand {
       }
       String topic = text(utf8);
       if (topic.chars().anyMatch(c -> c == 0 || c == '\n' || c == '\r')) {
-        throw new MalformedBufferException("a topic holds NUL, LF or CR; use other characters");
+        throw new MalformedBufferException("a topic contains NUL, LF or CR; use other characters");
       }
       return topic;
     }

@@ -88,7 +88,10 @@ final class Verifier {
     int string = vector(field);
     if (string != 0) {
       long end = (long) string + OFFSET + buffer.getInt(string);
-      check(inside(end, 1) && buffer.get((int) end) == 0, "the zero behind field " + field, end);
+      check(
+          inside(end, 1) && buffer.get((int) end) == 0,
+          "the zero terminator of field " + field,
+          end);
     }
     return string;
   }
@@ -115,7 +118,7 @@ final class Verifier {
   private void check(boolean good, String what, long at) throws MalformedBufferException {
     if (!good) {
       throw new MalformedBufferException(
-          what + " is at " + at + " of " + buffer.limit() + " bytes, where it can't be");
+          what + " is at an invalid position: " + at + " of " + buffer.limit() + " bytes");
     }
   }
 }

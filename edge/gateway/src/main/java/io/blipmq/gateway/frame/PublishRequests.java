@@ -100,7 +100,7 @@ final class PublishRequests {
   private void check(Durability atLeast) {
     if (atLeast.compareTo(best) > 0) {
       throw new BlipException.InvalidRequest(
-          "durability " + atLeast + "; this server gives at most " + best);
+          "durability " + atLeast + " is not available; this server offers at most " + best);
     }
   }
 

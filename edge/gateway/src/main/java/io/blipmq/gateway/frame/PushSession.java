@@ -301,7 +301,7 @@ final class PushSession implements FrameSession {
         0,
         new ServerFrame.Goodbye(
             ErrorCode.SHUTTING_DOWN.number(),
-            "the server is shutting down; settle what you have, connect again later"));
+            "the server is shutting down; settle your deliveries, and connect again later"));
     outbound.flush();
   }
 

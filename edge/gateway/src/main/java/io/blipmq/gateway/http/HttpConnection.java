@@ -329,7 +329,7 @@ final class HttpConnection extends Connection {
       case ANSWERING ->
           client()
               .close(
-                  Cause.NOT_READING, "it read nothing of its response for http.request_timeout_ms");
+                  Cause.NOT_READING, "it did not read its response within http.request_timeout_ms");
     }
   }
 

@@ -59,7 +59,7 @@ public final class Json {
     } catch (JacksonException e) {
       throw new BlipException.InvalidRequest(
           what
-              + " is no JSON: "
+              + " is not valid JSON: "
               + String.valueOf(e.getOriginalMessage()).lines().findFirst().orElse(""));
     }
   }
@@ -83,7 +83,7 @@ public final class Json {
   /** The string that is the current value. */
   public static String string(String name, JsonParser json) {
     if (json.currentToken() != JsonToken.VALUE_STRING) {
-      throw new BlipException.InvalidRequest(name + " is no string");
+      throw new BlipException.InvalidRequest(name + " is not a string");
     }
     return json.getString();
   }
@@ -122,7 +122,7 @@ public final class Json {
 
   private static void elements(String name, JsonParser json, int most, Runnable next) {
     if (json.currentToken() != JsonToken.START_ARRAY) {
-      throw new BlipException.InvalidRequest(name + " is no array");
+      throw new BlipException.InvalidRequest(name + " is not an array");
     }
     for (int count = 0; json.nextToken() != JsonToken.END_ARRAY; count++) {
       if (count == most) {

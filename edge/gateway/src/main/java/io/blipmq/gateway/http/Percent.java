@@ -30,7 +30,8 @@ final class Percent {
       } else if (c <= 0xFF) {
         bytes[count++] = (byte) c;
       } else {
-        throw new BlipException.InvalidRequest("the request line holds a character above one byte");
+        throw new BlipException.InvalidRequest(
+            "the request line contains a character above U+00FF");
       }
     }
     return utf8(bytes, count, "the request line");
@@ -60,7 +61,7 @@ final class Percent {
           .decode(ByteBuffer.wrap(bytes, 0, count))
           .toString();
     } catch (CharacterCodingException e) {
-      throw new BlipException.InvalidRequest(where + " holds bytes that are not UTF-8");
+      throw new BlipException.InvalidRequest(where + " contains bytes that are not UTF-8");
     }
   }
 }

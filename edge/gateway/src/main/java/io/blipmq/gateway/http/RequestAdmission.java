@@ -77,7 +77,7 @@ sealed interface RequestAdmission {
       return new Answered(options(head, httpContext, allowed));
     }
     return new Answered(
-        Problem.of(HttpResponseStatus.METHOD_NOT_ALLOWED, "this path knows " + allowed)
+        Problem.of(HttpResponseStatus.METHOD_NOT_ALLOWED, "this path supports " + allowed)
             .response()
             .with(HttpHeaderNames.ALLOW, allowed));
   }

@@ -69,7 +69,7 @@ final class JsonLinesConnection extends StreamConnection {
       case NOTHING -> {}
       case NOT_UTF8 -> refuse(BadLineException.Reason.NOT_UTF8);
       case TOO_LONG -> {
-        reportRefusal(Cause.TOO_LARGE, "a line too long for server.max_message_size_bytes");
+        reportRefusal(Cause.TOO_LARGE, "a line exceeds server.max_message_size_bytes");
         fail(BadLineException.Reason.NOT_JSON.text());
       }
       case LINE -> line(lines.line());
@@ -86,7 +86,7 @@ final class JsonLinesConnection extends StreamConnection {
     int bytes = Math.min(REQUEST_BYTES, first.readableBytes());
     String beginning = first.toString(first.readerIndex(), bytes, StandardCharsets.US_ASCII);
     if (REQUEST.matcher(beginning).lookingAt()) {
-      throw new ProtocolViolation("an HTTP request where only JSON lines are spoken");
+      throw new ProtocolViolation("an HTTP request on a listener that accepts only JSON lines");
     }
   }
 

@@ -61,7 +61,9 @@ record ConnectAdmission(
       // [MQTT-4.12.0-1]
       throw MalformedPacketException.of(
           ReasonCode.BAD_AUTHENTICATION_METHOD,
-          "authentication method " + properties.authenticationMethod() + "; use a password");
+          "authentication method "
+              + properties.authenticationMethod()
+              + " is not supported; use a password");
     }
     refuseIfGoingDown(services);
     ClientPacket.Credentials credentials = connect.credentials();
@@ -114,9 +116,9 @@ record ConnectAdmission(
       // [MQTT-3.1.2-24]
       throw MalformedPacketException.of(
           ReasonCode.PACKET_TOO_LARGE,
-          "a maximum packet size of "
+          "the maximum packet size "
               + terms.maximumPacketSize()
-              + "; CONNACK alone has "
+              + " is too small; CONNACK alone needs "
               + bytes
               + " bytes");
     }

@@ -115,7 +115,8 @@ final class DeliveryFlow {
     } catch (BlipException e) {
       peer.client()
           .dropped(
-              Cause.of(e.code()), "its QoS 0 subscriptions get nothing yet: " + e.getMessage());
+              Cause.of(e.code()),
+              "its QoS 0 subscriptions are not receiving messages yet: " + e.getMessage());
       Runnable again =
           () -> {
             if (!ended) {

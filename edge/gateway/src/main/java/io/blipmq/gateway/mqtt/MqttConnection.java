@@ -208,7 +208,7 @@ final class MqttConnection extends StreamConnection {
   /** Another connection wants the session. Any thread. */
   void takenOver() {
     Runnable leave =
-        () -> leave(ReasonCode.SESSION_TAKEN_OVER, "another connection has the session");
+        () -> leave(ReasonCode.SESSION_TAKEN_OVER, "another connection has taken over the session");
     executor().execute(() -> Takeover.begin(context().channel(), leave));
   }
 

@@ -104,7 +104,7 @@ final class OpenSession {
       if (session.expirySeconds == 0 && expiry != 0) {
         // [MQTT-3.1.2-23]
         throw MalformedPacketException.protocolError(
-            "a session expiry interval in DISCONNECT, where CONNECT had none");
+            "DISCONNECT sets a session expiry interval, but CONNECT had none");
       }
       session.expirySeconds = peer.hub().sessions().atMost(expiry);
     }

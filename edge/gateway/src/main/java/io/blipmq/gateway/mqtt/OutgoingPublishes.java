@@ -117,7 +117,7 @@ final class OutgoingPublishes {
     InFlight one = session.window.get(packetId);
     if (one != null && !one.awaits(type)) {
       throw MalformedPacketException.protocolError(
-          "a packet of type %d for packet identifier %d, which has QoS %d"
+          "unexpected packet type %d for packet identifier %d, which has QoS %d"
               .formatted(type, packetId, one.qos));
     }
     switch (type) {

@@ -120,7 +120,9 @@ final class PublishFlow {
     if (count == RECEIVE_MAXIMUM) {
       throw MalformedPacketException.of(
           ReasonCode.RECEIVE_MAXIMUM_EXCEEDED,
-          "the same packet identifier " + count + " times without waiting for the answer");
+          "the same packet identifier was sent "
+              + count
+              + " times without waiting for the acknowledgement");
     }
     return count + 1;
   }
@@ -208,7 +210,7 @@ final class PublishFlow {
     if (alias > TOPIC_ALIAS_MAXIMUM) {
       throw MalformedPacketException.of(
           ReasonCode.TOPIC_ALIAS_INVALID,
-          "topic alias " + alias + "; this server takes at most " + TOPIC_ALIAS_MAXIMUM);
+          "topic alias " + alias + "; this server accepts at most " + TOPIC_ALIAS_MAXIMUM);
     }
     @Nullable String[] known = aliases;
     if (known == null) {

@@ -42,7 +42,7 @@ final class PublishWriter {
       peer.client()
           .dropped(
               Cause.TOO_LARGE,
-              "a message of %s needs a packet of %d bytes, and this subscriber takes at most %d"
+              "a message of %s needs a packet of %d bytes, but this subscriber accepts at most %d"
                   .formatted(route.topic(), bytes, max));
     }
     return bytes <= max;

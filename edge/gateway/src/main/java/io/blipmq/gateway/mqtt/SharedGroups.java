@@ -61,8 +61,8 @@ final class SharedGroups {
       incidents.dropped(
           Cause.NOT_FOUND,
           last.clientId,
-          ("%s ended with its last member, and with %s; give workers persistent sessions,"
-                  + " or create the group first")
+          ("%s ended when its last member left, and dropped %s; give workers persistent"
+                  + " sessions, or create the group first")
               .formatted(shared.filter(), Amounts.count(waiting, "waiting message")));
     }
   }

@@ -112,7 +112,8 @@ final class SubscribeFlow {
     if (bytes > peer.terms().maximumPacketSize()) {
       throw MalformedPacketException.of(
           ReasonCode.PACKET_TOO_LARGE,
-          "%d topic filters are answered by up to %d bytes; this client takes at most %d"
+          ("the response to %d topic filters needs up to %d bytes; this client accepts at"
+                  + " most %d")
               .formatted(filters, bytes, peer.terms().maximumPacketSize()));
     }
   }

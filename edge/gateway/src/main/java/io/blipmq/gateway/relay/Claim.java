@@ -79,7 +79,7 @@ public record Claim(
           text(in),
           new Admission(in.readBoolean(), in.readBoolean(), in.readBoolean()));
     } catch (IndexOutOfBoundsException | UnknownHostException e) {
-      throw new IllegalArgumentException("the claim of the relay cannot be read", e);
+      throw new IllegalArgumentException("the relay's header cannot be read", e);
     }
   }
 

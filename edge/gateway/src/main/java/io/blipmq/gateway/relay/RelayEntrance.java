@@ -55,7 +55,7 @@ public final class RelayEntrance extends ByteToMessageDecoder {
     if (!magic.equals(REST_OF_MAGIC)
         || (mode != RelayDescriptor.CLEAR && mode != RelayDescriptor.TLS)
         || in.isReadable()) {
-      throw new IllegalArgumentException("the first bytes are not those of a node that relays");
+      throw new IllegalArgumentException("the first bytes are not a relay handshake");
     }
     if (mode == RelayDescriptor.CLEAR && tls.isRequired()) {
       throw new IllegalArgumentException("a node must relay over TLS, since cluster.tls_ca is set");
@@ -82,8 +82,8 @@ public final class RelayEntrance extends ByteToMessageDecoder {
     GatewayServices own = services.on(admission.anonymous(), admission.ignoresUnknownLogins());
     if (admission.keyRequired() && !own.authenticator().required()) {
       throw new IllegalArgumentException(
-          "the node that relays demands an API key and the leader does not; give all nodes the same"
-              + " [auth]");
+          "the relaying node requires an API key but the leader does not; give all nodes"
+              + " the same [auth]");
     }
     if (!own.admits(protocol)) {
       throw new IllegalArgumentException(

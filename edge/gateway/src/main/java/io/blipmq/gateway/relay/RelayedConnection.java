@@ -183,7 +183,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
     } else {
       abort(
           Cause.NOT_LEADER,
-          "no leader took it within " + relays.config().hold().toMillis() + " ms");
+          "no leader accepted the connection within " + relays.config().hold().toMillis() + " ms");
     }
   }
 
@@ -195,7 +195,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
             return;
           }
           if (state == State.RELAYING) {
-            abort(Cause.NOT_LEADER, "the lead has moved");
+            abort(Cause.NOT_LEADER, "the leader has changed");
           } else {
             link.close();
           }
@@ -280,7 +280,10 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
 
   private void abortLater() {
     if (timer == null) {
-      timer = after(LAST_BYTES, () -> abort(Cause.TIMEOUT, "one side of the relay did not end"));
+      timer =
+          after(
+              LAST_BYTES,
+              () -> abort(Cause.TIMEOUT, "one side of the relay did not close in time"));
     }
   }
 

@@ -84,8 +84,8 @@ final class AclFile {
     }
     if (pattern.startsWith("$share/")) {
       throw invalid(
-          "permissions are not given by shared subscription; name the topics without"
-              + " $share/GROUP/");
+          "permissions do not apply to shared subscription names; give the topics"
+              + " without $share/GROUP/");
     }
     return kinds.stream().map(kind -> new AccessRule(kind, pattern, template)).toList();
   }

@@ -50,7 +50,7 @@ public record BridgeEntry(BridgeOptions options, MqttOptions mqtt) {
     }
     if (url.contains("@") || url.contains("?")) {
       throw new BlipException.InvalidRequest(
-          "url: expected only hosts and ports; put a key into api_key");
+          "url: expected only hosts and ports; put the API key in api_key");
     }
     ConnectOptions options = ConnectOptions.to(url);
     Optional<String> key = fields.text("api_key");
@@ -67,7 +67,7 @@ public record BridgeEntry(BridgeOptions options, MqttOptions mqtt) {
         HostPort.parse(text)
             .orElseThrow(() ->
                 new BlipException.InvalidRequest(
-                    "url: expected a host and a port as mqtt://broker.example:1883"));
+                    "url: expected a host and a port, like mqtt://broker.example:1883"));
     return new Remote.Mqtt(
         address.host(),
         address.port().orElse(MQTT_PORTS.getOrDefault(scheme, 0)),

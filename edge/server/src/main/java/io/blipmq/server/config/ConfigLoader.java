@@ -429,7 +429,7 @@ final class ConfigLoader {
           "%s is not loopback, and without API keys anyone who reaches it may publish and read;"
                   .formatted(host)
               + " set auth.allowed_api_keys or [[auth.key]], listen on 127.0.0.1, or set"
-              + " server.allow_public_without_keys = true if that is wanted");
+              + " server.allow_public_without_keys = true if that is intended");
     }
   }
 

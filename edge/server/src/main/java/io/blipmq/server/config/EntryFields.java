@@ -193,7 +193,7 @@ final class EntryFields {
       if (value instanceof RawValue.Text(var text)) {
         texts.add(withoutLineEnd(text));
       } else {
-        problem(field + ": expected a list of texts");
+        problem(field + ": expected a list of strings");
       }
     }
     return texts;

@@ -18,8 +18,8 @@ record KeyEntry(String key, Principal principal) {
           + " environment, separated by commas)";
 
   private static final String PLAIN_KEY =
-      "expected \"name=sensor-7;key=KEY;publish=sensors/7/#\", got a text without names; a key"
-          + " that permits everything belongs in auth.allowed_api_keys";
+      "expected \"name=sensor-7;key=KEY;publish=sensors/7/#\", got a string without"
+          + " field names; a key that permits everything belongs in auth.allowed_api_keys";
 
   /** What those are called that have no entry. */
   private static final Pattern TAKEN = Pattern.compile("key-[0-9]+|" + Principal.ANYONE.name());

@@ -111,7 +111,7 @@ public final class PasswordHash {
           .generateSecret(new PBEKeySpec(password.toCharArray(), salt, iterations, HASH_BITS))
           .getEncoded();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java lacks SHA-512", e);
+      throw new IllegalStateException("this Java runtime does not support SHA-512", e);
     }
   }
 

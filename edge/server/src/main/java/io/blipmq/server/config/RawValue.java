@@ -46,7 +46,7 @@ sealed interface RawValue {
 
     @Override
     public String describe() {
-      return value.bitLength() <= MOST_BITS ? "the number " + value : "a number of many digits";
+      return value.bitLength() <= MOST_BITS ? "the number " + value : "a very long number";
     }
   }
 

@@ -75,7 +75,8 @@ public record WebhookEntry(
     try {
       return new URI(text);
     } catch (URISyntaxException e) {
-      throw new BlipException.InvalidRequest("url: expected one as \"https://example.org/hook\"");
+      throw new BlipException.InvalidRequest(
+          "url: expected a URL like \"https://example.org/hook\"");
     }
   }
 
@@ -85,7 +86,7 @@ public record WebhookEntry(
       int colon = line.indexOf(':');
       if (colon < 0) {
         throw new BlipException.InvalidRequest(
-            "headers: expected texts as \"authorization: Bearer KEY\"");
+            "headers: expected strings like \"authorization: Bearer KEY\"");
       }
       headers.put(line.substring(0, colon).strip(), line.substring(colon + 1).strip());
     }

@@ -118,7 +118,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
           if (!changed.hearsFrom(to, HEARING)) {
             throw new BlipException.Conflict(
                 (to.isEmpty() ? "no other node is responding" : to + " is not responding")
-                    + ", so the lead stays here; see blipmq cluster");
+                    + ", so leadership was not transferred; see blipmq cluster");
           }
           return to;
         },

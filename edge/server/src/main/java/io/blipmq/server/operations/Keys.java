@@ -61,7 +61,9 @@ public final class Keys implements Authenticator {
     kept.entries()
         .forEach((name, value) -> {
           if (configured.named(name).isPresent()) {
-            LOG.warn("event=api_key_ignored name={} the configuration has one of that name", name);
+            LOG.warn(
+                "event=api_key_ignored name={} the configuration has a key with the same name",
+                name);
             return;
           }
           KeyDraft draft = KeyDraft.of(name, value);

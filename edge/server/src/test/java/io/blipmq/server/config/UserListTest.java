@@ -123,7 +123,7 @@ final class UserListTest {
     "'', topic deny\u00a0a/b, acl:11: the line contains a no-break space",
     "'', topic, acl:11: expected a topic",
     "'', group admins, acl:11: expected a line that begins with",
-    "'', topic read $share/g/a, acl:11: permissions are not given by shared subscription",
+    "'', topic read $share/g/a, acl:11: permissions do not apply to shared subscription names",
   })
   void refusesALineThatItCannotHonour(String password, String rule, String message) {
     assertThatThrownBy(() -> load(PASSWORDS + "\n" + password, ACL + rule, "UTF-8"))

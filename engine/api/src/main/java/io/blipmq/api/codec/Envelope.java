@@ -93,7 +93,7 @@ record Envelope(String contentType, List<String> codings, int bodyStart) {
       String name =
           what.equals("format") ? EnvelopeDescriptor.format(code) : EnvelopeDescriptor.coding(code);
       if (name.isEmpty()) {
-        throw new MalformedPayloadException("envelope with the unknown " + what + " " + code);
+        throw new MalformedPayloadException("envelope with an unknown " + what + " " + code);
       }
       return name;
     }
@@ -109,7 +109,7 @@ record Envelope(String contentType, List<String> codings, int bodyStart) {
       int length = next();
       if (length == 0 || length > end - at) {
         throw new MalformedPayloadException(
-            "envelope with a name of " + length + " bytes, " + (end - at) + " are there");
+            "envelope with a name of " + length + " bytes, but only " + (end - at) + " are left");
       }
       for (int i = at; i < at + length; i++) {
         if (array[i] <= ' ' || array[i] == 0x7F) {

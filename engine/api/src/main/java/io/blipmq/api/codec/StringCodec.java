@@ -38,7 +38,7 @@ final class StringCodec implements Codec<String> {
         i++;
       } else if (Character.isSurrogate(c)) {
         throw new IllegalArgumentException(
-            "character " + i + " of the text is half a surrogate pair, which UTF-8 cannot say");
+            "character " + i + " of the text is an unpaired surrogate, which UTF-8 cannot encode");
       }
     }
   }

@@ -40,7 +40,7 @@ public final class FolderLock implements AutoCloseable {
     Path folder = place.toRealPath();
     if (!HELD.add(folder)) {
       throw new IOException(
-          "the journal " + place + " is open in this process already; close it there first");
+          "the journal " + place + " is already open in this process; close it there first");
     }
     var taken = new FolderLock(folder);
     try {

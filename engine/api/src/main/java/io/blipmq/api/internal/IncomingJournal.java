@@ -93,7 +93,8 @@ public final class IncomingJournal implements AutoCloseable {
       for (String line : Files.readAllLines(folder.resolve(SUMS))) {
         var sum = SUM.matcher(line);
         if (!sum.matches() || !isName(sum.group(2))) {
-          throw new IOException(folder.resolve(SUMS) + " has a line that is no checksum: " + line);
+          throw new IOException(
+              folder.resolve(SUMS) + " has a line that is not a checksum: " + line);
         }
         sums.put(sum.group(2), sum.group(1));
       }
@@ -155,7 +156,7 @@ public final class IncomingJournal implements AutoCloseable {
    */
   public Path incoming(String name) throws IOException {
     if (!isName(name)) {
-      throw new IOException("no journal has a file " + name);
+      throw new IOException(name + " is not the name of a journal file");
     }
     if (!Files.exists(incoming)) {
       if (names().isEmpty()) {

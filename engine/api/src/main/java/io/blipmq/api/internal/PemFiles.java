@@ -124,7 +124,7 @@ public final class PemFiles {
         .orElseThrow(() ->
             new IOException(
                 file
-                    + ": the private key is damaged, or none of "
+                    + ": the private key is damaged, or is not one of "
                     + String.join(", ", ALGORITHMS)
                     + " (with a named curve)"));
   }
@@ -193,7 +193,7 @@ public final class PemFiles {
       from = text.indexOf("-----END " + begin.group(1) + "-----", begin.end());
       if (from < 0) {
         throw new IOException(
-            file + ": BEGIN " + begin.group(1) + " has no END line; the file is cut off");
+            file + ": BEGIN " + begin.group(1) + " has no END line; the file is truncated");
       }
       blocks.add(new Block(begin.group(1), text.substring(begin.end(), from)));
     }

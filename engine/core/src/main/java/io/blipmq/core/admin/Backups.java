@@ -49,7 +49,7 @@ public final class Backups implements BackupSource {
   public LogSnapshot require(String backup) {
     LogSnapshot snapshot = open.get(backup);
     if (snapshot == null || !snapshot.isOpen()) {
-      throw new BlipException.Closed("there is no such backup, or it has ended; begin another");
+      throw new BlipException.Closed("the backup does not exist or has ended; start a new one");
     }
     return snapshot;
   }

@@ -204,7 +204,7 @@ final class DeadLetterQueue {
               + group
               + " reads topic "
               + topic
-              + ", so nobody would get its dead letters; subscribe first, or read topic "
+              + ", so its dead letters cannot be resent; subscribe first, or read topic "
               + letters.name());
     }
     return deal(

@@ -71,7 +71,7 @@ final class MessageBrowser {
     this.parts = options.partition().isEmpty() ? partitions : 1;
     if (options.partition().orElse(0) >= partitions) {
       throw new BlipException.InvalidRequest(
-          "topic %s has no partition %d; it has %d, from 0"
+          "topic %s has no partition %d; it has %d, numbered from 0"
               .formatted(topic, options.partition().getAsInt(), partitions));
     }
   }
@@ -153,7 +153,7 @@ final class MessageBrowser {
   private long offset(List<Long> offsets, Partition partition) {
     if (offsets.size() != topic.partitions().size()) {
       throw new BlipException.InvalidRequest(
-          "a place in topic %s has %d offsets, one for each partition, not %d"
+          "a position in topic %s needs %d offsets, one for each partition, not %d"
               .formatted(topic.name(), topic.partitions().size(), offsets.size()));
     }
     return Math.min(offsets.get(partition.index()), partition.visible());

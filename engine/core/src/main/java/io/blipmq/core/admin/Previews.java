@@ -105,8 +105,7 @@ final class Previews {
   private static String words(TopicOptions options) {
     return options
         .retention()
-        .map(most ->
-            most.messages() + " messages, " + most.bytes() + " bytes, " + most.age() + " of age")
+        .map(most -> most.messages() + " messages, " + most.bytes() + " bytes, age " + most.age())
         .orElse("default");
   }
 }

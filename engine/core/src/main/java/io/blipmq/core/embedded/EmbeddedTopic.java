@@ -43,9 +43,9 @@ final class EmbeddedTopic implements Topic {
     this.routing = options.routing();
     if (atLeast.compareTo(broker.journaled() ? Durability.SYNCED : Durability.MEMORY) > 0) {
       throw new BlipException.InvalidRequest(
-          "this broker can't give the durability "
+          "this broker cannot provide durability "
               + atLeast
-              + "; open it with a journal, or ask for less");
+              + "; open it with a journal, or request a lower durability");
     }
   }
 

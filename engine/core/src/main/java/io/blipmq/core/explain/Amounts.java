@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.api.internal.Plural;
 import java.time.Duration;
 import java.util.Locale;
 
@@ -11,7 +12,7 @@ public final class Amounts {
 
   /** A number of things, each of which is called that: {@code 1 message}, {@code 2 messages}. */
   public static String count(long number, String thing) {
-    return String.format(Locale.ROOT, "%,d %s%s", number, thing, number == 1 ? "" : "s");
+    return Plural.of(number, thing);
   }
 
   /** {@code 1st}, {@code 2nd}, {@code 3rd}, {@code 11th}. */

@@ -131,7 +131,7 @@ public final class Checkpoint extends Timeout {
       rest.clear();
       releasing.clear();
       underWay.set(false);
-      LOG.warn("event=checkpoint_refused number={} another one follows later", number);
+      LOG.warn("event=checkpoint_refused number={} retrying later", number);
       return;
     }
     try {

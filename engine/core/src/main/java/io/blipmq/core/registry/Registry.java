@@ -269,7 +269,7 @@ public final class Registry {
               + last
               + "; it has "
               + topic.partitions().size()
-              + ", from 0");
+              + ", numbered from 0");
     }
   }
 

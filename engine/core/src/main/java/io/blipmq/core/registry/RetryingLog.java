@@ -224,7 +224,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
     if (owed == null) {
       owed = reason;
       LOG.warn(
-          "event=state_not_journaled record={} reason=\"{}\" tried again every second",
+          "event=state_not_journaled record={} reason=\"{}\" retrying every second",
           change.record,
           reason.getMessage());
       timers.schedule(this, nanos.getAsLong() + RETRY_NANOS);

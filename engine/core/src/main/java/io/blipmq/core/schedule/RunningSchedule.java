@@ -180,8 +180,8 @@ final class RunningSchedule extends Timeout {
       published(due);
       if (firstOpen.isBefore(due)) {
         LOG.warn(
-            "event=schedule_skipped schedule={} from={} before={} these times were missed for"
-                + " longer than the schedule catches up",
+            "event=schedule_skipped schedule={} from={} before={} these missed runs are"
+                + " older than the catch-up period",
             schedule.name(),
             firstOpen,
             due);
@@ -192,7 +192,7 @@ final class RunningSchedule extends Timeout {
     public void refused(ErrorCode code, String message) {
       if (failed(message) && code != ErrorCode.SHUTTING_DOWN) {
         LOG.warn(
-            "event=schedule_refused schedule={} due={} reason=\"{}\" tried again every second",
+            "event=schedule_refused schedule={} due={} reason=\"{}\" retrying every second",
             schedule.name(),
             due,
             message);

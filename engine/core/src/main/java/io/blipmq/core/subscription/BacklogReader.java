@@ -186,8 +186,8 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     if (!failing) {
       failing = true;
       LOG.error(
-          "event=backlog_unreadable topic={} partition={} subscription={} offset={} reason=\"{}\""
-              + " tried again every second",
+          "event=backlog_unreadable topic={} partition={} subscription={} offset={}"
+              + " reason=\"{}\" retrying every second",
           cursor.topic(),
           partition.index(),
           subscription.name(),

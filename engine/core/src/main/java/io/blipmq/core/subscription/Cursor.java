@@ -266,8 +266,8 @@ public final class Cursor extends PartitionReader {
     passedOver(from, to, MessageStatus.Reason.DAMAGE);
     countDropped(DropReason.DAMAGE, messages);
     LOG.error(
-        "event=messages_lost topic={} partition={} subscription={} from={} to={} messages={}"
-            + " reason=\"the journal could not read them any more\"",
+        "event=messages_lost topic={} partition={} subscription={} from={} to={}"
+            + " messages={} reason=\"they could no longer be read from the journal\"",
         topic(),
         partitionIndex,
         subscription.name(),

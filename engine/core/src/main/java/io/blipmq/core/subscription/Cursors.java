@@ -143,7 +143,7 @@ final class Cursors {
     Cursor cursor = of(partition);
     if (cursor == null) {
       throw new BlipException.TopicNotFound(
-          "topic " + partition.topic().name() + " was deleted meanwhile");
+          "topic " + partition.topic().name() + " has been deleted");
     }
     return cursor;
   }

@@ -7,6 +7,7 @@ import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Units;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
@@ -91,8 +92,8 @@ public final class DeadLetters {
                             / 1_000_000));
         case FAILED, REJECTED -> "";
         case WORKER_LOST ->
-            unacked.attempts().losses
-                + " workers died while they had this message, "
+            Plural.of(unacked.attempts().losses, "worker")
+                + " died while holding this message, "
                 + unacked.attempts().blames
                 + " of them while it ran alone";
       };
@@ -184,7 +185,8 @@ public final class DeadLetters {
     @Override
     public void refused(ErrorCode code, String message) {
       LOG.warn(
-          "event=dead_letter_refused topic={} subscription={} offset={} reason=\"{}\" tried later",
+          "event=dead_letter_refused topic={} subscription={} offset={} reason=\"{}\""
+              + " retrying later",
           entry.cursor.topic(),
           entry.cursor.subscription.name(),
           entry.offset,
@@ -192,7 +194,8 @@ public final class DeadLetters {
       entry.cursor.deadLetterRefused(entry);
       stored.completeExceptionally(
           BlipException.of(
-              code, "a dead letter was not stored, so its message comes again: " + message));
+              code,
+              "a dead letter could not be stored, so its message will be redelivered: " + message));
     }
   }
 }

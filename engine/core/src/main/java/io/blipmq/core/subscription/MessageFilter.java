@@ -42,7 +42,7 @@ public final class MessageFilter implements Predicate<Message> {
         throw new BlipException.InvalidRequest(
             "filter \""
                 + text
-                + "\" is wrong at character "
+                + "\" is invalid at character "
                 + (matcher.end() + 1)
                 + "; write for example key == 'a' && header.kind ^= 'order.'");
       }

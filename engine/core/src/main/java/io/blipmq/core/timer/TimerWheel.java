@@ -79,7 +79,7 @@ public final class TimerWheel {
       try {
         timeout.fire();
       } catch (RuntimeException e) {
-        LOG.error("event=timer_failed a timeout failed; the others go on", e);
+        LOG.error("event=timer_failed a timer task failed; other timers are not affected", e);
       }
     }
   }

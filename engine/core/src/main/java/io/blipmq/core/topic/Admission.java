@@ -51,8 +51,8 @@ final class Admission {
           && messages.get(i).qos() == QoS.AT_LEAST_ONCE) {
         listener.refused(
             ErrorCode.INVALID_REQUEST,
-            "the message holds an object (Codec.reference()), which a journal cannot keep; publish"
-                + " it at QoS 0, or with a codec that makes bytes");
+            "the message holds an object (Codec.reference()), which a journal cannot"
+                + " store; publish it at QoS 0, or with a codec that produces bytes");
         return null;
       }
     }

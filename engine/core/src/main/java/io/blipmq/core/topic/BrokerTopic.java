@@ -411,7 +411,7 @@ public final class BrokerTopic implements TopicEntry {
               + name
               + " has "
               + partitions.size()
-              + " partitions, which is fixed; not "
+              + " partitions, which cannot be changed to "
               + changed.partitions());
     }
     options = changed;

@@ -127,7 +127,8 @@ public final class DelayedMessages {
               + message.delayMillis()
               + " ms and a TTL of "
               + ttl
-              + " ms: it would expire before it is delivered; give it a TTL beyond its delay");
+              + " ms: the message would expire before it is delivered; set a TTL longer than"
+              + " the delay");
     }
   }
 
@@ -411,7 +412,7 @@ public final class DelayedMessages {
       }
       if (code != ErrorCode.QUEUE_FULL) {
         LOG.warn(
-            "event=delayed_message_held topic={} reason=\"{}\" tried again in 1 s",
+            "event=delayed_message_held topic={} reason=\"{}\" retrying in 1 s",
             topic.name(),
             text);
       }

@@ -62,6 +62,8 @@ final class Duplicate implements MessageLog.AppendListener {
     boolean full = reason.code() == ErrorCode.STORAGE_FULL;
     listener.refused(
         full ? ErrorCode.STORAGE_FAILED : reason.code(),
-        "it was stored before, and the journal cannot say now how durably: " + reason.getMessage());
+        "the message was stored earlier, but the journal cannot confirm its durability"
+            + " now: "
+            + reason.getMessage());
   }
 }

@@ -86,7 +86,8 @@ public final class IdDeduplication {
     } else {
       listener.refused(
           ErrorCode.INVALID_REQUEST,
-          "%d of the %d messages of a batch have a %s that the topic knows; publish them one by one"
+          ("%d of the %d messages in a batch have a %s that the topic has already seen;"
+                  + " publish them one by one")
               .formatted(originals.size(), publication.count(), Message.DEDUP_ID));
     }
   }

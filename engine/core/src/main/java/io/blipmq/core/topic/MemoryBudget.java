@@ -90,9 +90,10 @@ public final class MemoryBudget {
     if (state.get() + bytes > (mayOverdraw ? overdraftBytes() : stateLimitBytes())) {
       stateRefusals.incrementAndGet();
       throw new BlipException.QueueFull(
-          "no memory for %s: it takes %d bytes, and topics, subscriptions and sessions have %d of"
+          ("no memory for %s: it needs %d bytes, and topics, subscriptions and sessions"
+                      + " use %d of")
                   .formatted(what, bytes, state.get())
-              + " the %d that they may have; delete some, or raise memory_limit_bytes"
+              + " the %d allowed; delete some, or raise memory_limit_bytes"
                   .formatted(stateLimitBytes()));
     }
     check(bytes, what, limit + limit / 8);

@@ -244,18 +244,15 @@ final class PartitionAppender {
     } else if (outcome == NEVER_FITS) {
       listener.refused(
           ErrorCode.TOO_LARGE,
-          "more than topic "
+          "the messages exceed the total retention of topic "
               + name
-              + " ever has room for: "
+              + ": "
               + topic.retention()
-              + "; publish fewer at once, or alter it");
+              + "; publish fewer at once, or alter the topic");
     } else if (outcome == TOPIC_FULL) {
       listener.refused(
           ErrorCode.QUEUE_FULL,
-          "topic "
-              + name
-              + " holds as many messages as it may that somebody has still to read; consume more,"
-              + " or alter its retention");
+          "topic " + name + " is full of unread messages; consume more, or alter its retention");
     } else {
       listener.refused(
           ErrorCode.QUEUE_FULL,
@@ -504,7 +501,7 @@ final class PartitionAppender {
           ErrorCode.QUEUE_FULL,
           "topic "
               + topic.name()
-              + " or a subscription of it is full and made no room within "
+              + " or one of its subscriptions is full and made no room within "
               + one.publication.deadlineNanos() / 1_000_000
               + " ms; consume more, or raise its capacity");
       roomMade();

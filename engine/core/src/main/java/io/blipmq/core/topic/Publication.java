@@ -113,7 +113,9 @@ public record Publication(
   Publication retained() {
     if (messages.size() > 1) {
       throw new BlipException.InvalidRequest(
-          "a batch has a message with " + BrokerTables.RETAIN + "; publish that one by itself");
+          "a batch has a message with "
+              + BrokerTables.RETAIN
+              + "; publish that message separately");
     }
     Message message = messages.getFirst();
     Message marked =

@@ -47,7 +47,8 @@ final class SplitBatch {
     boolean alike = batch.count() == 1 || isAlike(batch.messages());
     if (unit && !alike) {
       throw new BlipException.InvalidRequest(
-          "a unit mixes QoS or has a delay; publish such messages one by one");
+          "a batch that must be stored as a unit mixes QoS or has a delay; publish such messages"
+              + " one by one");
     }
     if (unit
         || batch.count() == 1

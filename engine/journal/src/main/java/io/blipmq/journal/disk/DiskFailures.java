@@ -26,7 +26,8 @@ public final class DiskFailures {
     boolean plain = cause instanceof FileSystemException;
     String text =
         plain
-            ? "the journal in %s could not be opened (%s); let the broker's user read and write there, or configure another wal_path"
+            ? ("the journal in %s could not be opened (%s); give the broker's user read and"
+                    + " write access, or configure another wal_path")
                 .formatted(folder, said(cause))
             : said(cause);
     return because(cause, new BlipException.StorageFailed(text));

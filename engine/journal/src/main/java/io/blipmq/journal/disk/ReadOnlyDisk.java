@@ -47,12 +47,14 @@ public final class ReadOnlyDisk implements Disk {
 
   @Override
   public SegmentFile create(String name) throws IOException {
-    throw new IOException(name + " was to be made in " + folder + ", which is only to be read");
+    throw new IOException(
+        "cannot create " + name + " in " + folder + ", which is open for reading only");
   }
 
   @Override
   public void delete(String name) throws IOException {
-    throw new IOException(name + " was to be deleted in " + folder + ", which is only to be read");
+    throw new IOException(
+        "cannot delete " + name + " in " + folder + ", which is open for reading only");
   }
 
   @Override

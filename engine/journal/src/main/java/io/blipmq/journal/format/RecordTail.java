@@ -42,7 +42,7 @@ public final class RecordTail {
       String name =
           payload.remaining() > 2 * Integer.BYTES ? StoredMessageDecoder.text(payload) : "";
       if (name.isEmpty()) {
-        throw new MalformedRecordException(bytes + " bytes too many after the record's body");
+        throw new MalformedRecordException(bytes + " extra bytes after the record's body");
       }
       tags.put(name, StoredMessageDecoder.text(payload));
     }

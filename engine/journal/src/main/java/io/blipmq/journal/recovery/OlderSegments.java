@@ -79,8 +79,8 @@ final class OlderSegments {
     }
     writeGap(loss);
     LOG.warn(
-        "event=journal_unsynced_lost segment={} offset={} first_lost={} lost_records={}"
-            + " reason=\"a power cut took it before it had been synced\"",
+        "event=journal_unsynced_lost segment={} offset={} first_lost={}"
+            + " lost_records={} reason=\"lost in a power cut before it was synced\"",
         name,
         loss.end(),
         loss.firstLostId(),

@@ -407,7 +407,8 @@ public final class Replay {
       nextId = id + 1;
     } catch (NewerRecordException e) {
       throw new BlipException.StorageFailed(
-          "record %d at %d of segment %s in %s is of %s, which this BlipMQ does not know; use a newer one"
+          ("record %d at %d of segment %s in %s has %s, which this BlipMQ does not"
+                  + " support; upgrade BlipMQ")
               .formatted(id, at, name, disk.place(), e.getMessage()));
     }
   }
@@ -422,8 +423,8 @@ public final class Replay {
 
   private static void logTornTail(String name, long from, long to) {
     LOG.warn(
-        "event=journal_torn_tail segment={} offset={} bytes={}"
-            + " reason=\"the last write before the end was not complete; cut off\"",
+        "event=journal_torn_tail segment={} offset={} bytes={} reason=\"the last write"
+            + " before the broker stopped was incomplete; truncated\"",
         name,
         from,
         to - from);

@@ -38,8 +38,8 @@ public final class Salvage {
     if (policy == RecoveryPolicy.STRICT) {
       health.refuseDamage();
       throw new BlipException.StorageFailed(
-          ("segment %s of the journal in %s %s; %s. Restore the folder from a backup, or start with"
-                  + " recovery = \"salvage\" to go on without them")
+          ("segment %s of the journal in %s %s; %s. Restore the folder from a backup, or"
+                  + " start with recovery = \"salvage\" to continue without the lost records")
               .formatted(segment, disk.place(), what(from, to), damage.lost()));
     }
     copy(segment, from, to, damage.file());

@@ -38,8 +38,8 @@ final class UnsyncedTail {
     }
     LOG.warn(
         "event=journal_unsynced_tail segment={} offset={} first_lost={} bytes={}"
-            + " reason=\"a power cut took a part of what had not been synced; the log ends before"
-            + " it, and what was left behind it is in files unsynced-*.bytes\"",
+            + " reason=\"some unsynced data was lost in a power cut; the journal now ends"
+            + " before the gap, and the data after it is saved in unsynced-*.bytes\"",
         SegmentDescriptor.name(ids.getFirst()),
         at,
         nextId,

@@ -77,7 +77,7 @@ public record SegmentList(List<Entry> segments) {
   public static SegmentList decode(ByteBuffer source) throws MalformedRecordException {
     int count = source.remaining() < Integer.BYTES ? -1 : source.getInt();
     if (count < 0 || source.remaining() != (long) count * ENTRY_BYTES) {
-      throw new MalformedRecordException("a list of segments that is not as long as it says");
+      throw new MalformedRecordException("the segment list does not match its declared length");
     }
     List<Entry> segments = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {

@@ -38,9 +38,9 @@ public record Finding(
     /** The last write was not complete; it was never confirmed as safe. */
     TORN_TAIL(false, "the last write was not complete"),
     /** A power cut left a hole in what had not been synced; all from there on was never safe. */
-    UNSYNCED(false, "what had not been synced before a power cut is not complete"),
+    UNSYNCED(false, "unsynced data is incomplete after a power cut"),
     /** Segments were deleted because nobody needed them any more. */
-    DELETED(false, "segments that nobody needed were deleted"),
+    DELETED(false, "segments that were no longer needed were deleted"),
     /** A sealed segment has no index. */
     NO_INDEX(false, "the segment has no index"),
     /** The index of a sealed segment is not what was written. */

@@ -57,7 +57,7 @@ public final class OfflineJournal implements AutoCloseable {
     LogState state = reader.state(group, Progress.NONE);
     if (group.isPresent() && !state.hasGroup()) {
       throw new BlipException.SubscriptionNotFound(
-          "no subscription in the log has the name " + group.get());
+          "the journal has no subscription named " + group.get());
     }
     reader.read(0, Long.MAX_VALUE, new Export(state, group.isPresent(), visitor), progress);
   }

@@ -3,6 +3,7 @@ package io.blipmq.journal.tool;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.journal.tool.FoundRecord.Content;
 import java.time.Instant;
@@ -67,16 +68,12 @@ public final class RecordDescription {
     this.type =
         switch (content) {
           case Content.Stored(LogRecord record) -> describe(record);
-          case Content.Gap() -> as(Type.GAP, "damage was here, and was set aside");
+          case Content.Gap() -> as(Type.GAP, "a damaged part that was set aside");
           case Content.Synced(long id) ->
               with("through", id).as(Type.SYNCED, "synced through record %d", id);
           case Content.Segments(int count) ->
               with("count", count)
-                  .as(
-                      Type.SEGMENTS,
-                      "%d segment%s before the checkpoint",
-                      count,
-                      count == 1 ? "" : "s");
+                  .as(Type.SEGMENTS, "%s before the checkpoint", Plural.of(count, "segment"));
         };
   }
 
@@ -108,19 +105,19 @@ public final class RecordDescription {
       }
       case LogRecord.DelayCancelled r ->
           with("delayed", r.delayed())
-              .as(Type.DELAY_CANCELLED, "the end of delayed message %d", r.delayed());
+              .as(Type.DELAY_CANCELLED, "the cancellation of delayed message %d", r.delayed());
       case LogRecord.Settle r -> {
         String who = subscription(r.subscription());
         String place = place(r.topic(), r.partition());
         with("whole", r.whole()).with("floor", r.floor()).with("ranges", r.ranges());
-        String beside = r.whole() ? "" : ", beside what it had,";
+        String also = r.whole() ? "" : " also";
         String ranges =
-            r.ranges().isEmpty() ? "" : " and " + r.ranges().size() / 2 + " ranges beyond";
+            r.ranges().isEmpty() ? "" : " and " + Plural.of(r.ranges().size() / 2, "later range");
         yield as(
             Type.SETTLE,
-            "%s has settled%s all below offset %d%s of %s",
+            "%s has%s settled everything below offset %d%s of %s",
             who,
-            beside,
+            also,
             r.floor(),
             ranges,
             place);
@@ -133,7 +130,7 @@ public final class RecordDescription {
       case LogRecord.TopicAltered r -> {
         String topic = topic(r.topic());
         options(r.options(), r.settings());
-        yield as(Type.TOPIC_ALTERED, "a change of options of %s", topic);
+        yield as(Type.TOPIC_ALTERED, "new options for %s", topic);
       }
       case LogRecord.TopicDeleted r ->
           as(Type.TOPIC_DELETED, "the deletion of %s", topic(r.topic()));
@@ -160,14 +157,14 @@ public final class RecordDescription {
             Type.SUBSCRIPTION_PAUSED, "the %s of %s", r.paused() ? "pausing" : "resuming", who);
       }
       case LogRecord.SubscriptionClosed r ->
-          as(Type.SUBSCRIPTION_CLOSED, "the end of %s", subscription(r.subscription()));
+          as(Type.SUBSCRIPTION_CLOSED, "the deletion of %s", subscription(r.subscription()));
       case LogRecord.FilterAdded r ->
           as(Type.FILTER_ADDED, "%s", filter(r.subscription(), r.filter()));
       case LogRecord.FilterRemoved r ->
-          as(Type.FILTER_REMOVED, "the end of %s", filter(r.subscription(), r.filter()));
+          as(Type.FILTER_REMOVED, "the removal of %s", filter(r.subscription(), r.filter()));
       case LogRecord.TablePut r -> as(Type.TABLE_PUT, "%s", entry(r.table(), r.key()));
       case LogRecord.TableRemoved r ->
-          as(Type.TABLE_REMOVED, "the end of %s", entry(r.table(), r.key()));
+          as(Type.TABLE_REMOVED, "the removal of %s", entry(r.table(), r.key()));
       case LogRecord.CheckpointBegin r -> {
         with("number", r.number()).with("last_topic", r.lastTopic());
         with("last_subscription", r.lastSubscription()).with("last_delayed", r.lastDelayed());
@@ -178,8 +175,8 @@ public final class RecordDescription {
               .as(Type.CHECKPOINT_END, "the end of checkpoint %d", r.number());
       case LogRecord.Applied r -> {
         with("term", r.term()).with("index", r.index()).with("count", r.count());
-        String text = "entry %d of the cluster's log, of term %d: the next %d records";
-        yield as(Type.APPLIED, text, r.index(), r.term(), r.count());
+        String text = "cluster log entry %d, term %d: the next %s";
+        yield as(Type.APPLIED, text, r.index(), r.term(), Plural.of(r.count(), "record"));
       }
       case LogRecord.PartitionState r -> {
         String place = place(r.topic(), r.partition());
@@ -190,16 +187,17 @@ public final class RecordDescription {
       case LogRecord.History r -> {
         String place = place(r.topic(), r.partition());
         with("first", r.first()).with("read", r.read());
-        yield as(Type.HISTORY, "what is kept of %s: from offset %d on", place, r.first());
+        yield as(Type.HISTORY, "the history of %s, from offset %d", place, r.first());
       }
       case LogRecord.Stamped r -> {
         String place = place(r.topic(), r.partition());
         with("from_offset", r.fromOffset()).with("last_stamp_ms", r.lastMillis());
-        yield as(Type.STAMPED, "the stamps of %s: from offset %d on", place, r.fromOffset());
+        yield as(
+            Type.STAMPED, "the broker timestamps of %s, from offset %d", place, r.fromOffset());
       }
       case LogRecord.DedupIds r ->
           with("count", r.ids().size() / 3)
-              .as(Type.DEDUP_IDS, "%d deduplication ids", r.ids().size() / 3);
+              .as(Type.DEDUP_IDS, "%s", Plural.of(r.ids().size() / 3, "deduplication id"));
       case LogRecord.ProducerState r -> {
         with("producer", r.producer()).with("all_below", r.allBelow()).with("stored", r.stored());
         yield as(Type.PRODUCER_STATE, "the state of producer %d, in a checkpoint", r.producer());

@@ -11,19 +11,19 @@ public record RepairStep(Finding finding, Action action, String keptAs) {
   /** What a step does. */
   public enum Action {
     /** Writes a gap record over what cannot be read. */
-    GAP("mark what cannot be read as lost"),
+    GAP("mark the unreadable part as lost"),
     /** Ends the segment with a gap record, for records that are missing behind it. */
     GAP_AT_END("mark the missing records as lost"),
     /** Writes the segment's header. */
-    HEADER("write the segment's header anew"),
+    HEADER("rewrite the segment's header"),
     /** Cuts the segment off. */
-    CUT("cut the segment off there"),
+    CUT("truncate the segment there"),
     /** Takes the segment away. */
-    DELETE("take the segment away"),
+    DELETE("remove the segment"),
     /** Makes the segment's index anew. */
-    INDEX("make the segment's index anew"),
+    INDEX("rebuild the segment's index"),
     /** Makes a segment that says that the records up to the next one are lost. */
-    ONLY_GAP("make a segment that marks the missing records as lost");
+    ONLY_GAP("create a segment that marks the missing records as lost");
 
     private final String text;
 

@@ -40,7 +40,8 @@ final class SegmentScan {
       return new Pass(firstId, reader.on(file), visitor).run();
     } catch (NewerRecordException e) {
       throw new BlipException.StorageFailed(
-          "segment %s of %s has a record of %s, which this BlipMQ does not know; use a newer one"
+          ("segment %s of %s has a record of %s, which this BlipMQ does not support;"
+                  + " upgrade BlipMQ")
               .formatted(name, disk.place(), e.getMessage()));
     }
   }

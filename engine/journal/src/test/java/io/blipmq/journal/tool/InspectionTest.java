@@ -227,7 +227,7 @@ final class InspectionTest {
 
       assertThatThrownBy(folder::inspect)
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("is open in this process");
+          .hasMessageContaining("is already open in this process");
     }
   }
 

@@ -100,7 +100,9 @@ final class ConnectionRequests {
         exchange.services().connections().all().stream().filter(one -> one.id() == id).findFirst();
     if (found.isEmpty()) {
       exchange.answer(
-          Problem.of(HttpResponseStatus.NOT_FOUND, "there is no connection " + id + " any more")
+          Problem.of(
+                  HttpResponseStatus.NOT_FOUND,
+                  "connection " + id + " does not exist or has been closed")
               .response());
       return;
     }

@@ -81,7 +81,7 @@ final class DelayedRequests {
     return managing(exchange -> {
       exchange.request().query().allow(List.of());
       long id = Values.number("id", exchange.request().path("id"), 0, Long.MAX_VALUE >> 1);
-      String missing = "there is no delayed message " + id + "; perhaps it has become visible";
+      String missing = "there is no delayed message " + id + "; it may already have become visible";
       Api.answer(
           exchange,
           admin ->

@@ -57,13 +57,13 @@ final class FindingJson {
     return switch (action) {
       case Action.ExplainGroup(String topic, String group) ->
           new Help(
-              "Say more",
+              "Show details",
               ShellCommand.of("blipmq explain").argument(topic).argument(group),
               HttpMethod.GET,
               Api.ROOT + "/explain?topic=" + encoded(topic) + "&group=" + encoded(group));
       case Action.ResendDeadLetters(String topic, String group) ->
           new Help(
-              "Deliver them again",
+              "Resend them",
               ShellCommand.of("blipmq resend").argument(topic).option("--group", group),
               HttpMethod.POST,
               group(topic, group) + "/resend");

@@ -49,8 +49,7 @@ final class LeasedConsumers {
       throw new BlipException.QueueFull(
           "more than "
               + most
-              + " requests have messages that are not settled; acknowledge some, or raise"
-              + " http.max_consumers");
+              + " requests have unsettled messages; acknowledge some, or raise http.max_consumers");
     }
   }
 

@@ -71,7 +71,9 @@ final class MessageRequest {
         throw new BlipException.InvalidRequest(
             "header "
                 + each.getKey()
-                + (batch ? " is not for a batch; use members of its lines" : " is not known here"));
+                + (batch
+                    ? " is not allowed for a batch; set the member in each line instead"
+                    : " is not supported here"));
       }
     }
   }

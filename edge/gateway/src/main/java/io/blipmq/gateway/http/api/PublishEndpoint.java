@@ -79,7 +79,7 @@ final class PublishEndpoint implements Endpoint {
     Durability best = exchange.services().broker().mostDurable();
     if (atLeast.compareTo(best) > 0) {
       throw new BlipException.InvalidRequest(
-          "durability %s; this server gives at most %s"
+          "durability %s is not available; this server offers at most %s"
               .formatted(wanted, best.name().toLowerCase(Locale.ROOT)));
     }
     return atLeast;

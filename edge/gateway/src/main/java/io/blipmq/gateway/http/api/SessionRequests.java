@@ -60,7 +60,7 @@ record SessionRequests(MqttAdministration mqtt) {
       exchange.changed("session.ended", client);
     } else {
       exchange.answer(
-          Problem.of(HttpResponseStatus.NOT_FOUND, "there is no session of client " + client)
+          Problem.of(HttpResponseStatus.NOT_FOUND, "there is no session for client " + client)
               .response());
     }
   }

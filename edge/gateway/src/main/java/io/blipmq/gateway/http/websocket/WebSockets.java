@@ -121,7 +121,7 @@ public final class WebSockets implements Upgrade {
           "no WebSocket at this path; use one of " + String.join(", ", PATHS));
     }
     if (!request.method().equals(HttpMethod.GET)) {
-      throw new BlipException.InvalidRequest("a WebSocket begins with GET");
+      throw new BlipException.InvalidRequest("a WebSocket handshake must use GET");
     }
     if (!VERSION.equals(request.headers().get(HttpHeaderNames.SEC_WEBSOCKET_VERSION))) {
       throw new BlipException.InvalidRequest("this server supports WebSocket version " + VERSION);

@@ -56,7 +56,7 @@ public final class PacketDecoder {
           default -> auth(body);
         };
     if (body.isReadable()) {
-      throw malformed(body.readableBytes() + " bytes too many");
+      throw malformed(body.readableBytes() + " extra bytes at the end of the packet");
     }
     return packet;
   }
@@ -81,7 +81,7 @@ public final class PacketDecoder {
           PacketDescriptor.SUBACK,
           PacketDescriptor.UNSUBACK,
           PacketDescriptor.PINGRESP ->
-          throw protocolError("a packet of type " + type + " is for servers to send");
+          throw protocolError("packet type " + type + " may be sent only by a server");
       default -> {}
     }
   }
@@ -89,7 +89,7 @@ public final class PacketDecoder {
   /** In 3.1 they say nothing, or that a packet comes again. */
   private void checkFlags(int type, int flags, int expected) {
     if (flags != expected && version != PacketDescriptor.VERSION_3_1) {
-      throw malformed("flags " + flags + " of a packet of type " + type);
+      throw malformed("invalid flags " + flags + " for packet type " + type);
     }
   }
 
@@ -163,7 +163,8 @@ public final class PacketDecoder {
     if (version == PacketDescriptor.VERSION_5 && in.isReadable()) {
       reason = in.readUnsignedByte();
       if (!ClientReasons.allowed(type, reason)) {
-        throw protocolError("reason code 0x%02X of a packet of type %d".formatted(reason, type));
+        throw protocolError(
+            "invalid reason code 0x%02X for packet type %d".formatted(reason, type));
       }
       if (in.isReadable()) {
         PropertiesDecoder.decode(in, type);
@@ -192,7 +193,7 @@ public final class PacketDecoder {
     int reserved = version == PacketDescriptor.VERSION_5 ? 0xC0 : 0xFC;
     if ((options & reserved) != 0) {
       // [MQTT-3.8.3-5]
-      throw malformed("subscription options " + options + " have reserved bits");
+      throw malformed("subscription options " + options + " have reserved bits set");
     }
     int qos = options & 3;
     int retainHandling = options >> 4 & 3;
@@ -202,7 +203,7 @@ public final class PacketDecoder {
     }
     if (noLocal && TopicSyntax.isShared(filter)) {
       // [MQTT-3.8.3-4]
-      throw protocolError("no local with a shared subscription");
+      throw protocolError("No Local is not allowed on a shared subscription");
     }
     return new ClientPacket.Filter(filter, qos, noLocal, (options & 8) != 0, retainHandling);
   }
@@ -235,7 +236,7 @@ public final class PacketDecoder {
     }
     int reason = in.readUnsignedByte();
     if (!ClientReasons.allowed(PacketDescriptor.DISCONNECT, reason)) {
-      throw protocolError("reason code 0x%02X of DISCONNECT".formatted(reason));
+      throw protocolError("invalid reason code 0x%02X for DISCONNECT".formatted(reason));
     }
     Properties properties =
         in.isReadable()
@@ -249,7 +250,7 @@ public final class PacketDecoder {
     if (in.isReadable()) {
       reason = in.readUnsignedByte();
       if (!ClientReasons.allowed(PacketDescriptor.AUTH, reason)) {
-        throw protocolError("reason code 0x%02X of AUTH".formatted(reason));
+        throw protocolError("invalid reason code 0x%02X for AUTH".formatted(reason));
       }
       if (in.isReadable()) {
         PropertiesDecoder.decode(in, PacketDescriptor.AUTH);

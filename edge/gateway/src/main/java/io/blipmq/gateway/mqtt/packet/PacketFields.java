@@ -29,7 +29,8 @@ final class PacketFields {
       value |= (next & 0x7F) << shift;
       if ((next & 0x80) == 0) {
         if (next == 0 && shift > 0) {
-          throw MalformedPacketException.malformed(what + " is encoded too long");
+          throw MalformedPacketException.malformed(
+              what + " is not encoded in the minimum number of bytes");
         }
         return value;
       }

@@ -79,7 +79,7 @@ public final class PacketReader implements AutoCloseable {
   /** [MQTT-1.5.5-1]. */
   private void checkLength() {
     if (splitter.overlong() && version() == PacketDescriptor.VERSION_5) {
-      throw malformed("the remaining length is encoded too long");
+      throw malformed("the remaining length is not encoded in the minimum number of bytes");
     }
   }
 

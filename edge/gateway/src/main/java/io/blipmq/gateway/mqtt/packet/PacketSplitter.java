@@ -152,7 +152,7 @@ public final class PacketSplitter implements AutoCloseable {
           // [MQTT-3.2.2-15]
           throw MalformedPacketException.of(
               ReasonCode.PACKET_TOO_LARGE,
-              "a packet of " + all + " bytes; this server takes at most " + maxBytes);
+              "a packet of " + all + " bytes; this server accepts at most " + maxBytes);
         }
         return (int) all;
       }

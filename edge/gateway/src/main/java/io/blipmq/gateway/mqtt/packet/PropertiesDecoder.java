@@ -13,7 +13,7 @@ final class PropertiesDecoder {
   static Properties decode(ByteBuf in, int type) {
     int length = PacketFields.varint(in, "property length");
     if (length > in.readableBytes()) {
-      throw malformed("properties of " + length + " bytes; the packet ends before");
+      throw malformed("the property length " + length + " exceeds the rest of the packet");
     }
     if (length == 0) {
       return Properties.NONE;
@@ -24,10 +24,10 @@ final class PropertiesDecoder {
     while (own.isReadable()) {
       int id = PacketFields.varint(own, "property identifier");
       if (!PropertyDescriptor.allowed(id, type)) {
-        throw malformed("property 0x%02X is not for this packet".formatted(id));
+        throw malformed("property 0x%02X is not allowed in this packet".formatted(id));
       }
       if ((seen & 1L << id) != 0) {
-        throw protocolError("property 0x%02X is there twice".formatted(id));
+        throw protocolError("property 0x%02X appears twice".formatted(id));
       }
       seen |= id == PropertyDescriptor.USER_PROPERTY ? 0 : 1L << id;
       read(own, id, type, properties);
@@ -115,7 +115,7 @@ final class PropertiesDecoder {
     int value = PacketFields.varint(in, "subscription identifier");
     if (type == PacketDescriptor.PUBLISH) {
       // [MQTT-3.3.4-6]
-      throw protocolError("a client publishes without a subscription identifier");
+      throw protocolError("a client must not publish with a subscription identifier");
     }
     return notZero(value, "subscription identifier");
   }

@@ -40,7 +40,7 @@ final class Utf8 {
       }
       if (!isAllowed(point, more)) {
         throw MalformedPacketException.malformed(
-            "%s holds U+%04X, which is not allowed".formatted(what, point));
+            "%s contains U+%04X, which is not allowed".formatted(what, point));
       }
       i += 1 + more;
     }
