@@ -208,7 +208,9 @@ final class AdminRequests {
   private void slowly(long correlationId, Work work) {
     if (waiting.size() > MOST_WAITING) {
       throw new BlipException.QueueFull(
-          "more than " + MOST_WAITING + " such requests of this connection; wait for answers");
+          "more than "
+              + MOST_WAITING
+              + " requests of this kind are pending on this connection; wait for their responses");
     }
     waiting.addLast(new Slow(correlationId, work));
     writable();
