@@ -107,7 +107,8 @@ final class DocumentedFragmentsSystemTest {
         try (BlipMQ hub = BlipMQ.open(EmbeddedOptions.inMemory(), settings);
             BlipMQ client = BlipMQ.connect(login)) {
           client.topic("sensors/cellar").publish("21.5");
-          org.assertj.core.api.Assertions.assertThat(hub.topics().list()).hasSize(1);
+          long published = hub.topics().describe("sensors/cellar").published();
+          org.assertj.core.api.Assertions.assertThat(published).isOne();
         }
         """
             .formatted(literal(hub.certificate().toString()), address));
