@@ -45,6 +45,42 @@ final class GroupExplanationTest {
                 + " some.");
   }
 
+  @Test
+  void aGroupWhoseAttemptsAllFailIsNotMakingProgress() {
+    var reader = engine.reader("orders", SubscribeOptions.group("billing").withMaxRetries(20));
+    engine.publish("orders", "a");
+    engine.publish("orders", "b");
+    for (int failures = 1; failures <= 4; failures++) {
+      engine.advance(Duration.ofMinutes(5));
+      reader.poll().forEach(got -> reader.nack(got, 300_000));
+
+      assertThat(group().getFirst().code()).isEqualTo("group-retrying");
+      assertThat(engine.broker.explainer().broker().findings())
+          .extracting(Finding::code)
+          .isEqualTo(failures < 4 ? List.of() : List.of("group-retrying"));
+    }
+    assertThat(group().getFirst().why())
+        .isEqualTo(
+            "2 messages are waiting; 2 of them failed, in up to 4 attempts. The next retry is in 5"
+                + " minutes.");
+
+    engine.advance(Duration.ofMinutes(6));
+    reader.ackAll(reader.poll());
+    assertThat(group().getFirst().code()).isEqualTo("group-up-to-date");
+  }
+
+  @Test
+  void oneRetryAmongManyMessagesIsStillProgress() {
+    for (int i = 0; i < 5; i++) {
+      engine.publish("orders", "m");
+    }
+    var request = request();
+    request.nack(request.poll().getFirst(), 300_000);
+    request.close();
+
+    assertThat(group().getFirst().code()).isEqualTo("group-moving");
+  }
+
   /** Receives one message as a request over HTTP does. */
   private Engine.Reader request() {
     var reader = engine.reader("orders", SubscribeOptions.group("billing").withPrefetch(1));

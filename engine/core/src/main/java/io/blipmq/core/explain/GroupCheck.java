@@ -2,14 +2,19 @@ package io.blipmq.core.explain;
 
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Progress;
+import io.blipmq.core.subscription.Retries;
 import io.blipmq.core.subscription.Subscription;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Whether every group gets on with what waits for it. */
 record GroupCheck(EngineView engine) implements Check {
   /** Consumers restart, and some ask over HTTP now and then. */
   static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  /** A message that has failed this often would be a dead letter under the default settings. */
+  private static final int MANY_FAILURES = 4;
 
   @Override
   public String name() {
@@ -29,6 +34,10 @@ record GroupCheck(EngineView engine) implements Check {
         found.accept(stuck(subscription, progress));
       } else if (isLeft(subscription, progress)) {
         found.accept(left(subscription, progress));
+      } else {
+        retrying(subscription, progress)
+            .filter(finding -> finding.severity() == Severity.WARNING)
+            .ifPresent(found);
       }
     }
   }
@@ -67,6 +76,34 @@ record GroupCheck(EngineView engine) implements Check {
                 + " deadline.")
         .about(subscription.pattern(), subscription.name())
         .with(new Action.ExplainGroup(subscription.pattern(), subscription.name()));
+  }
+
+  /** Returns a finding if waiting for retries is the main thing that the group does. */
+  static Optional<Finding> retrying(Subscription subscription, Progress progress) {
+    if (progress.lag() == progress.inFlight()) {
+      return Optional.empty();
+    }
+    Retries retries = subscription.retries();
+    // Between two requests nothing is in flight, however well the other messages are moving.
+    long others = progress.polled() ? progress.lag() - retries.messages() : progress.inFlight();
+    if (retries.messages() <= others) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+                "group-retrying",
+                retries.maxFailures() >= MANY_FAILURES ? Severity.WARNING : Severity.INFO,
+                Names.of(subscription) + " is retrying failed messages",
+                "%s; %,d of them failed, in up to %s. The next retry is in %s."
+                    .formatted(
+                        waiting(progress),
+                        retries.messages(),
+                        Amounts.count(retries.maxFailures(), "attempt"),
+                        Amounts.duration(retries.next())),
+                "Find the error in the consumers' log. Messages that use up their retries become"
+                    + " dead letters.")
+            .about(subscription.pattern(), subscription.name())
+            .with(new Action.ExplainGroup(subscription.pattern(), subscription.name())));
   }
 
   static Finding left(Subscription subscription, Progress progress) {

@@ -58,7 +58,7 @@ record GroupExplainer(Subscription subscription) {
       return slow(progress, oldest);
     }
     if (progress.polled() && progress.alone().compareTo(GroupCheck.PATIENCE) < 0) {
-      return polled(progress);
+      return GroupCheck.retrying(subscription, progress).orElseGet(() -> polled(progress));
     }
     if (progress.consumers() == 0) {
       return GroupCheck.left(subscription, progress);
@@ -74,7 +74,7 @@ record GroupExplainer(Subscription subscription) {
                   Amounts.count(progress.inFlight(), "unacknowledged message")),
           "Add consumers if it does not catch up.");
     }
-    return moving(progress);
+    return GroupCheck.retrying(subscription, progress).orElseGet(() -> moving(progress));
   }
 
   /** A worker that hangs while it extends its deadline looks just like one with a long job. */
@@ -116,7 +116,7 @@ record GroupExplainer(Subscription subscription) {
   private Finding consumer(ConsumerStatus consumer) {
     String why =
         consumer.inFlight() == 0
-            ? "It has acknowledged every message it received"
+            ? "It has acknowledged or returned every message it received"
             : "It has held the oldest for " + Amounts.duration(consumer.oldest());
     return holder(
         Names.consumer(consumer.peer()) + " holds",
@@ -133,7 +133,7 @@ record GroupExplainer(Subscription subscription) {
         Amounts.count(consumers.size(), "consumer") + " hold",
         inFlight,
         inFlight == 0
-            ? "They have acknowledged every message they received."
+            ? "They have acknowledged or returned every message they received."
             : "They have held the oldest for " + Amounts.duration(oldest) + ".");
   }
 

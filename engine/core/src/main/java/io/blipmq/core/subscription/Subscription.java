@@ -647,6 +647,11 @@ public final class Subscription {
     return lock.call(() -> standstill.progress(cursors.all(), consumers));
   }
 
+  /** Returns the failed messages that wait for another attempt. */
+  public Retries retries() {
+    return lock.call(() -> Retries.of(cursors.all(), services().nanos()));
+  }
+
   /** What each of its consumers is doing. */
   public List<ConsumerStatus> consumers() {
     return lock.call(() -> consumers.stream().map(ConsumerState::status).toList());

@@ -128,6 +128,11 @@ final class UnackedMessages {
     return before;
   }
 
+  /** Returns the unsettled entries that were delivered at least once. */
+  List<UnackedMessage> delivered() {
+    return unsettled.between(Long.MIN_VALUE, Long.MAX_VALUE);
+  }
+
   /** What they take, in bytes. */
   long heldBytes() {
     return heldBytes;
@@ -534,7 +539,7 @@ final class UnackedMessages {
 
   /** Everything that was delivered is to be delivered again, at once; that is no failure of it. */
   void takeBack() {
-    for (UnackedMessage unacked : unsettled.between(Long.MIN_VALUE, Long.MAX_VALUE)) {
+    for (UnackedMessage unacked : delivered()) {
       if (unacked.state == UnackedMessage.State.IN_FLIGHT
           || unacked.state == UnackedMessage.State.WAITING) {
         withdraw(unacked, false);
@@ -651,7 +656,7 @@ final class UnackedMessages {
 
   /** Forgets everything, and gives its memory back. */
   void clear() {
-    for (UnackedMessage unacked : unsettled.between(Long.MIN_VALUE, Long.MAX_VALUE)) {
+    for (UnackedMessage unacked : delivered()) {
       if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
         Objects.requireNonNull(unacked.consumer).removeInFlight(unacked, false);
       } else {
@@ -697,7 +702,7 @@ final class UnackedMessages {
   /** The offsets of the entries that are to be delivered, now or after a backoff, rising. */
   SortedSet<Long> waitingOffsets() {
     SortedSet<Long> offsets = new TreeSet<>();
-    for (UnackedMessage unacked : unsettled.between(Long.MIN_VALUE, Long.MAX_VALUE)) {
+    for (UnackedMessage unacked : delivered()) {
       if (unacked.state == UnackedMessage.State.PENDING
           || unacked.state == UnackedMessage.State.WAITING) {
         offsets.add(unacked.offset);
@@ -715,7 +720,7 @@ final class UnackedMessages {
 
   /** When the oldest was created, in milliseconds since 1970; 0 if there is none. */
   long oldestCreatedMillis() {
-    List<UnackedMessage> all = new ArrayList<>(unsettled.between(Long.MIN_VALUE, Long.MAX_VALUE));
+    List<UnackedMessage> all = new ArrayList<>(delivered());
     all.addAll(held);
     return all.stream().mapToLong(unacked -> unacked.message.createdMillis()).min().orElse(0);
   }
