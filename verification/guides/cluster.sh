@@ -25,6 +25,16 @@ lists_nodes() {
   $list_command >nodes.txt && [[ $(awk '/^n[123] / { print $2 }' nodes.txt | sort | xargs) == 'follower follower leader' ]]
 }
 
+add_monitoring_key() {
+  monitoring_key=$(blipmq keys add "monitor-$RANDOM" --watch --addr 10.0.0.4:7878)
+}
+
+checks_through_every_node() {
+  for _ in 1 2 3; do
+    blipmq cluster --check --addr 10.0.0.4:7878 --api-key "$monitoring_key" || return
+  done
+}
+
 # has_orders <texts>: a publish that was repeated may be stored twice
 has_orders() {
   [[ $(blipmq sub orders --addr 10.0.0.4:7878 --from earliest --wait 300ms | uniq | xargs) == "$1" ]]
@@ -42,10 +52,14 @@ eventually curl --silent --show-error --fail --header 'Authorization: Bearer a-l
   http://10.0.0.4:7878/api/v1/topics/orders/messages
 eventually mosquitto_pub "${mqtt[@]}" -m three
 
+# Followers do not know a key that was added at run time.
+export BLIPMQ_API_KEY=a-long-random-text
+eventually add_monitoring_key
+eventually checks_through_every_node
+
 kill -KILL "${node_pids[leader]}"
 wait "${node_pids[leader]}" 2>/dev/null || true
 eventually mosquitto_pub "${mqtt[@]}" -m four
-export BLIPMQ_API_KEY=a-long-random-text
 eventually has_orders 'one two three four'
 end_all
 

@@ -15,6 +15,8 @@ import io.netty.channel.ChannelHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A protocol on one listener of a node that follows: its connections are relayed to the leader,
@@ -102,6 +104,10 @@ record FollowerProtocol(
       implements LocalAnswers {
     private static final byte[] CLOSE = "Connection: close\r\n".getBytes(StandardCharsets.US_ASCII);
 
+    /** A key that this misreads counts as unknown, which only has the leader answer. */
+    private static final Pattern KEY =
+        Pattern.compile("(?i)(?:\nauthorization:\\s*bearer +|[?&]access_token=)([^\r\n& ]*)");
+
     /** The request line and the headers in lower case; empty until they are complete. */
     private static String head(ByteBuf first) {
       String text = first.toString(StandardCharsets.ISO_8859_1).replace("\r", "");
@@ -118,12 +124,18 @@ record FollowerProtocol(
       if (line.length < 3 || !line[0].equals("get") || head.contains("\nupgrade:")) {
         return Match.NO;
       }
-      // Only the leader knows the console's cookies. Without keys, the console is for local
-      // browsers, which a relayed one never is: the browser is sent to the leader.
+      // Only the leader knows the console's cookies and the keys added at run time. Without keys,
+      // the console is for local browsers, which a relayed one never is: the browser is sent to the
+      // leader.
       boolean console = line[1].equals("/") || line[1].startsWith("/console");
       return Match.of(
-          (ownPaths.contains(line[1]) && !head.contains("\ncookie:"))
+          (ownPaths.contains(line[1]) && !head.contains("\ncookie:") && !hasUnknownKey(first))
               || (console && !services.authenticator().required()));
+    }
+
+    private boolean hasUnknownKey(ByteBuf first) {
+      Matcher key = KEY.matcher(first.toString(StandardCharsets.UTF_8));
+      return key.find() && services.authenticator().authenticate(key.group(1)).isEmpty();
     }
 
     /** A browser gives up an event stream for good if it gets a status such as 503. */

@@ -36,18 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class RelayIT {
   private static final Duration LONG = Duration.ofSeconds(45);
   private static final String WHO = "GET /who HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
-  private static final Authenticator KEYS =
-      new Authenticator() {
-        @Override
-        public boolean required() {
-          return true;
-        }
-
-        @Override
-        public Optional<Principal> authenticate(String apiKey) {
-          return Optional.of(Principal.ANYONE).filter(anyone -> apiKey.equals("key"));
-        }
-      };
+  private static final Authenticator KEYS = keys("key");
 
   @TempDir static Path folder;
   private static CertificateFiles nodes;
@@ -66,6 +55,20 @@ final class RelayIT {
     for (AutoCloseable each : opened.reversed()) {
       each.close();
     }
+  }
+
+  private static Authenticator keys(String... known) {
+    return new Authenticator() {
+      @Override
+      public boolean required() {
+        return true;
+      }
+
+      @Override
+      public Optional<Principal> authenticate(String apiKey) {
+        return Optional.of(Principal.ANYONE).filter(anyone -> List.of(known).contains(apiKey));
+      }
+    };
   }
 
   private <T extends AutoCloseable> T open(T resource) {
@@ -205,6 +208,21 @@ final class RelayIT {
     // Without keys, only a direct connection gets the console.
     assertThat(ask(socket(port), "GET /console/ HTTP/1.1\r\nHost: x\r\n\r\n"))
         .contains(" 307 ", "//leader:7878/console/");
+  }
+
+  @Test
+  void aFollowerLeavesAKeyThatItDoesNotKnowToTheLeader() throws Exception {
+    RunningNode leader = node("n1", config -> config, keys("key", "added-at-run-time")).lead();
+    int port = node("n2", config -> config, KEYS).follow(leader).port();
+    String request = "GET /own%s HTTP/1.1\r\nHost: x\r\nConnection: close\r\n%s\r\n";
+    for (String key : List.of("key", "added-at-run-time")) {
+      for (String asked :
+          List.of(
+              request.formatted("", "Authorization: Bearer " + key + "\r\n"),
+              request.formatted("?access_token=" + key, ""))) {
+        assertThat(ask(socket(port), asked)).endsWith(key.equals("key") ? "n2" : "n1");
+      }
+    }
   }
 
   @Test

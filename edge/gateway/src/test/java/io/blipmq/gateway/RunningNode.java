@@ -51,6 +51,7 @@ final class RunningNode implements AutoCloseable {
           });
 
   private final Authenticator keys;
+  private final Route own;
   private final NodeGateway ports;
   private final ServerSocketChannel nodePort;
   private final Broker broker =
@@ -69,13 +70,14 @@ final class RunningNode implements AutoCloseable {
       Optional<TlsConfig> tls,
       Duration hold) {
     this.keys = keys;
+    this.own = Route.page("/own", () -> Response.text(200, "text/plain", name));
     try {
       nodePort = ServerSocketChannel.open().bind(ANY);
       ports =
           NodeGateway.open(
               configure.apply(GatewayConfig.on(ANY).withEventLoops(2)),
               keys,
-              List.of(Route.page("/own", () -> Response.text(200, "text/plain", name))),
+              List.of(own),
               new NodeGateway.Cluster(
                   name, () -> leader.map(known -> "leader:7878"), () -> leader, hold, tls));
     } catch (IOException e) {
@@ -99,7 +101,7 @@ final class RunningNode implements AutoCloseable {
   }
 
   RunningNode lead() throws IOException {
-    leading = ports.lead(broker, keys, List.of(WHO));
+    leading = ports.lead(broker, keys, List.of(WHO, own));
     return follow(nodePort());
   }
 
