@@ -90,6 +90,8 @@ final class BridgesIT {
     assertThatThrownBy(() -> withBridge("mqtt://a.example;mqtt_version=4"))
         .hasMessageContaining("mqtt_version");
     assertThatThrownBy(() -> withBridge("ws://a.example;alpn=mqtt")).hasMessageContaining("wss://");
+    assertThatThrownBy(() -> withBridge("mqtt://a.example;api_key=k"))
+        .hasMessageContaining("for MQTT, set password");
     assertThatThrownBy(() -> withBridge("blip://a.example;max_rate=5"))
         .hasMessageContaining("unknown key");
   }

@@ -61,7 +61,7 @@ final class ClientTls {
                       .flatMap(Optional::stream)
                       .toList(),
                   () -> read(tls),
-                  e -> LOG.warn("event=client_tls_not_renewed reason={}", e.getMessage()))));
+                  e -> LOG.warn("event=client_tls_not_renewed reason=\"{}\"", e.getMessage()))));
     } catch (IOException e) {
       throw new BlipException.InvalidRequest("TLS: " + e.getMessage());
     }

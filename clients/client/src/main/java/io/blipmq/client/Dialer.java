@@ -231,6 +231,6 @@ final class Dialer {
     }
     return "nothing listens on "
         + host
-        + (hosts.size() == 1 ? "; start a broker with ./blipmq start, or pass --addr" : "");
+        + (hosts.size() == 1 ? "; check the address, or run ./blipmq start there" : "");
   }
 }

@@ -162,7 +162,7 @@ final class Connectors implements AutoCloseable, Check {
             "The webhook " + entry.name() + " is not delivering",
             "The last request to %s failed: %s. Requests so far: %d accepted, %d failed."
                 .formatted(entry.endpoint(), reason, stats.delivered(), stats.failed()),
-            "Check that server's log. Messages that fail too often become dead letters,"
+            "Check the URL and that server's log. Messages that fail too often become dead letters,"
                 + " which you can resend to the webhook.")
         .about(entry.topic(), entry.group().group().orElse(""));
   }

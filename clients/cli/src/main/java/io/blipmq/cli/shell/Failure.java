@@ -105,10 +105,14 @@ public record Failure(int exitCode, String name, int code, String text) {
   private static String hint(BlipException error) {
     String text = String.valueOf(error.getMessage());
     return switch (error.code()) {
-      case DISCONNECTED ->
-          text.contains("--addr")
-              ? ""
-              : "; is a broker running there? Start one with `blipmq start`, or set --addr";
+      case DISCONNECTED -> {
+        if (text.contains("--addr")) {
+          yield "";
+        }
+        yield text.contains("blipmq start")
+            ? "; --addr selects another broker"
+            : "; is a broker running there? Start one with `blipmq start`, or set --addr";
+      }
       case UNAUTHENTICATED ->
           "; set BLIPMQ_API_KEY to one of the broker's allowed_api_keys (users with passwords"
               + " log in over MQTT only)";

@@ -246,7 +246,9 @@ public final class Bridge implements AutoCloseable {
     } catch (BlipException.InvalidRequest e) {
       // An older broker does not know the operation.
       LOG.info(
-          "event=bridge_retained_not_fetched bridge={} reason={}", options.name(), e.getMessage());
+          "event=bridge_retained_not_fetched bridge={} reason=\"{}\"",
+          options.name(),
+          e.getMessage());
       return List.of();
     }
   }
@@ -314,7 +316,7 @@ public final class Bridge implements AutoCloseable {
   }
 
   private void logInterrupted(String reason) {
-    LOG.warn("event=bridge_interrupted bridge={} reason={}", options.name(), reason);
+    LOG.warn("event=bridge_interrupted bridge={} reason=\"{}\"", options.name(), reason);
   }
 
   private void logConnected() {

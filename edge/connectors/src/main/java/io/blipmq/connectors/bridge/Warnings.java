@@ -40,7 +40,7 @@ final class Warnings {
   }
 
   private void log(String code, String text) {
-    LOG.warn("event=bridge_{} bridge={} reason={}", code.replace('-', '_'), bridge, text);
+    LOG.warn("event=bridge_{} bridge={} reason=\"{}\"", code.replace('-', '_'), bridge, text);
   }
 
   /** Returns the texts by code. */

@@ -43,7 +43,7 @@ public final class ConnectorGroups {
       }
     } catch (BlipException | UnsupportedOperationException e) {
       // An older broker has no settings. Any other failure is tried again with the next consumer.
-      LOG.debug("event=group_not_altered group={} reason={}", group, e.getMessage());
+      LOG.debug("event=group_not_altered group={} reason=\"{}\"", group, e.getMessage());
     }
     return consumer;
   }

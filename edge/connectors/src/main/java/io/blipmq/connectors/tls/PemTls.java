@@ -48,7 +48,7 @@ public final class PemTls {
     return Renewing.load(
         files(options),
         () -> sockets(options),
-        e -> LOG.warn("event=connector_tls_not_renewed reason={}", e.getMessage()));
+        e -> LOG.warn("event=connector_tls_not_renewed reason=\"{}\"", e.getMessage()));
   }
 
   /** Returns the files that the options name. */

@@ -84,7 +84,8 @@ final class HttpExchange {
         endpoint.host()
             + " has the address "
             + addresses[0].getHostAddress()
-            + ", which is not public; allow private addresses if this is intended");
+            + ", which is not public; if this is intended, set allow_private = true (in Java,"
+            + " withPrivateAddresses)");
   }
 
   private static Answer answer(Socket socket) throws IOException {

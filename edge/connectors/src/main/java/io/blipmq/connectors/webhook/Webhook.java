@@ -182,7 +182,9 @@ public final class Webhook implements AutoCloseable {
       CompletableFuture.anyOf(over, pause, closed).handle((done, thrown) -> null).join();
       if (over.isCompletedExceptionally()) {
         LOG.warn(
-            "event=webhook_rejoins topic={} reason={}", topic, over.exceptionNow().getMessage());
+            "event=webhook_rejoins topic={} reason=\"{}\"",
+            topic,
+            over.exceptionNow().getMessage());
       }
       pause.complete(null);
       // Requests end by their timeout, but a broker that is away never answers their retries.
@@ -260,7 +262,7 @@ public final class Webhook implements AutoCloseable {
 
   private void failed(String problem) {
     if (failure.isEmpty()) {
-      LOG.warn("event=webhook_fails topic={} endpoint={} reason={}", topic, endpoint, problem);
+      LOG.warn("event=webhook_fails topic={} endpoint={} reason=\"{}\"", topic, endpoint, problem);
     }
     failure = Optional.of(problem);
     failed.increment();

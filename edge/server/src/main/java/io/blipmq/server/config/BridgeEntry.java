@@ -33,6 +33,9 @@ public record BridgeEntry(BridgeOptions options, MqttOptions mqtt) {
       }
       remote = mqtt(scheme, address, fields);
       mqtt = options(mqtt, fields);
+      if (fields.get("api_key").isPresent()) {
+        fields.problem("api_key: needs a URL with blip:// or blips://; for MQTT, set password");
+      }
       if (mqtt.alpn().isPresent() && !isEncrypted(scheme)) {
         fields.problem("alpn: needs a URL with mqtts:// or wss://");
       }
