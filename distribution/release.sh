@@ -34,7 +34,7 @@ normalize() {
 # its size
 pack() {
   local archive=$release/$1 folder=$2 compress=cat
-  [[ $1 != *.gz ]] || compress="gzip --no-name -9"
+  [[ $1 != *.gz ]] || compress="gzip --no-name"
   shift 2
   tar --create --directory "$folder" --sort=name --format=gnu --owner=0 --group=0 --numeric-owner \
     "$@" | $compress >"$archive"

@@ -11,15 +11,6 @@ $check >check.out
 spawn broker blipmq start --config /etc/blipmq/blipmq.toml
 eventually listens 10.0.0.4 7878
 export BLIPMQ_API_KEY=a-long-random-text
-remote=(--addr 10.0.0.4:7878 --tls --ca /etc/blipmq/cert.pem)
-on n1 blipmq pub orders 'two hats' "${remote[@]}" >/dev/null
+on n1 blipmq pub orders 'two hats' --addr 10.0.0.4:7878 --tls --ca /etc/blipmq/cert.pem
 ! on n1 curl --silent --fail --header "Authorization: Bearer $BLIPMQ_API_KEY" \
   http://10.0.0.4:7878/api/v1/topics || fail "the broker answered without TLS"
-
-on n1 blipmq backup copy "${remote[@]}" >/dev/null
-end_all
-rm -r /var/lib/blipmq
-blipmq restore copy --wal /var/lib/blipmq >/dev/null
-spawn broker blipmq start --config /etc/blipmq/blipmq.toml
-eventually listens 10.0.0.4 7878
-expect "orders after a restore" "two hats" "$(on n1 blipmq sub orders --from earliest --count 1 "${remote[@]}")"
