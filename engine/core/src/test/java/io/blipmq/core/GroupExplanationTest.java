@@ -61,8 +61,8 @@ final class GroupExplanationTest {
     }
     assertThat(group().getFirst().why())
         .isEqualTo(
-            "2 messages are waiting; 2 of them failed, in up to 4 attempts. The next retry is in 5"
-                + " minutes.");
+            "2 messages are waiting. The group will retry 2 messages, starting in 5 minutes, after"
+                + " up to 4 failed attempts.");
 
     engine.advance(Duration.ofMinutes(6));
     reader.ackAll(reader.poll());

@@ -94,12 +94,14 @@ record GroupCheck(EngineView engine) implements Check {
                 "group-retrying",
                 retries.maxFailures() >= MANY_FAILURES ? Severity.WARNING : Severity.INFO,
                 Names.of(subscription) + " is retrying failed messages",
-                "%s; %,d of them failed, in up to %s. The next retry is in %s."
+                "%s. The group will retry %s, starting in %s, after %s."
                     .formatted(
                         waiting(progress),
-                        retries.messages(),
-                        Amounts.count(retries.maxFailures(), "attempt"),
-                        Amounts.duration(retries.next())),
+                        Amounts.count(retries.messages(), "message"),
+                        Amounts.duration(retries.next()),
+                        retries.maxFailures() == 1
+                            ? "one failed attempt"
+                            : "up to " + retries.maxFailures() + " failed attempts"),
                 "Find the error in the consumers' log. Messages that use up their retries become"
                     + " dead letters.")
             .about(subscription.pattern(), subscription.name())
