@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.eclipse.paho.client.mqttv3.IMqttDeliveryToken;
 import org.eclipse.paho.client.mqttv3.MqttAsyncClient;
-import org.eclipse.paho.client.mqttv3.MqttCallback;
+import org.eclipse.paho.client.mqttv3.MqttCallbackExtended;
 import org.eclipse.paho.client.mqttv3.MqttConnectOptions;
 import org.eclipse.paho.client.mqttv3.MqttException;
 import org.eclipse.paho.client.mqttv3.MqttMessage;
@@ -23,12 +23,13 @@ import org.jspecify.annotations.Nullable;
  * A client of Eclipse Paho whose session lasts: it comes back by itself, and sends again what was
  * not acknowledged. What it publishes and what it got are numbers.
  */
-final class LastingClient implements MqttCallback, AutoCloseable {
+final class LastingClient implements MqttCallbackExtended, AutoCloseable {
   private static final int WINDOW = 50;
 
   private final MqttAsyncClient client;
   private final Queue<Integer> got = new ConcurrentLinkedQueue<>();
   private final AtomicInteger completed = new AtomicInteger();
+  private final AtomicInteger connections = new AtomicInteger();
   private @Nullable Thread publishing;
 
   /** What could not be handed to the client for sure, and may yet be on its way. */
@@ -115,8 +116,24 @@ final class LastingClient implements MqttCallback, AutoCloseable {
     return completed.get();
   }
 
+  /** How often it has connected. Counts only once Paho is ready to lose the connection again. */
+  int connections() {
+    return connections.get();
+  }
+
   List<Integer> got() {
     return List.copyOf(got);
+  }
+
+  @Override
+  public String toString() {
+    return "%s (connected: %s, connections: %s, tried: %s, completed: %s, got: %s)"
+        .formatted(name(), client.isConnected(), connections, tried, completed, got.size());
+  }
+
+  @Override
+  public void connectComplete(boolean reconnect, String server) {
+    connections.incrementAndGet();
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.blipmq.testkit.daemon.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MqttKillSystemTest {
   private static final int KILLS = Boolean.getBoolean("blipmq.campaign") ? 40 : 3;
 
-  /** What gets through between one SIGKILL and the next. */
+  /** The least that gets through between one SIGKILL and the next. */
   private static final int MESSAGES = 300;
 
   private static final Duration LONG = Duration.ofSeconds(100);
@@ -49,17 +50,22 @@ class MqttKillSystemTest {
       writer.publishAsLongAsOpen("t/k", qos);
       for (int kill = 1; kill <= KILLS; kill++) {
         visitor.connect();
-        await(writer, kill * MESSAGES - MESSAGES / 2);
+        awaitMore(writer, MESSAGES / 2);
         visitor.drop();
-        await(writer, kill * MESSAGES);
+        awaitMore(writer, MESSAGES / 2);
+        int writerBefore = writer.connections();
+        int readerBefore = reader.connections();
         daemon.kill();
         daemon.start();
+        // Paho 1.2.5 may never reconnect if it loses a connection right after the CONNACK.
+        await(writer, each -> each.connections() > writerBefore);
+        await(reader, each -> each.connections() > readerBefore);
       }
-      await(writer, (KILLS + 1) * MESSAGES);
+      awaitMore(writer, MESSAGES);
       List<Integer> all = writer.stopPublishing();
       visitor.connect();
       sleeper.connect();
-      Awaitility.await().atMost(LONG).until(() -> writer.completed() >= all.size());
+      await(writer, each -> each.completed() >= all.size());
       List<LastingClient> readers = List.of(reader, visitor, sleeper);
       for (LastingClient client : readers) {
         Awaitility.await()
@@ -74,10 +80,15 @@ class MqttKillSystemTest {
     }
   }
 
-  private static void await(LastingClient writer, int completed) {
+  private static void awaitMore(LastingClient writer, int messages) {
+    int completed = writer.completed() + messages;
+    await(writer, each -> each.completed() >= completed);
+  }
+
+  private static void await(LastingClient client, Predicate<LastingClient> condition) {
     Awaitility.await()
         .atMost(LONG)
         .pollInterval(Duration.ofMillis(2))
-        .until(() -> writer.completed() >= completed);
+        .until(() -> client, condition);
   }
 }
