@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.explain.Action;
 import io.blipmq.core.explain.Finding;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -143,6 +144,10 @@ final class GroupExplanationTest {
     assertThat(engine.broker.explainer().broker().findings())
         .extracting(Finding::code)
         .containsExactly("group-stuck");
+    // The overview links to the group's report, which does not link to itself.
+    assertThat(engine.broker.explainer().broker().findings().getFirst().actions())
+        .containsExactly(new Action.ExplainGroup("orders", "billing"));
+    assertThat(group().getFirst().actions()).isEmpty();
   }
 
   @Test

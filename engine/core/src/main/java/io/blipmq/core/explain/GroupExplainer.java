@@ -15,7 +15,7 @@ record GroupExplainer(Subscription subscription) {
   /** The cause first, then what each consumer does. */
   List<Finding> explain() {
     List<Finding> found = new ArrayList<>();
-    found.add(about(cause()));
+    found.add(about(withoutLinkToThisReport(cause())));
     // A request that is only waiting says nothing about the receiver behind it.
     boolean polled = subscription.progress().polled();
     List<ConsumerStatus> consumers =
@@ -30,6 +30,13 @@ record GroupExplainer(Subscription subscription) {
         .map(this::consumer)
         .forEach(found::add);
     return found;
+  }
+
+  private static Finding withoutLinkToThisReport(Finding finding) {
+    return finding.with(
+        finding.actions().stream()
+            .filter(action -> !(action instanceof Action.ExplainGroup))
+            .toArray(Action[]::new));
   }
 
   /** Why it stands where it does. */
