@@ -103,6 +103,29 @@ final class StartCheckIT {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "127.0.0.1, true",
+    "LocalHost, true",
+    "10.1.2.3, true",
+    "[::1], true",
+    "[fd00::1], true",
+    "203.0.114.1, false",
+    "[2600::1], false",
+    "10.example, false"
+  })
+  void warnsOfAWebhookToAPrivateAddressThatIsNotAllowed(String host, boolean warns)
+      throws Exception {
+    String allowed = HOOK.replace("127.0.0.1", host);
+    assertThat(config(allowed).warnings()).isEmpty();
+
+    String warning =
+        "webhook a: https://%s:1 is not a public address, so every request will fail; set allow_private = true"
+            .formatted(host);
+    assertThat(config(allowed.replace("allow_private;", "")).warnings())
+        .isEqualTo(warns ? List.of(warning) : List.of());
+  }
+
   @Test
   void warnsOfAConfigurationFileThatNobodyHasNamed() throws Exception {
     assertThat(ServerMain.unreadFile(folder)).isEmpty();

@@ -94,6 +94,14 @@ public record Endpoint(
     return new Endpoint(url, keys, headers, concurrency, timeout, allowPrivate, tls);
   }
 
+  /**
+   * Returns whether the URL alone shows that no request can be sent: its host is {@code localhost}
+   * or a private IP address, and private addresses are not allowed. Does not look up names.
+   */
+  public boolean isForbidden() {
+    return !allowPrivate && PublicAddresses.isPlainlyPrivate(Authority.of(url).host());
+  }
+
   private static void check(String name, String value) {
     String lower = name.toLowerCase(Locale.ROOT);
     boolean taken = OWN.contains(lower) || lower.startsWith("webhook-");

@@ -5,6 +5,7 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
+import java.util.regex.Pattern;
 
 /**
  * Tells the addresses of the Internet from those of this machine and its neighbours, by the
@@ -14,7 +15,21 @@ final class PublicAddresses {
   /** Looks public, and gives each virtual machine there its configuration and secrets. */
   private static final byte[] AZURE_WIRE_SERVER = {(byte) 168, 63, (byte) 129, 16};
 
+  private static final String OCTET = "(25[0-5]|2[0-4]\\d|1?\\d?\\d)";
+  private static final Pattern LITERAL =
+      Pattern.compile("\\[.*]|" + OCTET + "(\\." + OCTET + "){3}");
+
   private PublicAddresses() {}
+
+  /** Whether the host of a URL is known to be private without asking a name server. */
+  static boolean isPlainlyPrivate(String host) {
+    try {
+      return host.equalsIgnoreCase("localhost")
+          || (LITERAL.matcher(host).matches() && !contains(InetAddress.getByName(host)));
+    } catch (UnknownHostException malformed) {
+      return false;
+    }
+  }
 
   /** Whether it is reached through the Internet, wherever this machine stands. */
   static boolean contains(InetAddress address) {

@@ -66,6 +66,7 @@ final class ConfigLoader {
     checkMemoryLimit();
     checkBackoff();
     checkJournalLimit();
+    get(CONNECTORS_WEBHOOKS).forEach(webhook -> webhook.warning().ifPresent(warnings::add));
     GatewayConfig gateway = gateway();
     ServerConfig.Metrics metrics =
         new ServerConfig.Metrics(

@@ -71,6 +71,15 @@ public record WebhookEntry(
         name, topic, group, endpoint, fields.get(longest).map(given -> fields.millis(longest, 1)));
   }
 
+  /** Only a warning, so that one webhook that cannot deliver does not stop the broker. */
+  Optional<String> warning() {
+    return endpoint.isForbidden()
+        ? Optional.of(
+            "webhook %s: %s is not a public address, so every request will fail; set allow_private = true"
+                .formatted(name, endpoint))
+        : Optional.empty();
+  }
+
   private static URI url(String text) {
     try {
       return new URI(text);
