@@ -34,10 +34,10 @@ done
 rm -rf /usr/local/bin/blipmq /etc/blipmq /var/lib/blipmq
 mkdir /etc/blipmq
 
-# This script runs on 10.0.0.4; `on n1 COMMAND` runs on 10.0.0.1, and likewise n2 and n3.
+# This script runs on 10.0.0.4; `on n1 COMMAND` runs on 10.0.0.1, and likewise n2, n3 and n5.
 ip link add name switch up type bridge
 ip address add 10.0.0.4/24 dev switch
-for i in 1 2 3; do
+for i in 1 2 3 5; do
   ip netns add "n$i"
   ip link add name "port$i" up master switch type veth peer name eth0 netns "n$i"
   ip -n "n$i" address add "10.0.0.$i/24" dev eth0

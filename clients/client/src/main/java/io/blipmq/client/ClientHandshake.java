@@ -8,6 +8,15 @@ import java.util.Optional;
 
 /** HELLO and, where the broker wants it, AUTH. Event loop only. */
 final class ClientHandshake {
+  private static final ReplyHandler REFUSAL_EXPECTED =
+      new ReplyHandler() {
+        @Override
+        public void succeeded(ServerFrame frame) {}
+
+        @Override
+        public void failed(BlipException reason) {}
+      };
+
   private ClientHandshake() {}
 
   /**
@@ -20,6 +29,11 @@ final class ClientHandshake {
 
     /** The broker does not want this client. */
     void refused(BlipException reason);
+  }
+
+  /** Before {@link #begin}: makes a follower relay the connection instead of naming the leader. */
+  static void askForRelay(Connection connection) {
+    connection.ask(new ClientFrame.Hello(FrameDescriptor.NO_VERSION), REFUSAL_EXPECTED);
   }
 
   static void begin(Connection connection, Optional<String> apiKey, Outcome outcome) {

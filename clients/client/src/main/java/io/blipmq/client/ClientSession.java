@@ -55,6 +55,7 @@ final class ClientSession implements ConnectionListener {
   private final String address;
   private final ConnectionReport report;
   private final Dialer dialer;
+  private final RelayFallback relayFallback = new RelayFallback();
   private final Backoff backoff;
   private final Publisher publisher;
   private final ConsumerRegistry consumers = new ConsumerRegistry();
@@ -237,6 +238,10 @@ final class ClientSession implements ConnectionListener {
         timing.after(
             loop, timeoutNanos, () -> fresh.close("timed out waiting for a response to HELLO"));
     fresh.open();
+    relayFallback.reached(dialer.host());
+    if (relayFallback.isActive()) {
+      ClientHandshake.askForRelay(fresh);
+    }
     ClientHandshake.begin(
         fresh,
         options.apiKey(),
@@ -259,6 +264,7 @@ final class ClientSession implements ConnectionListener {
     everUp = true;
     upSinceNanos = timing.nanoTime();
     failures.clear();
+    relayFallback.reset();
     consumers.connected(fresh);
     publisher.limits(new ServerLimits(welcome.maxMessageBytes(), welcome.maxFrameBytes()));
     publisher.window().connected(fresh);
@@ -282,12 +288,22 @@ final class ClientSession implements ConnectionListener {
   @Override
   public void notLeader(String leader) {
     Connection follower = connection;
-    if (follower != null) {
-      follower.close(
-          dialer.name(leader)
-              ? "this node is not the leader; it redirects to " + leader
-              : "this node is not the leader: " + leader);
+    if (follower == null) {
+      return;
     }
+    Address named;
+    try {
+      named = Address.parse(leader).getFirst();
+    } catch (BlipException.InvalidRequest notAnAddress) {
+      follower.close("this node is not the leader: " + leader);
+      return;
+    }
+    if (relayFallback.beginsWith(named, timing.nanoTime())) {
+      LOG.info("leader_unreachable address={} leader={} next=relay", address, named);
+    } else {
+      dialer.name(named);
+    }
+    follower.close("this node is not the leader; it redirects to " + leader);
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.blipmq.client;
 
-import io.blipmq.api.BlipException;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -52,6 +51,7 @@ final class Dialer {
   private Address host;
   private @Nullable InetSocketAddress target;
   private @Nullable Address named;
+  private boolean hostWasNamed;
   private int timesNamed;
   private int rounds;
   private boolean several;
@@ -105,15 +105,10 @@ final class Dialer {
     }
   }
 
-  /** Has a host tried next that another one has named; false if the text is none. */
-  boolean name(String hostAndPort) {
-    try {
-      if (timesNamed++ < MOST_NAMED) {
-        named = Address.parse(hostAndPort).getFirst();
-      }
-      return true;
-    } catch (BlipException.InvalidRequest e) {
-      return false;
+  /** Has a host tried next that another one has named. */
+  void name(Address leader) {
+    if (timesNamed++ < MOST_NAMED) {
+      named = leader;
     }
   }
 
@@ -122,7 +117,7 @@ final class Dialer {
    * that is gone does not hold them up.
    */
   long attemptNanos(long mostNanos) {
-    return several
+    return several || hostWasNamed
         ? Math.min(mostNanos, FIRST_ATTEMPT_NANOS << Math.clamp(rounds - 1, 0, 8))
         : mostNanos;
   }
@@ -135,7 +130,8 @@ final class Dialer {
     } else if (next == null) {
       outcome.roundIsOver();
     } else {
-      if (named == null) {
+      hostWasNamed = named != null;
+      if (!hostWasNamed) {
         round.remove();
       }
       named = null;

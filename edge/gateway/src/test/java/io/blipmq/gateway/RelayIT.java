@@ -10,6 +10,7 @@ import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.config.AddressRange;
 import io.blipmq.testkit.tls.CertificateFiles;
 import io.blipmq.wire.ClientFrame;
+import io.blipmq.wire.ServerFrame;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.io.ByteArrayOutputStream;
@@ -147,6 +148,13 @@ final class RelayIT {
   void theJavaClientIsSentToTheLeader() throws Exception {
     Peer peer = open(Peer.connect(node("n2").follow(node("n1").lead()).port()));
     peer.send(7, new ClientFrame.Hello(2)).expectNack(7, 421, "leader:7878").expectClosed();
+  }
+
+  @Test
+  void aNativeClientThatBeginsWithVersionZeroIsRelayed() throws Exception {
+    Peer peer = open(Peer.connect(node("n2").follow(node("n1").lead()).port()));
+    peer.send(7, new ClientFrame.Hello(0)).send(8, new ClientFrame.Hello(2));
+    peer.expectNack(7, 426, "unsupported protocol version").expect(8, ServerFrame.Welcome.class);
   }
 
   @Test

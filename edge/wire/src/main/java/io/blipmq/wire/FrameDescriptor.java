@@ -43,6 +43,9 @@ public final class FrameDescriptor {
   /** The protocol with batches, confirms and pushed deliveries. */
   public static final int VERSION_PUSH = 2;
 
+  /** Never a protocol: followers relay a connection that begins with it, and leaders refuse it. */
+  public static final int NO_VERSION = 0;
+
   public static final int HELLO = 0x01;
   public static final int AUTH = 0x02;
   public static final int POLL_PUBLISH = 0x03;
