@@ -153,7 +153,7 @@ final class TerminalTest {
   @Test
   void aLostBrokerIsToldAndItsReturn() {
     assertThat(told(true, new Disconnected(ADDRESS, "refused"), new Connected(ADDRESS)))
-        .containsExactly("no broker at " + ADDRESS + " yet; trying for 5s");
+        .containsExactly("not connected to " + ADDRESS + " yet; trying for 5s");
     List<String> lost =
         List.of(
             "blipmq: lost " + ADDRESS + ": cut; trying again for 5s",

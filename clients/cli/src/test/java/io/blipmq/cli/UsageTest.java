@@ -211,6 +211,17 @@ final class UsageTest {
     assertThat(run.errText().lines()).hasSize(1);
   }
 
+  @Test
+  void aFollowerIsNotTakenForAMissingBroker() {
+    Run run =
+        Run.connecting(_ -> {
+          throw new BlipException.Disconnected("a:7878: this node is not the leader: no leader");
+        });
+
+    assertThat(run.exit("topics")).isEqualTo(3);
+    assertThat(run.errText()).contains("`blipmq cluster`").doesNotContain("blipmq start");
+  }
+
   private static BlipMQ refuse(String code) {
     throw BlipException.of(io.blipmq.api.ErrorCode.valueOf(code), "words\nin lines");
   }

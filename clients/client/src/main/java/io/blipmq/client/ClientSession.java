@@ -55,7 +55,7 @@ final class ClientSession implements ConnectionListener {
   private final String address;
   private final ConnectionReport report;
   private final Dialer dialer;
-  private final RelayFallback relayFallback = new RelayFallback();
+  private final RelayFallback relayFallback;
   private final Backoff backoff;
   private final Publisher publisher;
   private final ConsumerRegistry consumers = new ConsumerRegistry();
@@ -87,6 +87,7 @@ final class ClientSession implements ConnectionListener {
     address = hosts.stream().map(Address::toString).collect(Collectors.joining(","));
     report = new ConnectionReport(options.listener());
     dialer = new Dialer(loop, hosts, tls);
+    relayFallback = new RelayFallback(hosts);
     backoff = new Backoff(config.firstBackoff(), config.longestBackoff(), random);
     SendQuota quota = new SendQuota(options.bufferBytes());
     publisher = new Publisher(loop, timing, config, quota, random);
@@ -301,7 +302,7 @@ final class ClientSession implements ConnectionListener {
     if (relayFallback.beginsWith(named, timing.nanoTime())) {
       LOG.info("leader_unreachable address={} leader={} next=relay", address, named);
     } else {
-      dialer.name(named);
+      dialer.name(named, relayFallback.patienceNanos());
     }
     follower.close("this node is not the leader; it redirects to " + leader);
   }

@@ -51,6 +51,7 @@ final class Dialer {
   private Address host;
   private @Nullable InetSocketAddress target;
   private @Nullable Address named;
+  private long namedNanos;
   private boolean hostWasNamed;
   private int timesNamed;
   private int rounds;
@@ -105,10 +106,11 @@ final class Dialer {
     }
   }
 
-  /** Has a host tried next that another one has named. */
-  void name(Address leader) {
+  /** Has a host tried next that another one has named, waiting so long at most for its socket. */
+  void name(Address leader, long mostNanos) {
     if (timesNamed++ < MOST_NAMED) {
       named = leader;
+      namedNanos = mostNanos;
     }
   }
 
@@ -117,7 +119,7 @@ final class Dialer {
    * that is gone does not hold them up.
    */
   long attemptNanos(long mostNanos) {
-    return several || hostWasNamed
+    return several
         ? Math.min(mostNanos, FIRST_ATTEMPT_NANOS << Math.clamp(rounds - 1, 0, 8))
         : mostNanos;
   }
@@ -172,6 +174,8 @@ final class Dialer {
   private void connect(InetSocketAddress to, long mostNanos, Outcome outcome) {
     target = to;
     int timeoutMillis = (int) (attemptNanos(mostNanos) / 1_000_000);
+    int socketMillis =
+        hostWasNamed ? (int) Math.min(timeoutMillis, namedNanos / 1_000_000) : timeoutMillis;
     Bootstrap bootstrap =
         new Bootstrap()
             .group(loop)
@@ -181,7 +185,7 @@ final class Dialer {
             .option(ChannelOption.TCP_NODELAY, true)
             .option(ChannelOption.AUTO_READ, false)
             .option(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
-            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeoutMillis)
+            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, socketMillis)
             .handler(new ChannelInboundHandlerAdapter());
     if (several) {
       noticeDeadMachines(bootstrap);

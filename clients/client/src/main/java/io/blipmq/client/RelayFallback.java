@@ -1,33 +1,52 @@
 package io.blipmq.client;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when to ask followers to relay: once they have kept naming a leader that this client
  * cannot reach, as happens behind a load balancer or a forwarded port. Event loop only.
+ *
+ * <p>Followers also name a dead leader, until they miss it. A client that is known to reach leaders
+ * is therefore more patient, so that a slow failover still ends in a direct connection.
  */
 final class RelayFallback {
-  /** Longer than followers name a dead leader, so that a failover ends in a direct connection. */
-  private static final long PATIENCE_NANOS = 3_000_000_000L;
+  private static final long SHORT_NANOS = 1_000_000_000L;
+  private static final long LONG_NANOS = 3_000_000_000L;
 
+  private final List<Address> hosts;
+  private boolean reachesLeaders;
   private @Nullable Address unreached;
   private long sinceNanos;
   private boolean active;
+
+  /** For a client that was given these hosts. */
+  RelayFallback(List<Address> hosts) {
+    this.hosts = hosts;
+  }
 
   /** Whether the next connection asks to be relayed. */
   boolean isActive() {
     return active;
   }
 
+  /** How long to try the leader; unlimited if relaying was asked for and did not happen. */
+  long patienceNanos() {
+    if (active) {
+      return Long.MAX_VALUE;
+    }
+    return reachesLeaders ? LONG_NANOS : SHORT_NANOS;
+  }
+
   /** Notes that a node has named the leader, and returns whether that begins the fallback. */
   boolean beginsWith(Address leader, long nowNanos) {
     if (!leader.equals(unreached)) {
+      reachesLeaders |= hosts.contains(leader);
       unreached = leader;
       sinceNanos = nowNanos;
       active = false;
-      return false;
     }
-    boolean begins = !active && nowNanos - sinceNanos >= PATIENCE_NANOS;
+    boolean begins = nowNanos - sinceNanos >= patienceNanos();
     active |= begins;
     return begins;
   }
@@ -35,6 +54,7 @@ final class RelayFallback {
   /** Notes that a host has accepted a connection. */
   void reached(Address host) {
     if (host.equals(unreached)) {
+      reachesLeaders = true;
       reset();
     }
   }

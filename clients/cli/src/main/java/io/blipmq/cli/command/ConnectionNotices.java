@@ -43,7 +43,7 @@ final class ConnectionNotices implements Consumer<ConnectionEvent> {
           say("lost " + address + ": " + why + "; trying again for " + words(reconnectLimit));
       case ConnectionEvent.Disconnected _ ->
           blipmq.tell(
-              "no broker at " + blipmq.address() + " yet; trying for " + words(connectTimeout));
+              "not connected to " + blipmq.address() + " yet; trying for " + words(connectTimeout));
     }
   }
 

@@ -109,6 +109,9 @@ public record Failure(int exitCode, String name, int code, String text) {
         if (text.contains("--addr")) {
           yield "";
         }
+        if (text.contains("is not the leader")) {
+          yield "; check the cluster with `blipmq cluster`, or raise --connect-timeout";
+        }
         yield text.contains("blipmq start")
             ? "; --addr selects another broker"
             : "; is a broker running there? Start one with `blipmq start`, or set --addr";

@@ -80,11 +80,11 @@ final class HttpExchange {
     if (!allowed.isEmpty()) {
       return allowed;
     }
+    String address = addresses[0].getHostAddress();
     throw new IOException(
-        endpoint.host()
-            + " has the address "
-            + addresses[0].getHostAddress()
-            + ", which is not public; if this is intended, set allow_private = true (in Java,"
+        "the address "
+            + (address.equals(endpoint.host()) ? address : address + " of " + endpoint.host())
+            + " is not public; if this is intended, set allow_private = true (in Java,"
             + " withPrivateAddresses)");
   }
 
