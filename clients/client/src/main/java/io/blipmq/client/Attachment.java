@@ -130,7 +130,7 @@ final class Attachment {
     number = subscription;
     attached = true;
     if (ended) {
-      to.ask(new ClientFrame.Unsubscribe(number), NOBODY);
+      to.ask(new ClientFrame.Unsubscribe(number), ReplyHandler.NOBODY);
       to.flush();
       return;
     }
@@ -385,18 +385,9 @@ final class Attachment {
     flush();
     Connection to = connection;
     if (to != null && attached) {
-      to.ask(new ClientFrame.Unsubscribe(number), NOBODY);
+      to.ask(new ClientFrame.Unsubscribe(number), ReplyHandler.NOBODY);
       to.flush();
     }
     end(new BlipException.Closed("this consumer of " + pattern + " has been closed"));
   }
-
-  private static final ReplyHandler NOBODY =
-      new ReplyHandler() {
-        @Override
-        public void succeeded(ServerFrame frame) {}
-
-        @Override
-        public void failed(BlipException reason) {}
-      };
 }

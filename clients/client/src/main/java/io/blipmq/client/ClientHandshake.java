@@ -8,15 +8,6 @@ import java.util.Optional;
 
 /** HELLO and, where the broker wants it, AUTH. Event loop only. */
 final class ClientHandshake {
-  private static final ReplyHandler REFUSAL_EXPECTED =
-      new ReplyHandler() {
-        @Override
-        public void succeeded(ServerFrame frame) {}
-
-        @Override
-        public void failed(BlipException reason) {}
-      };
-
   private ClientHandshake() {}
 
   /**
@@ -33,7 +24,7 @@ final class ClientHandshake {
 
   /** Before {@link #begin}: makes a follower relay the connection instead of naming the leader. */
   static void askForRelay(Connection connection) {
-    connection.ask(new ClientFrame.Hello(FrameDescriptor.NO_VERSION), REFUSAL_EXPECTED);
+    connection.ask(new ClientFrame.Hello(FrameDescriptor.NO_VERSION), ReplyHandler.NOBODY);
   }
 
   static void begin(Connection connection, Optional<String> apiKey, Outcome outcome) {

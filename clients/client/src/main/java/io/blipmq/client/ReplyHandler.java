@@ -5,6 +5,16 @@ import io.blipmq.wire.ServerFrame;
 
 /** Gets the broker's answer to one request. Event loop. */
 interface ReplyHandler {
+  /** For a request whose answer does not matter. */
+  ReplyHandler NOBODY =
+      new ReplyHandler() {
+        @Override
+        public void succeeded(ServerFrame frame) {}
+
+        @Override
+        public void failed(BlipException reason) {}
+      };
+
   /** It succeeded; called for every frame of the answer, which is mostly one. */
   void succeeded(ServerFrame frame);
 
