@@ -51,7 +51,17 @@ final class SpaceLimit {
     if (reserve.isSpent()) {
       return Optional.of(new BlipException.StorageFull(onlyReserve()));
     }
-    return stored ? Optional.empty() : refuse(waitingBytes, payload);
+    return stored ? Optional.empty() : refuse(waitingBytes, payload, limit(record));
+  }
+
+  /**
+   * Resent dead letters may exceed the limit by an eighth, or by two segments if that is more. Dead
+   * letters can fill the journal, and their space is freed only after they have been copied.
+   */
+  private long limit(LogRecord record) {
+    boolean resent = record instanceof LogRecord.Publish publish && publish.isResent();
+    long margin = resent ? Math.max(maxBytes / 8, 2 * segmentBytes) : 0;
+    return maxBytes + Math.min(margin, Long.MAX_VALUE - maxBytes);
   }
 
   /** Whether a record brings messages that the log does not have yet. */
@@ -60,9 +70,9 @@ final class SpaceLimit {
         || (record instanceof LogRecord.Delay delay && !delay.isAgain());
   }
 
-  private Optional<BlipException> refuse(long waitingBytes, long payload) {
+  private Optional<BlipException> refuse(long waitingBytes, long payload, long limit) {
     long bytes = RecordDescriptor.HEADER_BYTES + payload;
-    if (maxBytes == 0 || log.usedBytes() + waitingBytes + bytes <= maxBytes) {
+    if (maxBytes == 0 || log.usedBytes() + waitingBytes + bytes <= limit) {
       return Optional.empty();
     }
     refusedBytes = bytes;

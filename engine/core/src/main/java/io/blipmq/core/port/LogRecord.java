@@ -35,9 +35,17 @@ public sealed interface LogRecord {
     /** The sequence of a message that a schedule has published; no producer can have it. */
     public static final long SCHEDULED = -1;
 
+    /** The header that names the only group to receive a resent dead letter. */
+    public static final String ONLY_FOR = "blip-only-for";
+
     /** Whether a schedule has published it; the message's headers say which, and for what time. */
     public boolean isScheduled() {
       return producer == 0 && sequence == SCHEDULED;
+    }
+
+    /** Whether it holds a resent dead letter; publishers cannot set that header. */
+    public boolean isResent() {
+      return messages.size() == 1 && messages.getFirst().headers().getOrNull(ONLY_FOR) != null;
     }
 
     /** Messages without deduplication ids. */

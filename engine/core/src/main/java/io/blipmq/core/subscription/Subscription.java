@@ -116,7 +116,7 @@ public final class Subscription {
     return services;
   }
 
-  SubscriptionSettings settings() {
+  public SubscriptionSettings settings() {
     return settings;
   }
 
