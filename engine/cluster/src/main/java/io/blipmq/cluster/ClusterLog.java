@@ -68,6 +68,7 @@ final class ClusterLog implements MessageLog {
   private final LocalStore store;
   private final Proposals proposals;
   private final Monitor monitor;
+  private final ClusterFormat format;
   private final Owner owner;
 
   /** Why no messages are taken now; empty if they are. */
@@ -85,7 +86,13 @@ final class ClusterLog implements MessageLog {
   /** Whether the node ends. */
   private boolean stopping;
 
-  ClusterLog(Journal journal, NodeThreads threads, NodeCounters counters, Owner owner) {
+  ClusterLog(
+      Journal journal,
+      NodeThreads threads,
+      NodeCounters counters,
+      ClusterFormat format,
+      Owner owner) {
+    this.format = format;
     this.threads = threads;
     this.counters = counters;
     monitor = threads.monitor();
@@ -99,12 +106,18 @@ final class ClusterLog implements MessageLog {
   /** {@inheritDoc} Returns when the node leads. */
   @Override
   public void replay(Reader reader) {
-    owner.replayed(this, store.replay(reader, counters.replayed::incrementAndGet));
+    owner.replayed(this, store.replay(reader, this::replayed));
     long pauseAt = threads.nanos();
     Optional<Optional<Shown>> next = Optional.of(Optional.empty());
     do {
       if (next.isPresent() && next.get().isPresent()) {
-        next.get().get().records().forEach(record -> reader.read(record, 0));
+        next.get()
+            .get()
+            .records()
+            .forEach(record -> {
+              format.read(record);
+              reader.read(record, 0);
+            });
         counters.replayed.incrementAndGet();
       }
       long now = threads.nanos();
@@ -119,6 +132,11 @@ final class ClusterLog implements MessageLog {
       throw new BlipException.ShuttingDown("this node stopped before it became the leader");
     }
     proposals.begin(leads, owner.leads(leads), this::end);
+  }
+
+  private void replayed(LogRecord record) {
+    format.read(record);
+    counters.replayed.incrementAndGet();
   }
 
   /** Nothing yet, or nothing more. */
@@ -149,7 +167,7 @@ final class ClusterLog implements MessageLog {
     if (full.isPresent()) {
       listener.failed(full.get());
     } else {
-      proposals.append(record, listener);
+      proposals.append(format.writable(record), listener);
     }
   }
 
@@ -215,7 +233,24 @@ final class ClusterLog implements MessageLog {
   @Override
   public LogStats stats() {
     LogStats now = store.journal().stats();
-    return monitor.locked(() -> stopping) ? now.withSinceCheckpointBytes(0) : now;
+    if (monitor.locked(() -> stopping)) {
+      return now.withSinceCheckpointBytes(0);
+    }
+    return format.needsCheckpoint() ? withCheckpointDue(now) : now;
+  }
+
+  private static LogStats withCheckpointDue(LogStats stats) {
+    return new LogStats(
+        stats.appends(),
+        stats.bytes(),
+        stats.writes(),
+        stats.syncMaxNanos(),
+        stats.storedBytes(),
+        stats.maxBytes(),
+        stats.historyBytes(),
+        stats.unneededBytes(),
+        stats.sinceCheckpointBytes(),
+        true);
   }
 
   /**

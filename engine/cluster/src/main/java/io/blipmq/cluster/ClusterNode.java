@@ -252,7 +252,7 @@ public final class ClusterNode implements AutoCloseable {
       exchange.copyIfOrdered(part.replicator());
     }
     Journal journal = parts.journals().apply(journalConfig);
-    var next = new ClusterLog(journal, threads, counters, new Engine());
+    var next = new ClusterLog(journal, threads, counters, supervision.format(), new Engine());
     try {
       monitor.change(() -> {
         log = next;

@@ -2,6 +2,7 @@ package io.blipmq.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blipmq.journal.format.FormatLevel;
 import java.nio.ByteBuffer;
 
 /**
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
  * @param advertise where clients reach it; empty if it does not know
  * @param caughtUp whether it considers itself caught up; true if it does not say
  * @param keys the fingerprint of its API keys; empty if it does not say
+ * @param format the newest {@link FormatLevel} that it reads; older nodes show it by their texts
  */
 record Introduction(
     long wallMillis,
@@ -21,10 +23,13 @@ record Introduction(
     long freeBytes,
     String advertise,
     boolean caughtUp,
-    String keys) {
+    String keys,
+    int format) {
   ByteBuffer encode(Question.Introduce question) {
     String texts =
-        question.detailed() ? String.join("\0", advertise, caughtUp ? "1" : "0", keys) : advertise;
+        question.detailed()
+            ? String.join("\0", advertise, caughtUp ? "1" : "0", keys, Integer.toString(format))
+            : advertise;
     byte[] bytes = texts.getBytes(UTF_8);
     return ByteBuffer.allocate(3 * Long.BYTES + bytes.length)
         .putLong(wallMillis)
@@ -41,12 +46,14 @@ record Introduction(
     long freeBytes = source.getLong();
     String[] texts = UTF_8.decode(source).toString().split("\0", -1);
     boolean detailed = texts.length >= 3;
+    int implied = detailed ? FormatLevel.SETTINGS : FormatLevel.OLDEST;
     return new Introduction(
         wallMillis,
         applied,
         freeBytes,
         texts[0],
         !detailed || texts[1].equals("1"),
-        detailed ? texts[2] : "");
+        detailed ? texts[2] : "",
+        texts.length >= 4 ? Integer.parseInt(texts[3]) : implied);
   }
 }

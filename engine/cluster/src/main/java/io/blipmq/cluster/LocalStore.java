@@ -10,6 +10,7 @@ import io.blipmq.journal.Journal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * The journal of this node, which has what is committed, entry by entry. Whoever opens the engine
@@ -53,14 +54,14 @@ final class LocalStore {
   }
 
   /** Shows what is there; {@link Reader#lost} included, though more records may follow. */
-  LogPosition replay(Reader reader, Runnable progress) {
+  LogPosition replay(Reader reader, Consumer<LogRecord> progress) {
     journal.replay(
         new Reader() {
           @Override
           public void read(LogRecord record, long bytes) {
             position.see(record);
             reader.read(record, bytes);
-            progress.run();
+            progress.accept(record);
           }
 
           @Override

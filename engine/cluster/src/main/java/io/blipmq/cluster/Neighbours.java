@@ -32,6 +32,10 @@ final class Neighbours {
   // Guarded by this.
 
   private final Map<String, Seen> seen = new TreeMap<>();
+
+  /** The format level that each member reported last, even if it is silent now. */
+  private final Map<String, Integer> formats = new HashMap<>();
+
   private final ArrayDeque<Commit> recent = new ArrayDeque<>();
 
   /** An answer, what follows from it, and when the question was sent and the answer came. */
@@ -51,6 +55,7 @@ final class Neighbours {
     List<String> members = now.members().stream().map(Member::node).toList();
     synchronized (this) {
       seen.keySet().retainAll(members);
+      formats.keySet().retainAll(members);
       if (now.role() == Role.LEADER) {
         committed(now.committed().index());
       }
@@ -91,6 +96,7 @@ final class Neighbours {
             Duration.ofMillis(answer.wallMillis() - nearest),
             answer.freeBytes(),
             answer.caughtUp() && required().map(index -> answer.applied() >= index).orElse(true));
+    formats.put(node, answer.format());
     seen.put(node, new Seen(answer, stats, askedNanos, threads.nanos()));
   }
 
@@ -118,6 +124,10 @@ final class Neighbours {
         .mapToLong(node -> seen.containsKey(node) ? seen.get(node).introduction().applied() : 0)
         .min()
         .orElse(Long.MAX_VALUE);
+  }
+
+  synchronized Map<String, Integer> formats() {
+    return Map.copyOf(formats);
   }
 
   /** Where clients reach that node. */

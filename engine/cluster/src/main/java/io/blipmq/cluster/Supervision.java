@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.toMap;
 
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Standing.Role;
+import io.blipmq.journal.format.FormatLevel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -36,6 +37,7 @@ final class Supervision {
 
   private final ClusterConfig config;
   private final HealthLog healthLog = new HealthLog();
+  private final ClusterFormat format = new ClusterFormat();
   private final NodeCounters counters;
   private final LongSupplier freeBytes;
   private final Neighbours neighbours;
@@ -79,6 +81,7 @@ final class Supervision {
             .map(Member::node)
             .filter(node -> !node.equals(config.node()))
             .toList();
+    format.membersAre(others, neighbours.formats());
     healthLog.check(
         others.stream().collect(toMap(node -> node, node -> NodeStats.State.of(answers.get(node)))),
         neighbours.mismatch(keys));
@@ -172,6 +175,10 @@ final class Supervision {
         : neighbours.address(node);
   }
 
+  ClusterFormat format() {
+    return format;
+  }
+
   /** How the other nodes are. */
   Map<String, NodeStats.OtherNode> others() {
     return neighbours.stats();
@@ -199,7 +206,8 @@ final class Supervision {
         freeBytes.getAsLong(),
         config.advertise(),
         isCaughtUp(now, serves),
-        keys);
+        keys,
+        FormatLevel.NEWEST);
   }
 
   /** Whether the cluster has only its founder yet. */

@@ -12,7 +12,7 @@
  *   a follower's engine, blipmq-node                     │
  *   ClusterLog.replay ◀──────────────────── LocalStore ◀─┘
  *
- *   blipmq-cluster, once a second: Supervision ─▶ Neighbours, HealthLog
+ *   blipmq-cluster, once a second: Supervision ─▶ Neighbours, HealthLog, ClusterFormat
  *   a node that is too far behind: Exchange ─▶ RemoteSnapshot ═══ SnapshotServer of the leader
  *                                              JournalCopy
  * </pre>

@@ -1,5 +1,6 @@
 package io.blipmq.cluster;
 
+import io.blipmq.journal.format.FormatLevel;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,6 +25,7 @@ final class OtherNodes implements Replicator {
   final Map<String, Long> theirs = new HashMap<>(Map.of("a", 0L, "c", 0L));
 
   String keys = "";
+  int format = FormatLevel.NEWEST;
 
   /** The arguments of the last purge. */
   List<Long> purged = List.of();
@@ -55,7 +57,7 @@ final class OtherNodes implements Replicator {
   public CompletableFuture<ByteBuffer> ask(String node, ByteBuffer question) {
     return theirs.containsKey(node)
         ? CompletableFuture.completedFuture(
-            new Introduction(0, theirs.get(node), freeBytes, "", true, keys)
+            new Introduction(0, theirs.get(node), freeBytes, "", true, keys, format)
                 .encode((Question.Introduce) Question.decode(question)))
         : new CompletableFuture<>();
   }

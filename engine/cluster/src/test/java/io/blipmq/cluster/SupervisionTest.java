@@ -89,7 +89,8 @@ final class SupervisionTest {
           }
         };
     var config = JournalConfig.of(folder.resolve(name), new FsyncPolicy.None());
-    return new ClusterLog(Journal.open(config), new Threads(), counters, owner);
+    return new ClusterLog(
+        Journal.open(config), new Threads(), counters, supervision.format(), owner);
   }
 
   @AfterEach
@@ -176,11 +177,11 @@ final class SupervisionTest {
   @Test
   void answersAnOlderNodeInItsOwnFormat() {
     var older = (Question.Introduce) Question.decode(ByteBuffer.wrap(new byte[] {1}));
-    ByteBuffer answer = new Introduction(1, 2, 3, "b:7878", false, "keys").encode(older);
+    ByteBuffer answer = new Introduction(1, 2, 3, "b:7878", false, "keys", 7).encode(older);
 
     assertThat(answer.remaining()).isEqualTo(24 + "b:7878".length());
     assertThat(Introduction.decode(answer))
-        .isEqualTo(new Introduction(1, 2, 3, "b:7878", true, ""));
+        .isEqualTo(new Introduction(1, 2, 3, "b:7878", true, "", 1));
   }
 
   @Test

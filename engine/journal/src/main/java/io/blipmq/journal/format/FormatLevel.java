@@ -1,0 +1,73 @@
+package io.blipmq.journal.format;
+
+import io.blipmq.core.port.LogRecord;
+import java.util.List;
+
+/**
+ * Says which releases can read a record, so that a cluster's leader writes only records that every
+ * member can read. Stateless.
+ *
+ * <p>A release that adds a record type or a version of a record's body raises {@link #NEWEST}, and
+ * adds the record to {@link #of} and {@link #lower}. The encoder must choose the oldest version
+ * that holds a record's fields, and checkpoints must repeat the state that lowering leaves out.
+ * Table rows, headers and optional {@link RecordTail} values need no new level.
+ */
+public final class FormatLevel {
+  /** The level of the first release with clusters. */
+  public static final int OLDEST = 1;
+
+  /** Adds arrival numbers, topic origins and settings, group settings, and timestamps. */
+  public static final int SETTINGS = 2;
+
+  /** The level that this release reads. */
+  public static final int NEWEST = SETTINGS;
+
+  /** Changes nothing, and keeps the place of an omitted record in the order of confirmations. */
+  private static final LogRecord NO_OP = new LogRecord.DedupIds(List.of());
+
+  private FormatLevel() {}
+
+  /** Returns the lowest level that can read a record. */
+  public static int of(LogRecord record) {
+    return switch (record) {
+      case LogRecord.Publish publish -> publish.arrival() == 0 ? OLDEST : SETTINGS;
+      case LogRecord.TopicCreated created ->
+          created.origin() == LogRecord.TopicOrigin.UNKNOWN
+                  && created.firstOffset() == 0
+                  && created.dedupMillis() == 0
+                  && created.settings().isEmpty()
+              ? OLDEST
+              : SETTINGS;
+      case LogRecord.TopicAltered altered -> altered.settings().isEmpty() ? OLDEST : SETTINGS;
+      case LogRecord.TopicDeleted deleted -> deleted.nextOffset() == 0 ? OLDEST : SETTINGS;
+      case LogRecord.SubscriptionAltered ignored -> SETTINGS;
+      case LogRecord.Stamped ignored -> SETTINGS;
+      default -> OLDEST;
+    };
+  }
+
+  /** Returns a record without the parts that a level cannot read; it may then do nothing. */
+  public static LogRecord lower(LogRecord record, int level) {
+    if (of(record) <= level) {
+      return record;
+    }
+    return switch (record) {
+      case LogRecord.Publish publish ->
+          new LogRecord.Publish(
+              publish.topic(),
+              publish.partition(),
+              publish.firstOffset(),
+              publish.producer(),
+              publish.sequence(),
+              publish.messages(),
+              publish.dedupMillis(),
+              0);
+      case LogRecord.TopicCreated created ->
+          new LogRecord.TopicCreated(created.topic(), created.name(), created.options());
+      case LogRecord.TopicAltered altered ->
+          new LogRecord.TopicAltered(altered.topic(), altered.options());
+      case LogRecord.TopicDeleted deleted -> new LogRecord.TopicDeleted(deleted.topic());
+      default -> NO_OP;
+    };
+  }
+}
