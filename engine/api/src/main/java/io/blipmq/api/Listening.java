@@ -186,10 +186,42 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  /** Whether a delivery may be handled now; else it waits for its predecessor. */
+  /**
+   * Returns whether a delivery may be handled now; otherwise queues it behind its predecessor.
+   *
+   * <p>A hanging predecessor must not use up the attempts of a delivery that only waits, so its
+   * deadline is extended until it starts. The extension comes before the delivery is queued. In the
+   * other order, a handler could start it first, and the running job would keep the extension.
+   */
   private boolean begins(Delivery delivery) {
     Object name = lane(delivery);
-    boolean mayWaitLong;
+    boolean extended = tracker != null && name != null && mayWaitLong(name, delivery);
+    if (extended) {
+      var ignored = consumer.extend(delivery, UNTIL_STARTED);
+    }
+    if (queues(name, delivery, extended)) {
+      return false;
+    }
+    if (extended) {
+      restart(delivery);
+    }
+    return true;
+  }
+
+  private boolean mayWaitLong(Object name, Delivery delivery) {
+    lock.lock();
+    try {
+      Lane lane = busy.get(name);
+      return lane != null
+          && delivery.offset() != lane.runningOffset
+          && (delivery.attempt() > 1 || System.nanoTime() - lane.beganNanos >= SLOW_NANOS);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Queues a delivery if its lane is busy. Otherwise counts it as running and returns false. */
+  private boolean queues(@Nullable Object name, Delivery delivery, boolean extended) {
     lock.lock();
     try {
       Lane lane = name == null ? null : busy.get(name);
@@ -198,9 +230,9 @@ public final class Listening implements AutoCloseable {
           busy.put(name, new Lane(delivery));
         }
         running++;
-        return true;
+        return false;
       }
-      // If they came again, their earlier attempts are void.
+      // A redelivery voids the queued attempts of this message and of the later ones.
       while (grouped
           && options.order() == ListenOptions.Order.KEY
           && !lane.behind.isEmpty()
@@ -209,19 +241,12 @@ public final class Listening implements AutoCloseable {
         waiting--;
       }
       lane.behind.add(delivery);
+      lane.extended |= extended;
       waiting++;
-      mayWaitLong =
-          delivery.offset() != lane.runningOffset
-              && (delivery.attempt() > 1 || System.nanoTime() - lane.beganNanos >= SLOW_NANOS);
-      lane.extended |= mayWaitLong;
+      return true;
     } finally {
       lock.unlock();
     }
-    if (mayWaitLong && tracker != null) {
-      // The handler before it may hang, which is no failure of this one. Its start ends this.
-      var ignored = consumer.extend(delivery, UNTIL_STARTED);
-    }
-    return false;
   }
 
   /** The delivery of a key or partition that is being handled, and those that wait behind it. */

@@ -1,0 +1,64 @@
+package io.blipmq.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.internal.WorkTracker;
+import java.lang.reflect.Proxy;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Forces an order of events that real threads produce only rarely. */
+final class ListeningTest {
+  private final Queue<Delivery> deliveries = new ArrayDeque<>();
+  private final Queue<Runnable> tasks = new ArrayDeque<>();
+  private final List<String> events = new ArrayList<>();
+
+  @Test
+  void aJobThatStartsWhileItsExtensionIsOnTheWayDoesNotKeepTheExtension() {
+    Message keyed = Message.builder("job").key("k").build();
+    deliveries.add(new Delivery("t", 0, 0, 1, keyed));
+    deliveries.add(new Delivery("t", 0, 1, 2, keyed));
+
+    Listening.start(
+        consumerWhoseExtensionIsSlow(),
+        tasks::add,
+        ListenOptions.concurrent(2),
+        delivery -> events.add("run " + delivery.offset()));
+    runTasks();
+
+    assertThat(events).containsExactly("run 0", "extend", "restart", "run 1");
+  }
+
+  private void runTasks() {
+    for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+      task.run();
+    }
+  }
+
+  private Consumer consumerWhoseExtensionIsSlow() {
+    return (Consumer)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {Consumer.class, WorkTracker.class},
+            (_, method, _) ->
+                switch (method.getName()) {
+                  case "options" -> SubscribeOptions.group("g");
+                  case "isInFlight" -> true;
+                  case "receiveAsync" ->
+                      deliveries.isEmpty()
+                          ? new CompletableFuture<>()
+                          : CompletableFuture.completedFuture(deliveries.remove());
+                  case "extend" -> {
+                    runTasks();
+                    events.add("extend");
+                    yield CompletableFuture.completedFuture(null);
+                  }
+                  case "restart" -> events.add("restart");
+                  default -> null;
+                });
+  }
+}
