@@ -14,11 +14,16 @@ import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECKey;
+import java.security.interfaces.RSAKey;
+import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.PSSParameterSpec;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -34,7 +39,10 @@ public final class PemFiles {
   private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,40})-----");
   private static final Set<String> CERTIFICATES =
       Set.of("CERTIFICATE", "X509 CERTIFICATE", "TRUSTED CERTIFICATE", "PKCS7");
-  private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
+  private static final List<String> ALGORITHMS = List.of("RSA", "RSASSA-PSS", "EC", "EdDSA");
+  private static final byte[] SAMPLE = {1, 2, 3};
+  private static final PSSParameterSpec DEFAULT_PSS =
+      new PSSParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, 32, 1);
   private static final String FROM_PKCS12 =
       "; convert a .p12 or .pfx file with: openssl pkcs12 -nodes -in FILE -out NEW";
 
@@ -145,8 +153,10 @@ public final class PemFiles {
   public static Identity identity(Path certificateFile, Path keyFile) throws IOException {
     List<X509Certificate> rest = new ArrayList<>(certificates(certificateFile));
     PrivateKey key = privateKey(keyFile);
+    byte[] signed = sign(key, keyFile);
     List<X509Certificate> chain = new ArrayList<>();
-    Optional<X509Certificate> next = rest.stream().filter(each -> isKeyOf(each, key)).findFirst();
+    Optional<X509Certificate> next =
+        rest.stream().filter(each -> verifies(each, key, signed)).findFirst();
     while (next.isPresent()) {
       X509Certificate last = next.get();
       chain.add(last);
@@ -162,25 +172,52 @@ public final class PemFiles {
     return new Identity(key, List.copyOf(chain));
   }
 
-  private static boolean isKeyOf(X509Certificate certificate, PrivateKey key) {
+  /** Signs a sample. The JDK reads keys on more curves than it can sign with. */
+  private static byte[] sign(PrivateKey key, Path file) throws IOException {
     try {
-      Signature signature =
-          Signature.getInstance(
-              switch (key.getAlgorithm()) {
-                case "RSA" -> "SHA256withRSA";
-                case "EC" -> "SHA256withECDSA";
-                default -> "EdDSA";
-              });
-      byte[] sample = {1, 2, 3};
+      Signature signature = signature(key);
       signature.initSign(key);
-      signature.update(sample);
-      byte[] signed = signature.sign();
+      signature.update(SAMPLE);
+      return signature.sign();
+    } catch (GeneralSecurityException e) {
+      String problem =
+          key instanceof ECKey ec
+              ? "Java's TLS does not support the key's curve, " + curve(ec)
+              : "Java cannot sign with this key (" + e.getMessage() + ")";
+      throw new IOException(
+          file + ": " + problem + "; use a key on P-256, P-384 or P-521, or an RSA key", e);
+    }
+  }
+
+  private static String curve(ECKey key) {
+    return key.getParams().toString().split(" ", 2)[0];
+  }
+
+  private static boolean verifies(X509Certificate certificate, PrivateKey key, byte[] signed) {
+    try {
+      Signature signature = signature(key);
       signature.initVerify(certificate.getPublicKey());
-      signature.update(sample);
+      signature.update(SAMPLE);
       return signature.verify(signed);
     } catch (GeneralSecurityException ofAnotherAlgorithm) {
       return false;
     }
+  }
+
+  private static Signature signature(PrivateKey key) throws GeneralSecurityException {
+    Signature signature =
+        Signature.getInstance(
+            switch (key.getAlgorithm()) {
+              case "RSA" -> "SHA256withRSA";
+              case "RSASSA-PSS" -> "RSASSA-PSS";
+              case "EC" -> "SHA256withECDSA";
+              default -> "EdDSA";
+            });
+    if (key instanceof RSAKey rsa && key.getAlgorithm().equals("RSASSA-PSS")) {
+      // A PSS key may be restricted to its own parameters.
+      signature.setParameter(Objects.requireNonNullElse(rsa.getParams(), DEFAULT_PSS));
+    }
+    return signature;
   }
 
   private static List<Block> blocks(Path file, byte[] bytes) throws IOException {

@@ -29,7 +29,12 @@ final class PemFilesTest {
     openssl("ecparam -genkey -name prime256v1 -out ec.key");
     openssl("ecparam -genkey -name secp521r1 -noout -out ec521.key");
     openssl("genpkey -algorithm ed25519 -out ed.key");
-    for (String name : List.of("rsa", "ec521", "ed")) {
+    openssl("ecparam -genkey -name brainpoolP256r1 -out brainpool.key");
+    openssl("genpkey -algorithm rsa-pss -out pss.key");
+    openssl(
+        "genpkey -algorithm rsa-pss -pkeyopt rsa_pss_keygen_md:sha384"
+            + " -pkeyopt rsa_pss_keygen_mgf1_md:sha384 -out pss384.key");
+    for (String name : List.of("rsa", "ec521", "ed", "brainpool", "pss", "pss384")) {
       openssl("req -x509 -key %s.key -subj /CN=%s -out %s.crt".formatted(name, name, name));
     }
     openssl("req -x509 -key ec.key -subj /CN=ec -CA rsa.crt -CAkey rsa.key -text -out ec.crt");
@@ -71,6 +76,8 @@ final class PemFilesTest {
     "ec.crt, ec8.key, CN=ec",
     "ec521.crt, ec521.key, CN=ec521",
     "ed.crt, ed.key, CN=ed",
+    "pss.crt, pss.key, CN=pss",
+    "pss384.crt, pss384.key, CN=pss384",
     "ec.cer, ec.der, CN=ec",
     "trusted.crt, ec.key, CN=ec",
     "bag.pem, bag.pem, CN=ec",
@@ -107,6 +114,8 @@ final class PemFilesTest {
     "ec.p12, ec.key, openssl pkcs12",
     "ec.crt, ec.crt, ec.crt: holds no private key",
     "ec.key, ec.key, ec.key: holds no certificate",
+    "brainpool.crt, brainpool.key, 'curve, brainpoolP256r1; use a key on P-256'",
+    "pss.crt, pss384.key, pss384.key: is not the key of the certificate",
     "ec.crt, ec521.key, ec521.key: is not the key of the certificate",
     "ec.crt, none.key, none.key: no such file",
   })
