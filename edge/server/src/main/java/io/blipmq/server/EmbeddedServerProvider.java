@@ -11,6 +11,7 @@ import io.blipmq.gateway.CannotListenException;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.EmbeddedConfig;
 import io.blipmq.server.config.ServerConfig;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -47,9 +48,10 @@ public final class EmbeddedServerProvider implements BrokerProvider {
       return text.equals(cause.getMessage()) ? cause : BlipException.of(cause.code(), text);
     }
     if (e.getCause() instanceof CannotListenException listen) {
+      Throwable reason = Objects.requireNonNullElse(listen.getCause(), listen);
       return new BlipException.Conflict(
           "cannot listen on %s: %s; choose another address or port"
-              .formatted(StartReport.text(listen.address()), listen.getMessage()));
+              .formatted(StartReport.text(listen.address()), reason.getMessage()));
     }
     return new BlipException.InvalidRequest(text);
   }

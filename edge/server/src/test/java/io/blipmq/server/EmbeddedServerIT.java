@@ -138,12 +138,23 @@ final class EmbeddedServerIT {
   }
 
   @Test
+  void anUnknownSettingIsNamedWithoutItsValue() {
+    BrokerSettings wrong = PORT.withServerSetting("auth.api_kyes", "secret");
+    assertThatThrownBy(() -> BlipMQ.open(EmbeddedOptions.inMemory(), wrong))
+        .isInstanceOf(BlipException.InvalidRequest.class)
+        .hasMessageContainingAll("auth.api_kyes", "unknown key")
+        .hasMessageNotContaining("secret");
+  }
+
+  @Test
   void aTakenPortMakesNoJournal() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       BrokerSettings settings = PORT.withListen(String.valueOf(taken.getLocalPort()));
       assertThatThrownBy(() -> BlipMQ.open(EmbeddedOptions.journaled(folder), settings))
           .isInstanceOf(BlipException.Conflict.class)
-          .hasMessageContaining("cannot listen on 127.0.0.1:" + taken.getLocalPort());
+          .hasMessageContaining("cannot listen on 127.0.0.1:" + taken.getLocalPort())
+          .message()
+          .containsOnlyOnce("listen on");
       assertThat(folder).isEmptyDirectory();
     }
   }

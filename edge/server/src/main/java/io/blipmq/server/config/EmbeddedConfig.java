@@ -4,6 +4,7 @@ import static io.blipmq.server.config.ConfigKeys.*;
 
 import io.blipmq.api.BrokerSettings;
 import io.blipmq.api.EmbeddedOptions;
+import io.blipmq.api.internal.Printable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -41,13 +42,29 @@ public final class EmbeddedConfig {
     List<ConfigLayer> layers = new ArrayList<>();
     layers.add(ConfigLayer.ofOptions(DEFAULTS, PROGRAM, problems));
     settings.serverConfig().ifPresent(file -> layers.add(ConfigLayer.ofFile(file, problems)));
-    layers.add(ConfigLayer.ofOptions(settings.serverSettings(), PROGRAM, problems));
+    layers.add(programLayer(settings.serverSettings(), problems));
     String journal = "EmbeddedOptions chooses the journal of an embedded broker";
     refuse(layers, WAL_ENABLED, journal, problems);
     refuse(layers, WAL_DIRECTORY, journal, problems);
     refuse(layers, CLUSTER_NODE, "an embedded broker cannot join a cluster", problems);
     layers.add(ConfigLayer.ofOptions(keys(listen, options, settings), PROGRAM, problems));
     return new ConfigLoader(layers, problems, new ArrayList<>()).config();
+  }
+
+  /**
+   * Names unknown keys of the table {@code auth} too. Errors about a file hide those names, because
+   * an API key may stand where the name belongs; a program passes name and value separately.
+   */
+  private static ConfigLayer programLayer(Map<String, String> settings, List<String> problems) {
+    Map<String, String> rest = new LinkedHashMap<>();
+    settings.forEach((path, value) -> {
+      if (path.startsWith(AUTH_KEYS.table() + ".") && ConfigKeys.find(path).isEmpty()) {
+        ConfigLayer.ofOptions(Map.of(path, value), PROGRAM + ": " + Printable.of(path), problems);
+      } else {
+        rest.put(path, value);
+      }
+    });
+    return ConfigLayer.ofOptions(rest, PROGRAM, problems);
   }
 
   private static void refuse(
