@@ -198,8 +198,6 @@ final class ClientSession implements ConnectionListener {
     }
   }
 
-  // ---- connecting
-
   private void dial() {
     if (ended != null) {
       return;
@@ -385,8 +383,6 @@ final class ClientSession implements ConnectionListener {
     return limitNanos - (timing.nanoTime() - downSinceNanos);
   }
 
-  // ---- what the connection brings
-
   @Override
   public void confirmed(long sequence, List<ServerFrame.Run> runs) {
     publisher.window().confirmed(sequence, runs);
@@ -427,8 +423,6 @@ final class ClientSession implements ConnectionListener {
     publisher.window().sendWaiting();
   }
 
-  // ---- the end
-
   /**
    * Closes: consumers leave, and what is on the way gets a bounded time. Any thread; returns at
    * once, the future tells when the last byte is out and the socket closed.
@@ -437,6 +431,11 @@ final class ClientSession implements ConnectionListener {
     publisher.refuse(closedByProgram());
     execute(this::beginToClose);
     return closed;
+  }
+
+  /** Closes the connection at once and fails everything that still waits. Any thread. */
+  void abort() {
+    execute(() -> finish(true));
   }
 
   private void beginToClose() {

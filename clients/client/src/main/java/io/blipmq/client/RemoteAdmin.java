@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import io.blipmq.api.Backup;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
@@ -9,6 +10,7 @@ import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;
 import io.blipmq.wire.Tags;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -74,6 +76,13 @@ final class RemoteAdmin extends AdminCalls {
   @Override
   public long cancelDelayed(String topic, String key) {
     return count(new ClientFrame.DelayedCancel(topic, key));
+  }
+
+  @Override
+  public Backup backup(Path folder) {
+    // The download makes its first request on another thread, where this check would pass.
+    clientSession.checkMayWait();
+    return super.backup(folder);
   }
 
   @Override

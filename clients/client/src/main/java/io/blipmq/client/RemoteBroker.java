@@ -20,6 +20,7 @@ import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -124,37 +125,42 @@ final class RemoteBroker implements BlipMQ {
       var ignored = closed.whenComplete((done, failure) -> stopLoop());
       return;
     }
-    boolean interrupted = false;
-    try {
-      closed.get(config.closing().toMillis() + CLOSING_SLACK_MILLIS, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      interrupted = true;
-    } catch (ExecutionException | TimeoutException e) {
-      // The loop is stopped all the same.
-    }
+    long limitMillis = config.closing().toMillis() + CLOSING_SLACK_MILLIS;
+    awaitUninterruptibly(limitMillis, nanos -> closed.get(nanos, TimeUnit.NANOSECONDS));
     stopLoop();
-    if (!interrupted) {
-      interrupted = !awaitLoop();
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
+    Thread started = thread;
+    if (started != null) {
+      awaitUninterruptibly(
+          2 * CLOSING_SLACK_MILLIS, nanos -> started.join(Duration.ofNanos(nanos)));
     }
   }
 
   private void stopLoop() {
+    // A stopped loop runs no timers, so nothing else would fail the publishes that still wait.
+    clientSession.abort();
     var ignored = loop.shutdownGracefully(0, CLOSING_SLACK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Waits until the thread has ended; false if interrupted. */
-  private boolean awaitLoop() {
-    try {
-      Thread started = thread;
-      if (started != null) {
-        started.join(2 * CLOSING_SLACK_MILLIS);
+  private interface TimedWait {
+    void await(long nanos) throws InterruptedException, ExecutionException, TimeoutException;
+  }
+
+  /** A cancelled task closes its client with the interrupt status set, and must lose nothing. */
+  private static void awaitUninterruptibly(long limitMillis, TimedWait wait) {
+    long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limitMillis);
+    boolean interrupted = false;
+    while (true) {
+      try {
+        wait.await(deadlineNanos - System.nanoTime());
+        break;
+      } catch (InterruptedException e) {
+        interrupted = true;
+      } catch (ExecutionException | TimeoutException e) {
+        break;
       }
-      return true;
-    } catch (InterruptedException e) {
-      return false;
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
     }
   }
 }

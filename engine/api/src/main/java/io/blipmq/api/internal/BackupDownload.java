@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Brings a folder up to a broker's backup, and loads only what is not there yet: from an earlier
@@ -86,17 +89,33 @@ public final class BackupDownload {
     IncomingJournal open() throws IOException;
   }
 
-  /** Begins a backup, loads it and ends it. */
+  /** Begins a backup, loads it and ends it. An interrupt stops only the loading. */
   public void run(BackupSource source, Target folder) throws IOException {
-    BackupSource.Snapshot backup = source.begin();
+    BackupSource.Snapshot backup = uninterruptibly(source::begin);
     try (IncomingJournal target = folder.open()) {
       load(source, backup, target);
     } finally {
       try {
-        source.end(backup.id());
+        uninterruptibly(() -> {
+          source.end(backup.id());
+          return backup;
+        });
       } catch (RuntimeException brokerGone) {
-        // The backup ends by itself.
+        // The backup expires by itself.
       }
+    }
+  }
+
+  /**
+   * Runs a request on a thread that nobody interrupts. The broker allows only a few backups at a
+   * time, and one whose id the caller never learned would keep its slot until it expires.
+   */
+  private static <T> T uninterruptibly(Supplier<T> request) {
+    try {
+      return CompletableFuture.supplyAsync(request, Thread.ofVirtual().name("blipmq-backup")::start)
+          .join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }
   }
 

@@ -100,6 +100,14 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
 
   @Override
   public void close() {
-    close.run();
+    // The interrupt status would skip the wait for the acknowledgements of connected clients.
+    boolean interrupted = Thread.interrupted();
+    try {
+      close.run();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 }
