@@ -1,8 +1,9 @@
 package io.blipmq.api.codec;
 
+import io.blipmq.api.internal.Providers;
 import java.lang.reflect.Type;
+import java.util.List;
 import java.util.Optional;
-import java.util.ServiceLoader;
 import java.util.function.Function;
 
 /** Looks providers up, and says which artifact to add where there is none. */
@@ -30,14 +31,7 @@ final class CodecProviders {
   }
 
   private static <A> Optional<A> first(Function<CodecProvider, Optional<A>> how) {
-    for (CodecProvider provider :
-        ServiceLoader.load(CodecProvider.class, CodecProvider.class.getClassLoader())) {
-      Optional<A> answer = how.apply(provider);
-      if (answer.isPresent()) {
-        return answer;
-      }
-    }
-    return Optional.empty();
+    return Providers.first(CodecProvider.class, List.of("io.blipmq.codecs.StandardCodecs"), how);
   }
 
   private static final class ReadingZstd {
