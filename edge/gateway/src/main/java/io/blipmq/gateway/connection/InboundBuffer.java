@@ -43,7 +43,6 @@ final class InboundBuffer {
     this.begun = begun;
     this.held = outbound.received(this::heldBytes);
     this.input = outbound.input();
-    input.resumeWith(this::resume);
   }
 
   private long heldBytes() {
@@ -88,13 +87,6 @@ final class InboundBuffer {
       gate.close(ReadGate.Reason.UNREAD_ANSWERS);
     } else {
       gate.open(ReadGate.Reason.UNREAD_ANSWERS);
-    }
-  }
-
-  private void resume() {
-    if (!released) {
-      feed();
-      outbound.flush();
     }
   }
 

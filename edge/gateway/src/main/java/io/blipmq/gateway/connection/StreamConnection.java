@@ -337,6 +337,8 @@ public abstract class StreamConnection extends Connection {
     outbound = new OutboundBuffer(context().channel(), services.stats(), services.buffers());
     gate = new ReadGate(context().channel());
     inbound = new InboundBuffer(outbound, gate, this::takeSome, this::begunBytes);
+    // Feeding alone would clear the pending mark of a protocol that still has commands to run.
+    outbound.input().resumeWith(this::proceed);
     answers = new PublishAnswers(services.limits(), gate, mailbox(), maxUnanswered);
     scheduler = new FeedScheduler(services, outbound, mailbox());
     client().countSubscriptions(scheduler::size);
