@@ -423,6 +423,18 @@ final class HttpMessagesIT {
   }
 
   @Test
+  void aFileOfJsonLinesIsOneMessage() {
+    String records = "{\"id\":1}\n{\"id\":2,\"payload\":\"x\"}\n";
+    String batch = "{\"payload\":\"a\"}\n";
+    String type = "application/jsonl";
+    http.post(T + "/messages", records, "Content-Type", type).expect(200);
+    http.post(T + "/messages", batch, "Content-Type", type, "Blipmq-Key", "file").expect(200);
+    http.post(T + "/messages", records + batch, "Content-Type", type).expect(400);
+    http.post(T + "/messages", records, "Content-Type", LINES).expect(400);
+    assertThat(http.get(T + "/messages?after=").payloads()).containsExactly(records, batch);
+  }
+
+  @Test
   void everyRefusalOfABatchNamesItsLine() {
     for (String members :
         List.of(

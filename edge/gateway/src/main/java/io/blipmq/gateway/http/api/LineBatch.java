@@ -1,5 +1,7 @@
 package io.blipmq.gateway.http.api;
 
+import java.nio.charset.StandardCharsets;
+import io.blipmq.gateway.http.Request;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import java.util.ArrayList;
@@ -11,10 +13,14 @@ import java.util.Set;
 final class LineBatch {
   static final int MOST_MESSAGES = 10_000;
 
-  /** The media types in use for JSON lines. */
-  private static final Set<String> TYPES =
+  /** Bounds the time that the event loop spends on telling a batch from a file. */
+  private static final int LINES_TO_CHECK = 100;
+
+  private static final String BATCH_TYPE = "application/x-ndjson";
+
+  /** Other media types of JSON lines. They can label a batch, or a file that is one message. */
+  private static final Set<String> FILE_TYPES =
       Set.of(
-          "application/x-ndjson",
           "application/ndjson",
           "application/jsonl",
           "application/x-jsonl",
@@ -24,9 +30,42 @@ final class LineBatch {
 
   private LineBatch() {}
 
-  /** Whether a {@code Content-Type} announces a batch. */
-  static boolean isType(String contentType) {
-    return TYPES.contains(contentType.split("[;,]", 2)[0].strip().toLowerCase(Locale.ROOT));
+  /** Returns whether a request's body is a batch, rather than the payload of one message. */
+  static boolean isBatch(Request request) {
+    String type = request.header("Content-Type").orElse("");
+    type = type.split("[;,]", 2)[0].strip().toLowerCase(Locale.ROOT);
+    return type.equals(BATCH_TYPE)
+        || (FILE_TYPES.contains(type)
+            && !MessageRequest.describesMessage(request)
+            && hasBatchLine(request.body()));
+  }
+
+  /** One such line is enough, so that a mistake in another line gets its error. */
+  private static boolean hasBatchLine(byte[] body) {
+    if (isUtf16(body)) {
+      return new String(body, StandardCharsets.ISO_8859_1).replace("\0", "").contains("\"payload\"");
+    }
+    int from = 0;
+    for (int line = 0; line < LINES_TO_CHECK && from < body.length; line++) {
+      int to = lineEnd(body, from);
+      if (MessageJson.hasMembersOfMessage(body, from, to - from)) {
+        return true;
+      }
+      from = to + 1;
+    }
+    return false;
+  }
+
+  private static boolean isUtf16(byte[] body) {
+    return body.length > 1 && (body[0] == (byte) 0xFF || body[0] == (byte) 0xFE || body[1] == 0);
+  }
+
+  private static int lineEnd(byte[] body, int from) {
+    int to = from;
+    while (to < body.length && body[to] != '\n') {
+      to++;
+    }
+    return to;
   }
 
   /**
@@ -36,17 +75,14 @@ final class LineBatch {
    * @throws BlipException.TooLarge if there are too many, or a payload is too large
    */
   static List<Message> read(byte[] body, int maxMessageBytes) {
-    if (body.length > 1 && (body[0] == (byte) 0xFF || body[0] == (byte) 0xFE || body[1] == 0)) {
+    if (isUtf16(body)) {
       throw new BlipException.InvalidRequest("the batch looks like UTF-16; send it as UTF-8");
     }
     List<Message> messages = new ArrayList<>();
     int line = 0;
     int from = 0;
     while (from < body.length) {
-      int to = from;
-      while (to < body.length && body[to] != '\n') {
-        to++;
-      }
+      int to = lineEnd(body, from);
       line++;
       if (!isBlank(body, from, to)) {
         if (messages.size() == MOST_MESSAGES) {

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.http.api;
 
+import java.util.Set;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
@@ -24,6 +25,9 @@ final class MessageJson {
   static final String UTF_8 = "utf-8";
   static final String BASE64 = "base64";
   static final long MOST_MILLIS = 1L << 53;
+
+  private static final Set<String> MEMBERS =
+      Set.of("payload", "encoding", "key", "headers", "qos", "ttl_ms", "delay_ms");
 
   private MessageJson() {}
 
@@ -103,6 +107,26 @@ final class MessageJson {
     Draft draft = new Draft();
     Json.members(name, json, Json.skipNull(draft::member));
     return draft.message(name);
+  }
+
+  /** Returns whether a line is an object with a payload and only the members of a message. */
+  static boolean hasMembersOfMessage(byte[] bytes, int from, int length) {
+    List<String> names = new ArrayList<>();
+    try {
+      Json.object(
+          "the line",
+          bytes,
+          from,
+          length,
+          Json.skipNull((name, json) -> {
+            names.add(name);
+            json.skipChildren();
+            return MEMBERS.contains(name);
+          }));
+      return names.contains("payload");
+    } catch (BlipException e) {
+      return false;
+    }
   }
 
   /** Writes a QoS 1 message without a delay in the form that is read. */

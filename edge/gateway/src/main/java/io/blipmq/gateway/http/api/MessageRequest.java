@@ -66,7 +66,7 @@ final class MessageRequest {
       boolean known =
           !name.startsWith(PREFIX)
               || OF_PUBLISH.contains(name)
-              || (!batch && (OF_MESSAGE.contains(name) || name.startsWith(HEADER_PREFIX)));
+              || (!batch && isOfMessage(name));
       if (!known) {
         throw new BlipException.InvalidRequest(
             "header "
@@ -76,6 +76,20 @@ final class MessageRequest {
                     : " is not supported here"));
       }
     }
+  }
+
+  /** Returns whether a request has a header that applies only to a single message. */
+  static boolean describesMessage(Request request) {
+    for (Map.Entry<String, String> each : request.headers()) {
+      if (isOfMessage(each.getKey().toLowerCase(Locale.ROOT))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean isOfMessage(String name) {
+    return OF_MESSAGE.contains(name) || name.startsWith(HEADER_PREFIX);
   }
 
   static long number(Request request, String name, long most, long otherwise) {

@@ -34,7 +34,7 @@ final class PublishEndpoint implements Endpoint {
   public void handle(Exchange exchange) {
     Request request = exchange.request();
     request.query().allow(List.of());
-    boolean batch = request.header("Content-Type").filter(LineBatch::isType).isPresent();
+    boolean batch = LineBatch.isBatch(request);
     MessageRequest.check(request, batch);
     int limit = exchange.services().limits().maxMessageBytes();
     List<Message> messages =
