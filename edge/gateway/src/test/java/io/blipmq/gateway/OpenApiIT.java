@@ -328,7 +328,11 @@ final class OpenApiIT {
     String body =
         "{\"cron\":\"@daily\",\"topic\":\"t\",\"message\":{\"payload\":\"x\",\"key\":\"k\"}}";
     call("declare", "put", one, http.send("PUT", all + "/s", body));
-    call("schedule", "get", one, http.get(all + "/s"));
+    for (String verb : List.of("/run", "/resume", "/pause")) {
+      call("schedule", "post", one + verb, http.post(all + "/s" + verb, ""));
+    }
+    assertThat(call("schedule", "get", one, http.get(all + "/s")).get("paused").asBoolean())
+        .isTrue();
     call("schedules", "get", all, http.get(all));
     call("schedule", "delete", one, http.send("DELETE", all + "/s", ""));
     call("schedule", "get", one, http.get(all + "/s"), 404);

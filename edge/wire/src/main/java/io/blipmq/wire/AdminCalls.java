@@ -108,6 +108,9 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
       case "delayed.cancel" -> rows(admin.cancelDelayed(in.requireNumber("id")));
       case "schedules.declare" -> rows(admin.schedules().declare(ScheduleTags.schedule(in)));
       case "schedules.delete" -> rows(admin.schedules().delete(in.require("name")));
+      case "schedules.run" -> rows(admin.schedules().runNow(in.require("name")));
+      case "schedules.pause" -> rows(admin.schedules().pause(in.require("name")));
+      case "schedules.resume" -> rows(admin.schedules().resume(in.require("name")));
       case "schedules.find" ->
           admin.schedules().find(in.require("name")).stream().map(ScheduleTags::of).toList();
       case "schedules.list" ->
@@ -316,6 +319,21 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
     @Override
     public boolean delete(String name) {
       return changed(call("schedules.delete", Tags.NONE.with("name", name)));
+    }
+
+    @Override
+    public boolean runNow(String name) {
+      return changed(call("schedules.run", Tags.NONE.with("name", name)));
+    }
+
+    @Override
+    public boolean pause(String name) {
+      return changed(call("schedules.pause", Tags.NONE.with("name", name)));
+    }
+
+    @Override
+    public boolean resume(String name) {
+      return changed(call("schedules.resume", Tags.NONE.with("name", name)));
     }
 
     @Override

@@ -25,6 +25,7 @@ final class ScheduleTags {
             .with("next_ms", status.next().toEpochMilli())
             .with("last_ms", status.last().map(last -> Long.toString(last.toEpochMilli())))
             .with("problem", status.problem());
+    row = status.paused() ? row.with("paused", "true") : row;
     return status.messageHidden() ? row.with("message_hidden", "true") : row;
   }
 
@@ -45,6 +46,7 @@ final class ScheduleTags {
     ScheduleStatus status = ScheduleStatus.of(schedule(row), next);
     status = row.number("last_ms").map(Instant::ofEpochMilli).map(status::withLast).orElse(status);
     status = row.text("problem").map(status::withProblem).orElse(status);
+    status = row.text("paused").isPresent() ? status.asPaused() : status;
     return row.text("message_hidden").isPresent() ? status.withoutMessage() : status;
   }
 }

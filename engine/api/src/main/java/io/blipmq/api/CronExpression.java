@@ -1,15 +1,20 @@
 package io.blipmq.api;
 
+import java.time.DayOfWeek;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.time.format.TextStyle;
 import java.time.temporal.ChronoUnit;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A parsed cron expression. Immutable.
@@ -36,6 +41,14 @@ final class CronExpression {
           "@monthly", "0 0 1 * *",
           "@yearly", "0 0 1 1 *",
           "@annually", "0 0 1 1 *");
+
+  private static final Pattern LONG_NAME =
+      Pattern.compile(
+          "(?i)\\b((mon|tues|wednes|thurs|fri|satur|sun)day|tues|thurs?|january|february|march|april"
+              + "|june|july|august|september|sept|october|november|december)\\b");
+
+  /** A weekday as a number; the digits after # and / count weeks and steps. */
+  private static final Pattern WEEKDAY_NUMBER = Pattern.compile("(?<![#/0-9])[1-7]");
 
   private final String text;
   private final long seconds;
@@ -71,10 +84,20 @@ final class CronExpression {
     }
     String text = expression.replaceAll("[\\s\\p{Z}]+", " ").strip();
     try {
-      return new CronExpression(text);
+      return new CronExpression(usualSpelling(text));
     } catch (IllegalArgumentException e) {
       throw new BlipException.InvalidRequest("cron expression \"" + text + "\": " + e.getMessage());
     }
+  }
+
+  /**
+   * Removes the spaces around commas and shortens the names of days and months. Schedules are
+   * stored and sent in this spelling, which every release reads.
+   */
+  private static String usualSpelling(String text) {
+    return LONG_NAME
+        .matcher(text.replaceAll(" ?, ?", ","))
+        .replaceAll(name -> name.group().substring(0, 3));
   }
 
   private static String[] fields(String text) {
@@ -99,7 +122,27 @@ final class CronExpression {
     return fields;
   }
 
-  /** The expression as it was given, with single spaces. */
+  /**
+   * Returns a warning if the expression looks as if it was written for Quartz, which numbers the
+   * days of the week from 1 for Sunday.
+   */
+  Optional<String> warning() {
+    String[] fields = fields(text);
+    Matcher number = WEEKDAY_NUMBER.matcher(fields[fields.length - 1]);
+    if (!fields[fields.length - 3].equals("?") || !number.find()) {
+      return Optional.empty();
+    }
+    int day = Integer.parseInt(number.group());
+    return Optional.of(
+        "day %d of the week is %s here, as in a crontab, but %s in Quartz; write the day's name"
+            .formatted(day, dayName(day), dayName(day - 1)));
+  }
+
+  private static String dayName(int day) {
+    return DayOfWeek.SUNDAY.plus(day).getDisplayName(TextStyle.FULL, Locale.ENGLISH);
+  }
+
+  /** Returns the expression in its usual spelling. */
   String text() {
     return text;
   }

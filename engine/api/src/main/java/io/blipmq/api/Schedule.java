@@ -4,7 +4,9 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,21 +121,23 @@ public final class Schedule {
   }
 
   /**
-   * Sets the time zone by its name, such as {@code Europe/Berlin}.
+   * Sets the time zone by its name, such as {@code Europe/Berlin}. Case does not matter.
    *
    * @throws BlipException.InvalidRequest if there is no such zone
    */
   public Schedule withZone(String zone) {
+    String name = zone.replaceAll("[\\s\\p{Z}]+", " ").strip().replace(' ', '_');
     try {
-      return withZone(ZoneId.of(zone));
+      return withZone(
+          ZoneId.of(
+              ZoneId.getAvailableZoneIds().stream()
+                  .filter(name::equalsIgnoreCase)
+                  .findFirst()
+                  .orElse(name.toUpperCase(Locale.ROOT).replaceFirst("([+-])([0-9]:)", "$10$2"))));
     } catch (DateTimeException e) {
-      String known =
-          ZoneId.getAvailableZoneIds().stream()
-              .filter(zone.strip()::equalsIgnoreCase)
-              .findFirst()
-              .orElse("a name such as Europe/Berlin or UTC");
       throw new BlipException.InvalidRequest(
-          "there is no time zone \"%.64s\"; use %s".formatted(zone, known));
+          "there is no time zone \"%.64s\"; use a name such as Europe/Berlin, UTC or UTC+05:30"
+              .formatted(zone));
     }
   }
 
@@ -162,9 +166,14 @@ public final class Schedule {
     return name;
   }
 
-  /** Returns the cron expression, with single spaces between its fields. */
+  /** Returns the cron expression, with single spaces between its fields and three-letter names. */
   public String cron() {
     return cron.text();
+  }
+
+  /** Returns a warning if the cron expression may not mean what its author intended. */
+  public Optional<String> warning() {
+    return cron.warning();
   }
 
   /** Returns the topic that the messages are published to. */

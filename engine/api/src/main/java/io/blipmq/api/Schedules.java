@@ -34,6 +34,35 @@ public interface Schedules {
    */
   boolean delete(String name);
 
+  /**
+   * Publishes a schedule's message once, now, even if the schedule is paused. Its due times stay as
+   * they are.
+   *
+   * @return false if there is no such schedule
+   */
+  default boolean runNow(String name) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot run a schedule");
+  }
+
+  /**
+   * Stops a schedule from publishing until it is resumed, even if it is declared again or the
+   * broker restarts.
+   *
+   * @return false if there is no such schedule
+   */
+  default boolean pause(String name) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot pause a schedule");
+  }
+
+  /**
+   * Resumes a paused schedule with its next due time in the future.
+   *
+   * @return false if there is no such schedule
+   */
+  default boolean resume(String name) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot resume a schedule");
+  }
+
   /** Returns the schedule with the given name, if it exists. */
   Optional<ScheduleStatus> find(String name);
 

@@ -107,7 +107,7 @@ class ScheduleTest {
           60 * * * *        | the minute is "60"; use 0 to 59
           0 24 * * *        | the hour is "24"; use 0 to 23
           0 0 0 * *         | the day of the month is "0"; use 1 to 31
-          0 0 1 JANUARY *   | the month is "JANUARY"; use 1 to 12 or JAN to DEC
+          0 0 1 JANVIER *   | the month is "JANVIER"; use 1 to 12 or JAN to DEC
           0 0 * * 8         | the day of the week is "8"; use 0 to 7 or SUN to SAT
           1,,2 * * * *      | the minute is ""
           */90 * * * *      | the step of the minute is "90"; use 1 to 60
@@ -139,8 +139,47 @@ class ScheduleTest {
     }
     assertThatThrownBy(() -> Schedule.of("a\nb", "@daily", "t", Message.of("")))
         .hasMessageContaining("control character");
-    assertThatThrownBy(() -> of("@daily").withZone("europe/berlin"))
-        .hasMessage("there is no time zone \"europe/berlin\"; use Europe/Berlin");
+    assertThatThrownBy(() -> of("@daily").withZone("Europe/Bonn"))
+        .hasMessageStartingWith("there is no time zone \"Europe/Bonn\"; use a name such as");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          0 6 * * MON, WED        | 0 6 * * MON,WED
+          0 9 , 17 * * *          | 0 9,17 * * *
+          0 6 * * Monday-thursday | 0 6 * * Mon-thu
+          0 6 1 January,Sept *    | 0 6 1 Jan,Sep *
+          0 6 * * Friday#2        | 0 6 * * Fri#2
+          """)
+  void anExpressionIsTakenAsPeopleTypeIt(String typed, String usual) {
+    assertThat(of(typed).cron()).isEqualTo(usual);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "utc, UTC",
+    "europe/berlin, Europe/Berlin",
+    "'Europe/Berlin ', Europe/Berlin",
+    "America/New York, America/New_York",
+    "utc+5:30, UTC+05:30",
+    "-03:00, -03:00"
+  })
+  void aZoneIsTakenAsPeopleTypeIt(String typed, String id) {
+    assertThat(of("@daily").withZone(typed).zone().getId()).isEqualTo(id);
+  }
+
+  @Test
+  void quartzNumbersOfWeekdaysKeepTheirMeaningAndGetAWarning() {
+    assertThat(of("0 15 10 ? * 6L").warning())
+        .hasValue(
+            "day 6 of the week is Saturday here, as in a crontab, but Friday in Quartz; write the"
+                + " day's name");
+    for (String clear : List.of("0 15 10 ? * FRI#3", "0 6 * * 1-5", "0 0 6 1 * ?", "@weekly")) {
+      assertThat(of(clear).warning()).isEmpty();
+    }
   }
 
   @Test

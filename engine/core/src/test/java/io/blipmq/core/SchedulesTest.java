@@ -243,4 +243,43 @@ class SchedulesTest {
   private List<String> findings() {
     return engine.broker.explainer().broker().findings().stream().map(Finding::code).toList();
   }
+
+  @Test
+  void aPauseOutlastsRestartsAndDeclarationsAndIsNotCaughtUpOn() {
+    declare(MINUTELY);
+    run(Duration.ofSeconds(61));
+    assertThat(change(schedules -> schedules.pause("m"))).isTrue();
+    run(Duration.ofMinutes(2));
+    restart(log.crash(0), Duration.ofMinutes(1));
+    declare(MINUTELY.withCatchUp(Duration.ofDays(1)));
+    run(Duration.ofMinutes(1));
+    assertThat(engine.broker.schedules().find("m").orElseThrow().paused()).isTrue();
+    assertThat(change(schedules -> schedules.resume("m"))).isTrue();
+    run(Duration.ofMinutes(1));
+    assertThat(minutes()).containsExactly(1L, 6L);
+    assertThat(change(schedules -> schedules.pause("other"))).isFalse();
+  }
+
+  @Test
+  void runningNowLeavesTheDueTimesAlone() {
+    declare(MINUTELY);
+    assertThat(change(schedules -> schedules.runNow("m"))).isTrue();
+    assertThat(engine.broker.schedules().find("m").orElseThrow().last()).isEmpty();
+    run(Duration.ofSeconds(61));
+    assertThat(minutes()).containsExactly(0L, 1L);
+  }
+
+  @Test
+  void aScheduledMessageCanBeRetained() {
+    declare(
+        Schedule.of(
+            "m", "* * * * *", "jobs", Message.builder("go").header("blip-retain", "1").build()));
+    run(Duration.ofSeconds(61));
+    assertThat(engine.broker.admin().retained("#", "", 10))
+        .extracting(entry -> entry.getKey() + "=" + entry.getValue().text())
+        .containsExactly("jobs=go");
+    restart(log.crash(0), Duration.ZERO);
+    catchUp();
+    assertThat(minutes()).containsExactly(1L);
+  }
 }

@@ -93,7 +93,11 @@ public final class ScheduleDeclareCommand implements Callable<Integer> {
     blipmq.found(
         declared,
         false,
-        "schedule " + name + " is next due at " + SchedulesCommand.nextDue(declared));
+        "schedule "
+            + name
+            + " is next due at "
+            + SchedulesCommand.nextDue(declared)
+            + schedule.warning().map(warning -> "; note that " + warning).orElse(""));
     return ExitCode.OK;
   }
 

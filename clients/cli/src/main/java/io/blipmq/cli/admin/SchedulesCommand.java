@@ -18,8 +18,8 @@ import tools.jackson.databind.JsonNode;
 @Command(
     sortOptions = false,
     name = "schedules",
-    synopsisSubcommandLabel = "[list|declare|delete]",
-    description = "Lists, declares and deletes recurring jobs.",
+    synopsisSubcommandLabel = "[list|declare|run|pause|resume|delete]",
+    description = "Lists and manages recurring jobs.",
     footer = {
       "",
       "The next due time is shown in the schedule's own time zone. The last column",
@@ -50,8 +50,8 @@ public final class SchedulesCommand implements Callable<Integer> {
           each.path("cron").asString(),
           each.path("zone").asString(),
           each.path("topic").asString(),
-          nextDue(each),
-          each.path("problem").asString(""));
+          each.path("paused").asBoolean(false) ? "paused" : nextDue(each),
+          each.path("problem").asString(each.path("warning").asString("")));
     }
     listing.finish("no schedules");
     return ExitCode.OK;
@@ -77,6 +77,47 @@ public final class SchedulesCommand implements Callable<Integer> {
     blipmq.done(
         new JsonWriter().beginObject().name("name").value(name).name("deleted").value(true),
         "deleted schedule " + name);
+    return ExitCode.OK;
+  }
+
+  @Command(
+      name = "run",
+      description = "Publishes a schedule's message now.",
+      footer = {"", "Example:", "  blipmq schedules run cleanup"})
+  Integer run(
+      @Parameters(index = "0", paramLabel = "<name>", description = "The schedule's name.")
+          String name)
+      throws IOException {
+    return change(name, "run", "ran");
+  }
+
+  @Command(
+      name = "pause",
+      description = "Stops a schedule from publishing.",
+      footer = {"", "Example:", "  blipmq schedules pause cleanup"})
+  Integer pause(
+      @Parameters(index = "0", paramLabel = "<name>", description = "The schedule's name.")
+          String name)
+      throws IOException {
+    return change(name, "pause", "paused");
+  }
+
+  @Command(
+      name = "resume",
+      description = "Resumes a schedule with its next due time.",
+      footer = {"", "Example:", "  blipmq schedules resume cleanup"})
+  Integer resume(
+      @Parameters(index = "0", paramLabel = "<name>", description = "The schedule's name.")
+          String name)
+      throws IOException {
+    return change(name, "resume", "resumed");
+  }
+
+  private Integer change(String name, String verb, String done) throws IOException {
+    blipmq.api().send("POST", HttpApi.path(SCHEDULES, name, verb));
+    blipmq.done(
+        new JsonWriter().beginObject().name("name").value(name).name(done).value(true),
+        done + " schedule " + name);
     return ExitCode.OK;
   }
 }

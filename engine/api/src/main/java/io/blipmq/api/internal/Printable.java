@@ -21,6 +21,12 @@ public final class Printable {
     return printable.toString();
   }
 
+  /** Returns text as the value of a key in a log line: quoted, unless it is a single plain word. */
+  public static String value(String text) {
+    boolean plain = !text.isEmpty() && text.chars().noneMatch(c -> " \"=\\".indexOf(c) >= 0);
+    return plain ? of(text) : '"' + of(text.replace("\\", "\\\\").replace("\"", "\\\"")) + '"';
+  }
+
   /** Whether the text has no unsafe character. */
   public static boolean isSafe(String text) {
     return text.codePoints().noneMatch(Printable::isUnsafe);

@@ -49,6 +49,45 @@ record ScheduleAdministration(Registry registry, Scheduler scheduler, Caller cal
         new AuditEvent("schedule.deleted", name, Map.of()));
   }
 
+  @Override
+  public boolean runNow(String name) {
+    Optional<Schedule> schedule = beginPublishing(name);
+    return schedule.isPresent()
+        && audited(
+            scheduler.runNow(name, ScheduleAdministration::await),
+            new AuditEvent("schedule.run", name, Map.of("topic", schedule.get().topic())));
+  }
+
+  @Override
+  public boolean pause(String name) {
+    caller.checkManage();
+    LogThread.checkMayWait();
+    registry.refuseIfClosed();
+    return setPaused(name, true);
+  }
+
+  @Override
+  public boolean resume(String name) {
+    return beginPublishing(name).isPresent() && setPaused(name, false);
+  }
+
+  private boolean setPaused(String name, boolean paused) {
+    return audited(
+            scheduler.setPaused(name, paused, ScheduleAdministration::await),
+            new AuditEvent(paused ? "schedule.paused" : "schedule.resumed", name, Map.of()))
+        || scheduler.find(name).isPresent();
+  }
+
+  /** Checks that the caller may make a schedule publish, and returns the schedule if it exists. */
+  private Optional<Schedule> beginPublishing(String name) {
+    caller.checkManage();
+    LogThread.checkMayWait();
+    registry.refuseIfClosed();
+    Optional<Schedule> schedule = scheduler.find(name).map(ScheduleStatus::schedule);
+    schedule.ifPresent(found -> caller.checkPublish(found.topic()));
+    return schedule;
+  }
+
   private boolean audited(boolean changed, AuditEvent event) {
     if (changed) {
       caller.audit(event, null);

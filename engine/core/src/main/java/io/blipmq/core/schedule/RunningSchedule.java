@@ -6,7 +6,9 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.ScheduleStatus;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.port.MessageLog.AppendListener;
 import io.blipmq.core.schedule.ScheduleStore.Definition;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
@@ -14,6 +16,7 @@ import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import java.time.Instant;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +43,7 @@ final class RunningSchedule extends Timeout {
 
   private @Nullable String problem;
   private boolean publishing;
+  private boolean paused;
   private boolean stopped;
 
   RunningSchedule(
@@ -69,6 +73,7 @@ final class RunningSchedule extends Timeout {
     definition = stored;
     next = firstOpen(definition, last);
     problem = null;
+    paused = store.isPaused(stored.schedule().name());
     sleep(0);
   }
 
@@ -78,9 +83,15 @@ final class RunningSchedule extends Timeout {
   }
 
   synchronized ScheduleStatus status() {
-    ScheduleStatus status = ScheduleStatus.of(definition.schedule(), next);
+    Schedule schedule = definition.schedule();
+    ScheduleStatus status =
+        paused
+            ? ScheduleStatus.of(
+                    schedule, schedule.nextAfter(Instant.ofEpochMilli(services.millis())))
+                .asPaused()
+            : ScheduleStatus.of(schedule, next);
     status = last == null ? status : status.withLast(last);
-    return problem == null ? status : status.withProblem(problem);
+    return problem == null || paused ? status : status.withProblem(problem);
   }
 
   private void sleep(long millis) {
@@ -99,7 +110,7 @@ final class RunningSchedule extends Timeout {
   }
 
   private synchronized @Nullable Attempt begin(Instant now) {
-    if (stopped || publishing) {
+    if (stopped || paused || publishing) {
       return null;
     }
     if (next.isAfter(now)) {
@@ -149,6 +160,35 @@ final class RunningSchedule extends Timeout {
     return first;
   }
 
+  /** Publishes the message outside the schedule, so that no due time counts as done. */
+  void runNow(AppendListener done) {
+    Schedule schedule = definition().schedule();
+    Message message = message(schedule, Instant.ofEpochMilli(services.millis()));
+    topics
+        .apply(schedule.topic())
+        .publishScheduled(
+            Publication.of(List.of(message), 0),
+            new PublishListener() {
+              @Override
+              public void confirmed(int partition, long offset, int count, Durability durability) {
+                done.appended(durability);
+              }
+
+              @Override
+              public void refused(ErrorCode code, String reason) {
+                done.failed(BlipException.of(code, reason));
+              }
+            });
+  }
+
+  private Message message(Schedule schedule, Instant due) {
+    return schedule.message().toBuilder()
+        .header(Schedule.NAME_HEADER, schedule.name())
+        .header(Schedule.TIME_HEADER, due.toString())
+        .createdMillis(services.millis())
+        .build();
+  }
+
   /** The message of one due time on its way into the topic. */
   private final class Attempt implements PublishListener {
     private final Schedule schedule;
@@ -162,14 +202,9 @@ final class RunningSchedule extends Timeout {
     }
 
     void publish() {
-      Message message =
-          schedule.message().toBuilder()
-              .header(Schedule.NAME_HEADER, schedule.name())
-              .header(Schedule.TIME_HEADER, due.toString())
-              .createdMillis(services.millis())
-              .build();
       try {
-        topics.apply(schedule.topic()).publishOwn(Publication.scheduled(message), this);
+        Publication publication = Publication.scheduled(message(schedule, due));
+        topics.apply(schedule.topic()).publishScheduled(publication, this);
       } catch (BlipException e) {
         refused(e.code(), String.valueOf(e.getMessage()));
       }
@@ -182,7 +217,7 @@ final class RunningSchedule extends Timeout {
         LOG.warn(
             "event=schedule_skipped schedule={} from={} before={} these missed runs are"
                 + " older than the catch-up period",
-            schedule.name(),
+            Printable.value(schedule.name()),
             firstOpen,
             due);
       }
@@ -193,7 +228,7 @@ final class RunningSchedule extends Timeout {
       if (failed(message) && code != ErrorCode.SHUTTING_DOWN) {
         LOG.warn(
             "event=schedule_refused schedule={} due={} reason=\"{}\" retrying every second",
-            schedule.name(),
+            Printable.value(schedule.name()),
             due,
             message);
       }

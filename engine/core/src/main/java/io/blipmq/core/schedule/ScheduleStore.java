@@ -10,12 +10,13 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * How schedules are kept in two tables, by name. Part of the journal's format. Any thread.
+ * How schedules are kept in three tables, by name. Part of the journal's format. Any thread.
  *
  * @param definitions the schedule's message, with the rest of the schedule in headers
  * @param progress the last due time that has its message, as text
+ * @param paused an empty entry for each paused schedule
  */
-record ScheduleStore(Table definitions, Table progress) {
+record ScheduleStore(Table definitions, Table progress, Table paused) {
   static final String DEFINITIONS = "schedules";
 
   private static final String CRON = "blip-schedule-cron";
@@ -32,7 +33,10 @@ record ScheduleStore(Table definitions, Table progress) {
   record Definition(Schedule schedule, Instant since) {}
 
   ScheduleStore(Tables tables) {
-    this(tables.table(DEFINITIONS), tables.table("schedules/progress"));
+    this(
+        tables.table(DEFINITIONS),
+        tables.table("schedules/progress"),
+        tables.table("schedules/paused"));
   }
 
   static Message encode(Definition definition) {
@@ -55,6 +59,10 @@ record ScheduleStore(Table definitions, Table progress) {
             .withZone(all.get(ZONE).orElseThrow())
             .withCatchUp(Duration.parse(all.get(CATCH_UP).orElseThrow()));
     return new Definition(schedule, Instant.parse(all.get(SINCE).orElseThrow()));
+  }
+
+  boolean isPaused(String name) {
+    return paused.get(name) != null;
   }
 
   Optional<Instant> last(String name) {

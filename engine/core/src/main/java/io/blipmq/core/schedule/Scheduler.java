@@ -5,6 +5,7 @@ import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.ScheduleStatus;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog.AppendListener;
@@ -75,8 +76,15 @@ public final class Scheduler {
         return false;
       }
       Message entry = ScheduleStore.encode(new Definition(schedule, since(before, schedule)));
-      change(name, stored -> store.definitions().put(name, entry, stored), recorder);
+      change(store.definitions(), name, entry, recorder);
       run(name, entry);
+      schedule
+          .warning()
+          .ifPresent(warning ->
+              LOG.warn(
+                  "event=schedule_doubtful schedule={} reason=\"{}\"",
+                  Printable.value(name),
+                  warning));
       return true;
     } finally {
       changing.unlock();
@@ -99,29 +107,68 @@ public final class Scheduler {
       if (store.definitions().get(name) == null) {
         return false;
       }
-      change(name, stored -> store.definitions().remove(name, stored), recorder);
+      change(store.definitions(), name, null, recorder);
       RunningSchedule removed = running.remove(name);
       if (removed != null) {
         removed.stop();
         services.budget().takeState(-RUNNING_BYTES);
       }
       store.progress().remove(name, Table.NOBODY);
+      if (store.isPaused(name)) {
+        store.paused().remove(name, Table.NOBODY);
+      }
       return true;
     } finally {
       changing.unlock();
     }
   }
 
-  /** Changes a definition, and undoes that in memory if the log refuses it. */
-  private void change(String name, Consumer<AppendListener> change, Recorder recorder) {
-    Message before = store.definitions().get(name);
+  /** Publishes a schedule's message now; returns false if there is no such schedule. */
+  public boolean runNow(String name, Recorder recorder) {
+    RunningSchedule schedule = running.get(name);
+    if (schedule != null) {
+      recorder.await(schedule::runNow);
+    }
+    return schedule != null;
+  }
+
+  /** Pauses or resumes a schedule; returns whether that changed anything. */
+  public boolean setPaused(String name, boolean paused, Recorder recorder) {
+    changing.lock();
     try {
-      recorder.await(change);
+      RunningSchedule schedule = running.get(name);
+      if (schedule == null || store.isPaused(name) == paused) {
+        return false;
+      }
+      Definition definition = schedule.definition();
+      if (paused) {
+        change(store.paused(), name, Message.of(""), recorder);
+      } else {
+        // The new start is stored first, so that a crash never catches up on the pause.
+        definition = new Definition(definition.schedule(), Instant.ofEpochMilli(services.millis()));
+        change(store.definitions(), name, ScheduleStore.encode(definition), recorder);
+        change(store.paused(), name, null, recorder);
+      }
+      schedule.run(definition);
+      return true;
+    } finally {
+      changing.unlock();
+    }
+  }
+
+  /** Stores an entry, or removes it if it is null. Undoes that in memory if the log refuses it. */
+  private static void change(Table table, String name, @Nullable Message entry, Recorder recorder) {
+    Message before = table.get(name);
+    try {
+      recorder.await(
+          entry == null
+              ? stored -> table.remove(name, stored)
+              : stored -> table.put(name, entry, stored));
     } catch (BlipException e) {
       if (before == null) {
-        store.definitions().remove(name, Table.NOBODY);
+        table.remove(name, Table.NOBODY);
       } else {
-        store.definitions().putBack(name, before, Table.NOBODY);
+        table.putBack(name, before, Table.NOBODY);
       }
       throw e;
     }
@@ -169,9 +216,11 @@ public final class Scheduler {
 
   /** Starts the schedules that the log has, once it has been read. */
   public void start() {
-    for (String name : List.copyOf(store.progress().entries().keySet())) {
-      if (store.definitions().get(name) == null) {
-        store.progress().remove(name, Table.NOBODY);
+    for (Table table : List.of(store.progress(), store.paused())) {
+      for (String name : List.copyOf(table.entries().keySet())) {
+        if (store.definitions().get(name) == null) {
+          table.remove(name, Table.NOBODY);
+        }
       }
     }
     store.definitions().entries().forEach(this::start);
@@ -187,7 +236,10 @@ public final class Scheduler {
       run(name, entry);
     } catch (BlipException.InvalidRequest e) {
       // An older Java runtime may not know the zone. The entry stays for one that does.
-      LOG.error("event=schedule_not_started schedule={} reason=\"{}\"", name, e.getMessage());
+      LOG.error(
+          "event=schedule_not_started schedule={} reason=\"{}\"",
+          Printable.value(name),
+          e.getMessage());
     }
   }
 }

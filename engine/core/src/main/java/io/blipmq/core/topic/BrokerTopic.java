@@ -207,6 +207,10 @@ public final class BrokerTopic implements TopicEntry {
     if (!hasDeadLetters() && Admission.refuseTooLarge(rules.sizeLimit(), open, listener)) {
       return;
     }
+    publishChecked(partition, open, listener);
+  }
+
+  private void publishChecked(Partition partition, Publication open, PublishListener listener) {
     PublishListener admitted = Admission.admit(rules, open, listener);
     if (admitted != null && open.asksToRetain()) {
       Admission.retain(rules, partition, open, admitted);
@@ -254,6 +258,12 @@ public final class BrokerTopic implements TopicEntry {
     if (admitted != null) {
       store(partition, publication, admitted);
     }
+  }
+
+  /** Publishes a schedule's message, whose size was checked before the broker added headers. */
+  public void publishScheduled(Publication publication, PublishListener listener) {
+    Publication open = publication.fromPublisher();
+    publishChecked(partition(open.messages().getFirst(), open.routing()), open, listener);
   }
 
   void store(Partition partition, Publication publication, PublishListener listener) {

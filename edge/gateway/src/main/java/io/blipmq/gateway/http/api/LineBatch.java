@@ -1,9 +1,9 @@
 package io.blipmq.gateway.http.api;
 
-import java.nio.charset.StandardCharsets;
-import io.blipmq.gateway.http.Request;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.gateway.http.Request;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -43,7 +43,9 @@ final class LineBatch {
   /** One such line is enough, so that a mistake in another line gets its error. */
   private static boolean hasBatchLine(byte[] body) {
     if (isUtf16(body)) {
-      return new String(body, StandardCharsets.ISO_8859_1).replace("\0", "").contains("\"payload\"");
+      return new String(body, StandardCharsets.ISO_8859_1)
+          .replace("\0", "")
+          .contains("\"payload\"");
     }
     int from = 0;
     for (int line = 0; line < LINES_TO_CHECK && from < body.length; line++) {

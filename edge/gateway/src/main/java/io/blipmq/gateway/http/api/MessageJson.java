@@ -1,6 +1,5 @@
 package io.blipmq.gateway.http.api;
 
-import java.util.Set;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
@@ -13,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;

@@ -64,9 +64,7 @@ final class MessageRequest {
     for (Map.Entry<String, String> each : request.headers()) {
       String name = each.getKey().toLowerCase(Locale.ROOT);
       boolean known =
-          !name.startsWith(PREFIX)
-              || OF_PUBLISH.contains(name)
-              || (!batch && isOfMessage(name));
+          !name.startsWith(PREFIX) || OF_PUBLISH.contains(name) || (!batch && isOfMessage(name));
       if (!known) {
         throw new BlipException.InvalidRequest(
             "header "

@@ -11,6 +11,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.ScheduleStatus;
 import io.blipmq.api.Schedules;
+import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
@@ -23,10 +24,11 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 
-/** Lists, shows, declares and deletes recurring jobs. Stateless. */
+/** The routes for recurring jobs. Stateless. */
 final class ScheduleRequests {
   private static final String ONE = Api.ROOT + "/schedules/{schedule}";
 
@@ -37,7 +39,10 @@ final class ScheduleRequests {
         get(Api.ROOT + "/schedules", watching(ScheduleRequests::list)),
         get(ONE, watching(ScheduleRequests::show)),
         with(HttpMethod.PUT, ONE, managing(ScheduleRequests::declare)),
-        without(HttpMethod.DELETE, ONE, managing(ScheduleRequests::delete)));
+        without(HttpMethod.DELETE, ONE, change(Schedules::delete)),
+        without(HttpMethod.POST, ONE + "/run", change(Schedules::runNow)),
+        without(HttpMethod.POST, ONE + "/pause", change(Schedules::pause)),
+        without(HttpMethod.POST, ONE + "/resume", change(Schedules::resume)));
   }
 
   static void list(Exchange exchange) {
@@ -81,14 +86,17 @@ final class ScheduleRequests {
         });
   }
 
-  static void delete(Exchange exchange) {
-    String name = name(exchange);
-    Api.answer(
-        exchange,
-        admin ->
-            admin.schedules().delete(name)
-                ? Response.empty(HttpResponseStatus.NO_CONTENT)
-                : missing(name));
+  /** Returns the endpoint of an operation that returns false if the schedule does not exist. */
+  private static Endpoint change(BiPredicate<Schedules, String> operation) {
+    return managing(exchange -> {
+      String name = name(exchange);
+      Api.answer(
+          exchange,
+          admin ->
+              operation.test(admin.schedules(), name)
+                  ? Response.empty(HttpResponseStatus.NO_CONTENT)
+                  : missing(name));
+    });
   }
 
   private static String name(Exchange exchange) {
@@ -116,6 +124,10 @@ final class ScheduleRequests {
     json.name("next_due").value(status.next().toString());
     status.last().ifPresent(last -> json.name("last_due").value(last.toString()));
     status.problem().ifPresent(problem -> json.name("problem").value(problem));
+    schedule.warning().ifPresent(warning -> json.name("warning").value(warning));
+    if (status.paused()) {
+      json.name("paused").value(true);
+    }
     if (!status.messageHidden()) {
       MessageJson.writeNew(json.name("message"), schedule.message());
     }
