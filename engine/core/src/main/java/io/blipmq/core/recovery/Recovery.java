@@ -222,6 +222,12 @@ public final class Recovery implements MessageLog.Reader {
 
   private void create(LogRecord.TopicCreated created) {
     if (topics.entry(created.topic()) != null) {
+      if (!created.settings().isEmpty()) {
+        // A checkpoint supplies the settings that a leader left out during a rolling upgrade.
+        var altered =
+            new LogRecord.TopicAltered(created.topic(), created.options(), created.settings());
+        topics.byId(created.topic()).ifPresent(topic -> topic.recover(altered));
+      }
       return;
     }
     topics.expiry().makeRoom();

@@ -37,14 +37,14 @@ public final class RecordEncoder {
               Integer.BYTES
                   + TextEncoder.bytes(created.name())
                   + optionBytes(created.options())
-                  + 1
-                  + 2 * Long.BYTES
+                  + (isOldest(created) ? 0 : 1 + 2 * Long.BYTES)
                   + RecordTail.bytes(created.settings().toMap());
           case LogRecord.TopicAltered altered ->
               Integer.BYTES
                   + optionBytes(altered.options())
                   + RecordTail.bytes(altered.settings().toMap());
-          case LogRecord.TopicDeleted ignored -> Integer.BYTES + Long.BYTES;
+          case LogRecord.TopicDeleted deleted ->
+              Integer.BYTES + (isOldest(deleted) ? 0 : Long.BYTES);
           case LogRecord.TopicPurged purged -> Integer.BYTES + listBytes(purged.before());
           case LogRecord.SubscriptionPaused ignored -> Integer.BYTES + 1;
           case LogRecord.SubscriptionAltered altered ->
@@ -105,6 +105,11 @@ public final class RecordEncoder {
       case LogRecord.Delay delay -> encode(delay, target);
       case LogRecord.Release release -> encode(release, target);
       case LogRecord.Settle settle -> encode(settle, target);
+      case LogRecord.TopicCreated created when isOldest(created) -> {
+        target.put(RecordDescriptor.TOPIC_CREATED).put((byte) 2).putInt(created.topic());
+        TextEncoder.encode(created.name(), target);
+        encode(created.options(), target);
+      }
       case LogRecord.TopicCreated created -> {
         begin(RecordDescriptor.TOPIC_CREATED, target).putInt(created.topic());
         TextEncoder.encode(created.name(), target);
@@ -120,6 +125,8 @@ public final class RecordEncoder {
         encode(altered.options(), target);
         RecordTail.encode(altered.settings().toMap(), target);
       }
+      case LogRecord.TopicDeleted deleted when isOldest(deleted) ->
+          target.put(RecordDescriptor.TOPIC_DELETED).put((byte) 1).putInt(deleted.topic());
       case LogRecord.TopicDeleted deleted ->
           begin(RecordDescriptor.TOPIC_DELETED, target)
               .putInt(deleted.topic())
@@ -293,6 +300,11 @@ public final class RecordEncoder {
 
   private static void encode(Duration duration, ByteBuffer target) {
     target.putLong(duration.getSeconds()).putInt(duration.getNano());
+  }
+
+  /** Such a record keeps its older version, which every member of a cluster can read. */
+  private static boolean isOldest(LogRecord record) {
+    return FormatLevel.of(record) == FormatLevel.OLDEST;
   }
 
   private static ByteBuffer begin(byte type, ByteBuffer target) {
