@@ -6,6 +6,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A subscription's lock. Everything that runs under it goes through {@link #call}, so every change
@@ -35,7 +36,7 @@ final class DeferringLock {
   }
 
   /** Runs an action under the lock and returns its result; then makes the calls that it put off. */
-  <T> T call(Supplier<T> action) {
+  <T extends @Nullable Object> T call(Supplier<T> action) {
     lock.lock();
     try {
       T result = action.get();
@@ -45,8 +46,11 @@ final class DeferringLock {
       if (lock.getHoldCount() > 1) {
         lock.unlock();
       } else {
-        release();
-        serveLeft();
+        try {
+          release();
+        } finally {
+          serveLeft();
+        }
       }
     }
   }
@@ -81,13 +85,22 @@ final class DeferringLock {
   private void serveLeft() {
     while (!left.isEmpty() && lock.tryLock()) {
       try {
-        Runnable next = left.poll();
-        if (next != null) {
-          run(next);
-        }
-      } finally {
-        release();
+        serveNext();
+      } catch (RuntimeException | Error e) {
+        serveLeft();
+        throw e;
       }
+    }
+  }
+
+  private void serveNext() {
+    try {
+      Runnable next = left.poll();
+      if (next != null) {
+        run(next);
+      }
+    } finally {
+      release();
     }
   }
 
@@ -105,7 +118,27 @@ final class DeferringLock {
     List<Runnable> due = List.copyOf(later);
     later.clear();
     lock.unlock();
-    due.forEach(Runnable::run);
+    runAll(due);
+  }
+
+  /** Makes every call, even if some throw: each may be the only signal that a consumer gets. */
+  private static void runAll(List<Runnable> calls) {
+    for (int i = 0; i < calls.size(); i++) {
+      try {
+        calls.get(i).run();
+      } catch (RuntimeException | Error first) {
+        for (Runnable rest : calls.subList(i + 1, calls.size())) {
+          try {
+            rest.run();
+          } catch (RuntimeException | Error further) {
+            if (!first.equals(further)) {
+              first.addSuppressed(further);
+            }
+          }
+        }
+        throw first;
+      }
+    }
   }
 
   /** Whether the calling thread holds it. */

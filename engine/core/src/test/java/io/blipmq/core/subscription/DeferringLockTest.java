@@ -1,6 +1,7 @@
 package io.blipmq.core.subscription;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.util.ArrayList;
@@ -33,6 +34,26 @@ class DeferringLockTest {
     });
 
     assertThat(done).containsExactly("by " + Thread.currentThread().getName());
+  }
+
+  @Test
+  void aDeferredCallThatThrowsDoesNotSkipTheOthers() {
+    Runnable fails =
+        () -> {
+          throw new IllegalStateException("a listener has failed");
+        };
+
+    assertThatThrownBy(() ->
+            lock.run(() -> {
+              lock.later(fails);
+              lock.later(() -> done.add("later"));
+              lock.leave(fails);
+              lock.leave(() -> done.add("left"));
+            }))
+        .hasMessage("a listener has failed");
+
+    assertThat(done).containsExactly("later", "left");
+    assertThat(lock.isHeld()).isFalse();
   }
 
   @Test
