@@ -22,6 +22,8 @@ module io.blipmq.core {
       io.blipmq.junit,
       io.blipmq.ratis,
       io.blipmq.server;
+  exports io.blipmq.core.access to
+      io.blipmq.gateway;
   exports io.blipmq.core.admin to
       io.blipmq.cli,
       io.blipmq.cluster,

@@ -73,6 +73,25 @@ final class JobsTest {
   }
 
   @Test
+  void aKillDuringTheLastNackNeverGivesTheJobItsAttemptsAgain() {
+    Engine.Reader reader = engine.reader("t", GROUP.withMaxRetries(2));
+    engine.publish("t", "job");
+    reader.nack(reader.poll().getFirst(), 0);
+    reader.nack(reader.poll().getFirst(), 0);
+    Engine.Got last = reader.poll().getFirst();
+    MemoryLog log = Objects.requireNonNull(engine.log);
+    reader.consumer.retry(last.cursor(), last.offset(), last.offset(), 0);
+    int kills = 0;
+    do {
+      Engine killed = Engine.on(log.crash(0));
+      assertThat(killed.reader("t", GROUP).poll())
+          .as("killed after %d records", kills++)
+          .allSatisfy(got -> assertThat(got.attempt()).isEqualTo(3));
+    } while (log.answer());
+    assertThat(kills).isGreaterThan(3);
+  }
+
+  @Test
   void aSeekAndADeletionForgetTheAttempts() {
     Engine.Reader reader = engine.reader("t", GROUP);
     engine.publish("t", "a");

@@ -71,9 +71,16 @@ final class AckDeadlines extends Timeout {
 
   /** Returns the ack deadline that applies to this consumer. */
   long deadlineNanos() {
-    return disabled && !consumer.subscription.hasOwnDeadline()
-        ? NEVER_NANOS
-        : consumer.subscription.settings().ackDeadline().toNanos();
+    if (!consumer.subscription.hasOwnDeadline()) {
+      LeaseOwner owner = consumer.leaseOwner;
+      if (disabled) {
+        return NEVER_NANOS;
+      }
+      if (owner != null && !owner.leases.terms().defaultDeadline().isZero()) {
+        return owner.leases.terms().defaultDeadline().toNanos();
+      }
+    }
+    return consumer.subscription.settings().ackDeadline().toNanos();
   }
 
   /** Returns when a message is taken back, as things stand. */

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.core.table.Table;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,11 @@ public final class AttemptStore {
   private final Table table;
   private final String prefix;
   private final Map<Cursor, Map<Long, Restored>> restored = new HashMap<>(0);
+
+  /** The keys of settled messages: before the settlement is written, and while it is. */
+  private final List<String> settled = new ArrayList<>(0);
+
+  private final List<String> recording = new ArrayList<>(0);
   private int embeddedConsumers;
   private int watched;
 
@@ -143,16 +149,32 @@ public final class AttemptStore {
     }
   }
 
-  /** Removes the entry of a message that has been settled. */
-  void remove(UnackedMessage unacked) {
-    table.remove(prefix(unacked.cursor) + unacked.offset, Table.NOBODY);
+  /**
+   * A message has been settled. Its entry stays until the journal has the settlement, or a kill in
+   * between would give the message all its attempts again.
+   */
+  void settled(Cursor cursor, long offset) {
+    settled.add(prefix(cursor) + offset);
+  }
+
+  /** The settlements so far are being written. */
+  void recording() {
+    recording.addAll(settled);
+    settled.clear();
+  }
+
+  /** The journal has the settlements that were being written. */
+  void recorded() {
+    List<String> keys = List.copyOf(recording);
+    recording.clear();
+    keys.forEach(key -> table.remove(key, Table.NOBODY));
   }
 
   /** Removes the entries of messages that were settled before the cursor came to them. */
   void discard(Cursor cursor, long from, long to) {
     for (long offset : List.copyOf(restored.getOrDefault(cursor, Map.of()).keySet())) {
       if (offset >= from && offset < to && take(cursor, offset) != null) {
-        table.remove(prefix(cursor) + offset, Table.NOBODY);
+        settled(cursor, offset);
       }
     }
   }
@@ -160,7 +182,10 @@ public final class AttemptStore {
   /** Removes the entries of a cursor that has moved or is gone. */
   void forget(Cursor cursor) {
     restored.remove(cursor);
-    under(prefix(cursor)).keySet().forEach(key -> table.remove(key, Table.NOBODY));
+    String start = prefix(cursor);
+    settled.removeIf(key -> key.startsWith(start));
+    recording.removeIf(key -> key.startsWith(start));
+    under(start).keySet().forEach(key -> table.remove(key, Table.NOBODY));
   }
 
   /** An embedded consumer has attached. */

@@ -57,6 +57,12 @@ public final class ConsumerState implements AutoCloseable {
   /** The topics that it takes from first, in this order. */
   final List<String> priority;
 
+  /** The consumer that gets what this one polls: itself, unless it is a {@link LeaseWaiter}. */
+  ConsumerState holder = this;
+
+  /** Null unless its deliveries are leases. */
+  @Nullable LeaseOwner leaseOwner;
+
   private volatile Supplier<String> peer = () -> "";
   boolean refills;
   private @Nullable Worker worker;
@@ -471,6 +477,9 @@ public final class ConsumerState implements AutoCloseable {
         unacked.cursor.taken.giveBackIfInFlight(unacked);
       }
     }
+    if (leaseOwner != null) {
+      leaseOwner.ended();
+    }
     if (whose != null) {
       whose.forget(this);
       if (whose.isEmbedded()) {
@@ -485,6 +494,9 @@ public final class ConsumerState implements AutoCloseable {
     unacked.sinceNanos = subscription.services().nanos();
     unacked.ackDeadlineNanos = unacked.sinceNanos + inFlight.deadlineNanos();
     inFlight.add(unacked);
+    if (leaseOwner != null) {
+      leaseOwner.added(unacked);
+    }
     AttemptStore store = subscription.attempts();
     if (store != null
         && worker != null
@@ -521,6 +533,10 @@ public final class ConsumerState implements AutoCloseable {
     }
     if (unacked.history != null) {
       attemptOver(unacked, unacked.history);
+    }
+    if (leaseOwner != null) {
+      leaseOwner.removed(unacked, byItself);
+      return;
     }
     if (ended != null) {
       return;

@@ -77,6 +77,7 @@ final class Dispatcher extends Timeout {
       await(consumer);
       return 0;
     }
+    ConsumerState holder = consumer.holder;
     waiting.remove(consumer);
     consumer.refusedSuspect = false;
     int taken = 0;
@@ -85,15 +86,15 @@ final class Dispatcher extends Timeout {
       taken += pollReady(consumer, sink, max - taken, consumer.priority.get(i));
     }
     if (!consumer.refusedSuspect) {
-      taken += pollOwed(consumer, sink, max - taken);
+      taken += pollOwed(holder, sink, max - taken);
       taken += pollReady(consumer, sink, max - taken, null);
     }
-    if (!consumer.owed.isEmpty()) {
+    if (!holder.owed.isEmpty()) {
       // What came back was delivered with the rest of its key, and is owed no more.
-      consumer.owed.removeIf(cursor -> !cursor.taken.hasOwned(consumer));
+      holder.owed.removeIf(cursor -> !cursor.taken.hasOwned(holder));
     }
-    if (taken < max && consumer.credit > 0 && consumer.owed.isEmpty() && !isReadyFor(consumer)) {
-      waiting.add(consumer);
+    if (taken < max && consumer.credit > 0 && holder.owed.isEmpty() && !isReadyFor(consumer)) {
+      enlist(consumer);
     }
     tellNext();
     return taken;
@@ -148,7 +149,7 @@ final class Dispatcher extends Timeout {
       }
       cursor.ready = false;
       cursor.ignored = false;
-      int got = cursor.deliver(consumer, sink, max - taken);
+      int got = cursor.deliver(consumer.holder, sink, max - taken);
       taken += got;
       boolean more = cursor.hasMore() || (!lingers && cursor.awaitMore());
       if (more && cursor.refused) {
@@ -185,15 +186,31 @@ final class Dispatcher extends Timeout {
 
   /** A cursor has something that only this consumer may have. */
   void owes(ConsumerState consumer, Cursor cursor) {
-    if (consumer.owed.add(cursor) && !paused && waiting.remove(consumer)) {
+    if (consumer.owed.add(cursor) && !paused) {
+      signalIfWaiting(consumer);
+      if (consumer.leaseOwner != null) {
+        consumer.leaseOwner.waiters.forEach(this::signalIfWaiting);
+      }
+    }
+  }
+
+  private void signalIfWaiting(ConsumerState consumer) {
+    if (waiting.remove(consumer)) {
       lock.later(consumer::signal);
+    }
+  }
+
+  /** An owner of leases never waits, since nobody would hear its signal; its waiters do. */
+  private void enlist(ConsumerState consumer) {
+    if (consumer.leaseOwner == null) {
+      waiting.add(consumer);
     }
   }
 
   /** A consumer has credit, and is to be told when there is something. */
   void await(ConsumerState consumer) {
-    if (paused || (consumer.owed.isEmpty() && !isReadyFor(consumer))) {
-      waiting.add(consumer);
+    if (paused || (consumer.holder.owed.isEmpty() && !isReadyFor(consumer))) {
+      enlist(consumer);
     } else {
       waiting.remove(consumer);
       lock.later(consumer::signal);

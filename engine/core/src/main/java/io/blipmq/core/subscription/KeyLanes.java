@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: a lane with something to deliver is in exactly one place: {@code free} if any
  * consumer may have it, {@code owned} of its owner if that one has messages of the key in flight,
- * and nowhere if it waits for a backoff. Every change takes the lane out, changes it and puts it
- * back where it belongs.
+ * and nowhere if it waits for a backoff, or if a transfer has divided it among consumers. Every
+ * change takes the lane out, changes it and puts it back where it belongs.
  */
 final class KeyLanes {
   private final Map<String, Lane> lanes = new HashMap<>();
@@ -90,8 +90,16 @@ final class KeyLanes {
     if (lane.pending.remove(unacked)) {
       pending--;
     }
-    lane.owner = consumer;
+    lane.owner = lane.inFlight.isEmpty() || lane.owner == consumer ? consumer : null;
     lane.inFlight.add(unacked);
+    attach(lane);
+  }
+
+  /** An entry in flight has gone to another consumer. */
+  void transferred(UnackedMessage unacked) {
+    Lane lane = java.util.Objects.requireNonNull(unacked.lane);
+    detach(lane);
+    lane.owner = null;
     attach(lane);
   }
 
@@ -159,6 +167,12 @@ final class KeyLanes {
   private void attach(Lane lane) {
     if (lane.inFlight.isEmpty()) {
       lane.owner = null;
+    } else if (lane.owner == null) {
+      ConsumerState first = lane.inFlight.getFirst().consumer;
+      if (!lane.inFlight.stream().allMatch(unacked -> unacked.consumer == first)) {
+        return;
+      }
+      lane.owner = first;
     }
     ConsumerState owner = lane.owner;
     if (lane.pending.isEmpty() && lane.waiting == 0 && owner == null) {

@@ -19,6 +19,7 @@ final class Lane {
   /** With {@link #owner} now, in the order of their deliveries, which is that of their offsets. */
   final List<UnackedMessage> inFlight = new ArrayList<>(2);
 
+  /** Who has all of them; null if there are none, or if several consumers have some. */
   @Nullable ConsumerState owner;
 
   /** How many wait for their backoff, or are on their way to the dead letters. */

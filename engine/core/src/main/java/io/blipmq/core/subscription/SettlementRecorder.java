@@ -73,6 +73,10 @@ final class SettlementRecorder implements MessageLog.AppendListener {
     written.addAll(changed);
     changed.clear();
     failure = null;
+    AttemptStore attempts = subscription.attempts();
+    if (attempts != null) {
+      attempts.recording();
+    }
     underWay = written.size();
     for (Cursor cursor : written) {
       log.append(cursor.nextRecord(), Durability.MEMORY, this);
@@ -109,6 +113,10 @@ final class SettlementRecorder implements MessageLog.AppendListener {
       underWay--;
       if (underWay == 0) {
         BlipException why = failure;
+        AttemptStore attempts = subscription.attempts();
+        if (why == null && attempts != null) {
+          attempts.recorded();
+        }
         for (ConsumerState.RecordedListener listener : now) {
           subscription.lock.later(() -> tell(listener, why));
         }

@@ -17,9 +17,12 @@ import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 // style: one lock over one state; its parts live in files of their own
@@ -48,6 +51,7 @@ public final class Subscription {
   private final BacklogScheduler backlogs = new BacklogScheduler();
   private final Cursors cursors = new Cursors(this);
   private final List<ConsumerState> consumers = new ArrayList<>();
+  private final Map<String, Leases> leases = new HashMap<>(0);
   private final Standstill standstill;
   private final @Nullable SettlementRecorder recorder;
   private @Nullable AttemptStore attempts;
@@ -211,6 +215,32 @@ public final class Subscription {
       backlogs.consumers(true);
     });
     return consumer;
+  }
+
+  /**
+   * Returns the leases of the protocol that the terms name.
+   *
+   * @param wanted the settings that apply if a lease owner is the first consumer
+   */
+  public Leases leases(Leases.Terms terms, Supplier<SubscriptionSettings> wanted) {
+    return lock.call(() -> {
+      Leases found = leases.computeIfAbsent(terms.peer(), peer -> new Leases(this, terms, wanted));
+      found.terms(terms);
+      return found;
+    });
+  }
+
+  /** The lock is held. */
+  List<Cursor> cursors() {
+    return cursors.all();
+  }
+
+  /** Returns whether an unsettled message has been delivered since the start. */
+  public boolean wasDelivered(Partition partition, long offset) {
+    return lock.call(() -> {
+      Cursor cursor = cursors.of(partition);
+      return cursor != null && cursor.taken.findDelivered(offset) != null;
+    });
   }
 
   /** Whether it has any. */

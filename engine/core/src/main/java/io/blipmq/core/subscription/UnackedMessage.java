@@ -52,6 +52,9 @@ final class UnackedMessage extends Timeout {
   /** Who has it or had it last. */
   @Nullable ConsumerState consumer;
 
+  /** Its lease, while it is in flight with a {@link LeaseOwner}. */
+  @Nullable Lease lease;
+
   /** The lane of its key, if it has one. */
   @Nullable Lane lane;
 

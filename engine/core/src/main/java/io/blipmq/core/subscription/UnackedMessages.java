@@ -84,6 +84,11 @@ final class UnackedMessages {
     return beyondShare || lanes.pending() >= MOST_PARKED;
   }
 
+  /** Whether the last {@link #isFull} was for lack of memory. */
+  boolean isBeyondShare() {
+    return beyondShare;
+  }
+
   private MemoryBudget budget() {
     return subscription.services().budget();
   }
@@ -114,6 +119,11 @@ final class UnackedMessages {
     });
     held.stream().filter(unacked -> unacked.offset == offset).forEach(found::add);
     return found.isEmpty() ? null : found.getFirst();
+  }
+
+  /** Returns the unsettled entry of an offset if it has been delivered; otherwise null. */
+  @Nullable UnackedMessage findDelivered(long offset) {
+    return unsettled.get(offset);
   }
 
   /** What of a lane has to be settled before an offset can be delivered. */
@@ -242,12 +252,22 @@ final class UnackedMessages {
     if (!unacked.delivered) {
       enter(unacked);
     }
+    unacked.state = UnackedMessage.State.IN_FLIGHT;
+    unacked.consumer = consumer;
     String key = subscription.laneKey(unacked.message);
     if (key != null) {
       lanes.deliver(unacked, key, consumer);
     }
-    unacked.state = UnackedMessage.State.IN_FLIGHT;
+    consumer.addInFlight(unacked);
+  }
+
+  /** Moves an entry in flight to another consumer; that is no new attempt. */
+  void transfer(UnackedMessage unacked, ConsumerState consumer) {
+    Objects.requireNonNull(unacked.consumer).removeInFlight(unacked, true);
     unacked.consumer = consumer;
+    if (unacked.lane != null) {
+      lanes.transferred(unacked);
+    }
     consumer.addInFlight(unacked);
   }
 
@@ -524,7 +544,7 @@ final class UnackedMessages {
       unsettled.remove(unacked.offset);
     }
     if (unacked.history != null && unacked.history.stored) {
-      Objects.requireNonNull(subscription.attempts()).remove(unacked);
+      Objects.requireNonNull(subscription.attempts()).settled(cursor, unacked.offset);
     }
     giveBackMemory(unacked);
     unacked.state = UnackedMessage.State.SETTLED;

@@ -1,0 +1,185 @@
+package io.blipmq.core.access;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicName;
+import io.blipmq.core.admin.Administration;
+import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.admin.Caller;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.PublishListener;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The broker as one caller may use it. Each method throws {@link BlipException.NotPermitted} before
+ * it changes or shows anything that the caller's permissions do not cover. Any thread.
+ */
+public final class BrokerAccess {
+  private final Registry registry;
+  private final Administration admin;
+  private final Caller caller;
+
+  /**
+   * Creates the access of a caller.
+   *
+   * @param admin the broker's own administration, which checks nothing and does not wait
+   */
+  public BrokerAccess(Registry registry, Administration admin, Caller caller) {
+    this.registry = registry;
+    this.admin = admin;
+    this.caller = caller;
+  }
+
+  // ---- publishing
+
+  /** Returns a topic to publish to; creates it if it is missing and the broker allows that. */
+  public BrokerTopic topicToPublish(String topic) {
+    caller.checkPublish(topic);
+    return registry.topic(topic);
+  }
+
+  /** Publishes messages as one record to a topic's first partition. */
+  public void publish(String topic, List<Message> messages, PublishListener listener) {
+    BrokerTopic target = topicToPublish(topic);
+    target.publish(target.partitions().getFirst(), Publication.of(messages), listener);
+  }
+
+  // ---- groups
+
+  /** Returns a group of exactly this topic. */
+  public Optional<GroupAccess> findGroup(String topic, String name) {
+    caller.checkSubscribe(topic);
+    return registry.subscriptions().named(topic, name).flatMap(this::access);
+  }
+
+  /** Returns the groups of exactly this topic, and none of a pattern. */
+  public List<GroupAccess> groups(String topic) {
+    caller.checkSubscribe(topic);
+    return registry.subscriptions().of(topic).stream()
+        .filter(Subscription::named)
+        .flatMap(group -> access(group).stream())
+        .toList();
+  }
+
+  /**
+   * Returns a group; creates it and its topic if they are missing.
+   *
+   * @param start where a new group begins
+   */
+  public GroupAccess openGroup(String topic, String name, StartPosition start) {
+    return findGroup(topic, name).orElseGet(() -> createGroup(topic, name, start));
+  }
+
+  private GroupAccess createGroup(String topic, String name, StartPosition start) {
+    TopicName.check(topic);
+    SubscribeOptions options = SubscribeOptions.group(name).from(start);
+    ConsumerState first = registry.subscribe(topic, options.group(), options, () -> {});
+    first.close();
+    return access(first.subscription())
+        .orElseThrow(() -> new BlipException.TopicNotFound("topic " + topic + " was deleted"));
+  }
+
+  private Optional<GroupAccess> access(Subscription group) {
+    return Optional.ofNullable(registry.topics().find(group.pattern()))
+        .map(topic -> new GroupAccess(registry, group, topic.partitions().getFirst()));
+  }
+
+  // ---- removing
+
+  /**
+   * Returns whether the caller may destroy a topic's messages. That takes the permission to manage,
+   * unless the caller may publish and read there and the topic belongs to its protocol: all groups
+   * that read it are the protocol's own, and a declared topic has at least one.
+   *
+   * @param ownGroup whether the topic's group of that name belongs to the caller's protocol
+   */
+  public boolean mayDestroy(String topic, Predicate<String> ownGroup) {
+    if (caller.mayManage()) {
+      return true;
+    }
+    if (!mayPublish(topic) || !caller.mayRead(topic)) {
+      return false;
+    }
+    List<Subscription> groups =
+        registry.subscriptions().reading(topic).stream().filter(Subscription::named).toList();
+    if (groups.isEmpty()) {
+      BrokerTopic found = registry.topics().find(topic);
+      return found == null || found.origin() == TopicOrigin.IMPLICIT;
+    }
+    return groups.stream()
+        .allMatch(group -> group.pattern().equals(topic) && ownGroup.test(group.name()));
+  }
+
+  private boolean mayPublish(String topic) {
+    try {
+      caller.checkPublish(topic);
+      return true;
+    } catch (BlipException.NotPermitted e) {
+      return false;
+    }
+  }
+
+  /** Throws unless {@link #mayDestroy}. */
+  public void checkDestroy(String topic, Predicate<String> ownGroup) {
+    if (!mayDestroy(topic, ownGroup)) {
+      caller.checkManage();
+    }
+  }
+
+  /**
+   * Deletes a topic with its groups, if the caller {@link #mayDestroy} it.
+   *
+   * @param recorded told when the journal has the deletion
+   * @return false if there is no such topic; the listener is then not called
+   */
+  public boolean deleteTopic(String topic, Predicate<String> ownGroup, RecordedListener recorded) {
+    checkDestroy(topic, ownGroup);
+    try {
+      admin.delete(topic);
+    } catch (BlipException.TopicNotFound e) {
+      return false;
+    }
+    var event = new AuditEvent("topic.deleted", topic, Map.of());
+    registry.afterRecorded(topic, new Audited(caller, event, recorded));
+    return true;
+  }
+
+  /** Like {@link #deleteTopic}, for one group. */
+  public boolean deleteGroup(
+      String topic, String name, Predicate<String> ownGroup, RecordedListener recorded) {
+    checkDestroy(topic, ownGroup);
+    if (!registry.deleteGroup(topic, name)) {
+      return false;
+    }
+    var event = new AuditEvent("group.deleted", topic, Map.of("group", name));
+    registry.afterRecorded(topic, name, new Audited(caller, event, recorded));
+    return true;
+  }
+
+  /** Notes a change in the audit trail once the journal has answered. */
+  private record Audited(Caller caller, AuditEvent event, RecordedListener next)
+      implements RecordedListener {
+    @Override
+    public void recorded() {
+      caller.audit(event, null);
+      next.recorded();
+    }
+
+    @Override
+    public void failed(BlipException reason) {
+      caller.audit(event, reason);
+      next.failed(reason);
+    }
+  }
+}

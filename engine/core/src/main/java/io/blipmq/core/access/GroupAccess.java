@@ -1,0 +1,139 @@
+package io.blipmq.core.access;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.StartPosition;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.subscription.Leases;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.Partition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A group of one topic, for a caller that may read it. Offsets refer to the topic's first
+ * partition, and ranges exclude their end. Two instances are equal if they stand for the same
+ * group; one that is deleted and created again is another. Any thread.
+ */
+public final class GroupAccess {
+  private final Registry registry;
+  private final Subscription group;
+  private final Partition partition;
+
+  GroupAccess(Registry registry, Subscription group, Partition partition) {
+    this.registry = registry;
+    this.group = group;
+    this.partition = partition;
+  }
+
+  /** Returns its number, which no other group of this broker has had. */
+  public int id() {
+    return group.id();
+  }
+
+  public String name() {
+    return group.name();
+  }
+
+  public String topic() {
+    return group.pattern();
+  }
+
+  /** Returns false once the group or its topic has been deleted. */
+  public boolean exists() {
+    return group.equals(registry.subscriptions().named(topic(), name()).orElse(null));
+  }
+
+  public boolean isPaused() {
+    return group.isPaused();
+  }
+
+  /** Returns whether it has consumers, or lease owners that were active in the last minute. */
+  public boolean hasConsumers() {
+    return group.hasConsumers();
+  }
+
+  /** Returns the settings that it has of its own. */
+  public GroupSettings ownSettings() {
+    return group.ownSettings();
+  }
+
+  /** Returns the offset that it reads next; negative once the topic has been deleted. */
+  public long position() {
+    return group.position(partition);
+  }
+
+  /** Returns the offset below which everything is settled. */
+  public long committed() {
+    return group.committed(partition);
+  }
+
+  /** Returns how many messages are not settled, those in flight included. */
+  public long lag() {
+    return group.lag();
+  }
+
+  /** Returns how many messages are neither settled nor in flight. */
+  public long waiting() {
+    return group.waiting();
+  }
+
+  /** Like {@link #waiting}, without the unread messages from an offset on. */
+  public long waitingBefore(long end) {
+    return group.waitingBefore(end);
+  }
+
+  /** Returns how many offsets of a range are not settled. */
+  public long unsettled(long from, long to) {
+    return group.unsettled(partition, from, to);
+  }
+
+  /** Returns whether an unsettled message has been delivered since the broker started. */
+  public boolean wasDelivered(long offset) {
+    return group.wasDelivered(partition, offset);
+  }
+
+  /** Settles a range, whoever holds its messages; returns how many were not settled before. */
+  public long discard(long from, long to) {
+    return group.discard(partition, from, to);
+  }
+
+  /** Moves the group, and ends all its leases. */
+  public void seek(long offset) {
+    group.seek(new StartPosition.Offset(offset));
+  }
+
+  /** Calls the listener when the journal has the group and all that it has settled up to now. */
+  public void afterRecorded(RecordedListener listener) {
+    registry.afterRecorded(
+        topic(),
+        name(),
+        new RecordedListener() {
+          @Override
+          public void recorded() {
+            group.afterRecorded(listener);
+          }
+
+          @Override
+          public void failed(BlipException reason) {
+            listener.failed(reason);
+          }
+        });
+  }
+
+  /** Returns the leases of the protocol that the terms name, which apply from now on. */
+  public Leases leases(Leases.Terms terms) {
+    return group.leases(
+        terms, () -> registry.topics().settings(topic(), registry.config().subscriptions()));
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof GroupAccess access && group.equals(access.group);
+  }
+
+  @Override
+  public int hashCode() {
+    return group.id();
+  }
+}

@@ -1,0 +1,85 @@
+package io.blipmq.core.subscription;
+
+import io.blipmq.api.Message;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One delivery of a message to a named owner, see {@link Leases}. Any thread may read it; only the
+ * holder of the subscription's lock changes it.
+ */
+public final class Lease {
+  /** What a lease takes with its place in the index and a small attachment, in bytes. */
+  static final int BYTES = 160;
+
+  final Cursor cursor;
+  private final long offset;
+  private final int attempt;
+  private final Message message;
+
+  /** Null at QoS 0, where the group forgets a message as it delivers it. */
+  @Nullable UnackedMessage unacked;
+
+  volatile LeaseOwner owner;
+  volatile boolean held;
+  volatile long deliveredNanos;
+  private volatile @Nullable Object attachment;
+
+  Lease(LeaseOwner owner, Cursor cursor, long offset, int attempt, Message message) {
+    this.owner = owner;
+    this.cursor = cursor;
+    this.offset = offset;
+    this.attempt = attempt;
+    this.message = message;
+  }
+
+  public String topic() {
+    return cursor.topic();
+  }
+
+  public int partition() {
+    return cursor.partitionIndex();
+  }
+
+  public long offset() {
+    return offset;
+  }
+
+  public Message message() {
+    return message;
+  }
+
+  /** Returns the number of this delivery, from 1. */
+  public int attempt() {
+    return attempt;
+  }
+
+  /** Returns the name that holds it, or held it last. */
+  public String owner() {
+    return owner.name;
+  }
+
+  /** Returns when it was taken, renewed or transferred, on the engine's monotonic clock. */
+  public long deliveredNanos() {
+    return deliveredNanos;
+  }
+
+  /** Returns false for a delivery at QoS 0, which is settled already and cannot be given back. */
+  public boolean needsSettling() {
+    return unacked != null;
+  }
+
+  /** Returns whether its owner still has it: it has been neither settled nor taken back. */
+  public boolean isHeld() {
+    return held;
+  }
+
+  /** Returns the protocol's own state for this lease, if it has attached any. */
+  public @Nullable Object attachment() {
+    return attachment;
+  }
+
+  /** Attaches a small object of the protocol. */
+  public void attach(Object state) {
+    attachment = state;
+  }
+}

@@ -1,0 +1,129 @@
+package io.blipmq.core.subscription;
+
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.core.topic.MemoryBudget;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A name that holds leases. Its {@link ConsumerState} has them in flight, so deadlines and key
+ * order apply as for any consumer. That consumer never waits: its {@link LeaseWaiter}s do, and they
+ * poll on its behalf. Guarded by the subscription's lock.
+ */
+final class LeaseOwner {
+  final Leases leases;
+  final String name;
+  final ConsumerState consumer;
+  final Set<ConsumerState> waiters = new LinkedHashSet<>();
+
+  /** Whether it has been used since the last sweep. */
+  boolean used = true;
+
+  /** The lease for the message that goes into flight next. */
+  private @Nullable Lease next;
+
+  LeaseOwner(Leases leases, String name, ConsumerState consumer) {
+    this.leases = leases;
+    this.name = name;
+    this.consumer = consumer;
+    consumer.leaseOwner = this;
+    consumer.credit = Long.MAX_VALUE;
+    budget().take(MemoryBudget.textBytes(name));
+  }
+
+  private MemoryBudget budget() {
+    return consumer.subscription.services().budget();
+  }
+
+  boolean isIdle() {
+    return consumer.inFlight.size() == 0 && waiters.isEmpty();
+  }
+
+  /** Polls through its own consumer or that of a waiter. */
+  List<Lease> take(ConsumerState poller, int max, Leases.Filter filter) {
+    List<Lease> taken = new ArrayList<>(Math.min(max, 8));
+    poller.poll(sink(filter, taken), max);
+    return taken;
+  }
+
+  /** Returns a sink that makes a lease of each delivery. */
+  DeliverySink sink(Leases.Filter filter, List<Lease> taken) {
+    used = true;
+    return (Cursor cursor, long offset, int attempt, QoS qos, Message message) -> {
+      if (!filter.accepts(offset, message)) {
+        return false;
+      }
+      Lease lease = new Lease(this, cursor, offset, attempt, message);
+      next = qos == QoS.AT_LEAST_ONCE ? lease : null;
+      return taken.add(lease);
+    };
+  }
+
+  /** Takes over a lease of another owner, which keeps its identity and attachment. */
+  void takeOver(Lease lease, UnackedMessage unacked) {
+    used = true;
+    next = lease;
+    lease.owner = this;
+    unacked.cursor.taken.transfer(unacked, consumer);
+  }
+
+  /** A message has gone into flight with its consumer. */
+  void added(UnackedMessage unacked) {
+    Lease lease = Objects.requireNonNull(next);
+    next = null;
+    lease.unacked = unacked;
+    lease.deliveredNanos = unacked.sinceNanos;
+    lease.held = true;
+    unacked.lease = lease;
+    budget().take(Lease.BYTES);
+    leases.added(lease);
+  }
+
+  /** A message has left its consumer. */
+  void removed(UnackedMessage unacked, boolean byOwner) {
+    Lease lease = Objects.requireNonNull(unacked.lease);
+    unacked.lease = null;
+    if (lease.owner == this) {
+      lease.held = false;
+    }
+    budget().release(Lease.BYTES);
+    leases.removed(lease, byOwner);
+  }
+
+  /** Returns its leases, in no particular order. */
+  List<Lease> held() {
+    return consumer.inFlight.all().stream()
+        .map(unacked -> Objects.requireNonNull(unacked.lease))
+        .toList();
+  }
+
+  /** Its consumer has been detached, so its waiters end too. */
+  void ended() {
+    budget().release(MemoryBudget.textBytes(name));
+    for (ConsumerState waiter : List.copyOf(waiters)) {
+      remove(waiter);
+      consumer.subscription.lock.later(waiter::signal);
+    }
+    leases.ended(this);
+  }
+
+  void add(ConsumerState waiter) {
+    waiter.holder = consumer;
+    waiter.credit = Long.MAX_VALUE;
+    waiters.add(waiter);
+    budget().take(Subscription.CONSUMER_BYTES);
+  }
+
+  void remove(ConsumerState waiter) {
+    if (waiters.remove(waiter)) {
+      waiter.credit = 0;
+      consumer.subscription.stopWaiting(waiter);
+      budget().release(Subscription.CONSUMER_BYTES);
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package io.blipmq.core.subscription;
+
+import java.util.List;
+
+/**
+ * A client that waits to take leases. The {@link Dispatcher} wakes it like any consumer: one waiter
+ * for each message, and more if that one does not take it. So a waiter may ignore a signal, or
+ * close, without passing anything on. Any thread.
+ */
+public final class LeaseWaiter implements AutoCloseable {
+  private final LeaseOwner owner;
+  private final ConsumerState poller;
+
+  LeaseWaiter(LeaseOwner owner, ConsumerState poller) {
+    this.owner = owner;
+    this.poller = poller;
+  }
+
+  /**
+   * Like {@link Leases#take}. If it returns fewer than {@code max} and the filter has refused none,
+   * the waiter is signalled when there may be more.
+   */
+  public List<Lease> take(int max, Leases.Filter filter) {
+    return poller.subscription.lock.call(() -> {
+      owner.consumer.throwIfEnded();
+      return owner.waiters.contains(poller) ? owner.take(poller, max, filter) : List.of();
+    });
+  }
+
+  /** Takes nothing, and signals the waiter as soon as there may be something; perhaps at once. */
+  public void await() {
+    poller.subscription.lock.run(() -> {
+      // Passes over the messages that nobody can take.
+      take(1, (offset, message) -> false);
+      if (poller.credit > 0) {
+        poller.subscription.refilled(poller);
+      }
+    });
+  }
+
+  /** Stops waiting; the owner keeps its leases. Idempotent. */
+  @Override
+  public void close() {
+    poller.subscription.lock.run(() -> owner.remove(poller));
+  }
+}

@@ -1,0 +1,401 @@
+package io.blipmq.core.subscription;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.subscription.ConsumerState.Disposition;
+import io.blipmq.core.timer.Timeout;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The deliveries of a group that belong to names instead of connections, for clients that come and
+ * go between taking a message and settling it. A group has one instance for each protocol. Any
+ * thread; guarded by the subscription's lock.
+ *
+ * <p>Each name is a {@link LeaseOwner} with a consumer of its own. So key order holds between
+ * owners, and a lease that nobody settles returns to the group at its ack deadline. An owner exists
+ * while it has leases or waiters, and for a short time afterwards, because it usually comes back.
+ *
+ * <p>Methods that take an offset refer to the first partition.
+ */
+public final class Leases {
+  private static final long SWEEP_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final int MAX_IDLE_OWNERS = 64;
+
+  /** The leases of an owner with more than these are found through the index, not sorted. */
+  private static final int MAX_SORTED = 1_024;
+
+  /**
+   * How a protocol uses leases.
+   *
+   * @param peer the name of its clients in reports; also tells protocols apart
+   * @param defaultDeadline the ack deadline unless the group has its own; zero for the broker's
+   * @param revoked told of each lease that returns to the group or is discarded; called by any
+   *     thread without the engine's locks, and must not block
+   */
+  public record Terms(String peer, Duration defaultDeadline, Consumer<Lease> revoked) {}
+
+  /** Ends a take early. Called under the subscription's lock: must not block or call back. */
+  @FunctionalInterface
+  public interface Filter {
+    /** Accepts every message. */
+    Filter ALL = (offset, message) -> true;
+
+    /** Returns whether to take this message; if not, the take ends before it. */
+    boolean accepts(long offset, Message message);
+  }
+
+  /** Why a take has returned less than it was asked for. */
+  public enum Stall {
+    /** There is nothing more, or it waits for its key or its backoff, or the group is paused. */
+    NONE,
+    /** The next message is on its way from the journal; a waiter is signalled when it is there. */
+    JOURNAL,
+    /** The group's unsettled messages take its share of the memory limit. */
+    MEMORY,
+    /** A message has arrived since; take again. */
+    READY
+  }
+
+  final Subscription subscription;
+  private final Supplier<SubscriptionSettings> defaults;
+  private final Map<String, LeaseOwner> owners = new HashMap<>();
+  private final Sweep sweep = new Sweep();
+  private Terms terms;
+  private int count;
+
+  /** With so many owners, the idle ones go before another is added. */
+  private int crowded = MAX_IDLE_OWNERS;
+
+  /** The leases of the first partition by offset; null until somebody lists them. */
+  private @Nullable NavigableMap<Long, Lease> index;
+
+  Leases(Subscription subscription, Terms terms, Supplier<SubscriptionSettings> defaults) {
+    this.subscription = subscription;
+    this.terms = terms;
+    this.defaults = defaults;
+  }
+
+  Terms terms() {
+    return terms;
+  }
+
+  void terms(Terms replacement) {
+    terms = replacement;
+  }
+
+  // ---- taking
+
+  /**
+   * Takes up to {@code max} messages that are there now, the oldest first.
+   *
+   * @throws BlipException.QueueFull if there is no memory for a new owner
+   * @throws BlipException if the group has ended, with the reason
+   */
+  public List<Lease> take(String owner, int max, Filter filter) {
+    return subscription.lock.call(() -> {
+      LeaseOwner taker = owner(owner);
+      return taker.take(taker.consumer, max, filter);
+    });
+  }
+
+  /**
+   * Returns a waiter that takes for an owner. Close it when its client stops waiting.
+   *
+   * @param ready run when a take may find something, or the group has ended; by any thread, and
+   *     must not block
+   * @throws BlipException.QueueFull if there is no memory for it
+   */
+  public LeaseWaiter waiter(String owner, Runnable ready) {
+    return subscription.lock.call(() -> {
+      LeaseOwner taker = owner(owner);
+      if (!taker.waiters.isEmpty()) {
+        subscription.services().budget().checkConsumer(Subscription.CONSUMER_BYTES);
+      }
+      var poller = new ConsumerState(subscription, SubscribeOptions.unnamed(), ready);
+      taker.add(poller);
+      return new LeaseWaiter(taker, poller);
+    });
+  }
+
+  /** Returns why the last take has come up short. */
+  public Stall stall() {
+    return subscription.lock.call(() -> {
+      Stall found = Stall.NONE;
+      for (Cursor cursor : subscription.isPaused() ? List.<Cursor>of() : subscription.cursors()) {
+        subscription.look(cursor);
+        if (cursor.hasMore()) {
+          return Stall.READY;
+        }
+        if (cursor.position() < cursor.partition().visible()) {
+          if (!cursor.taken.isFull()) {
+            found = Stall.JOURNAL;
+          } else if (found == Stall.NONE && cursor.taken.isBeyondShare()) {
+            found = Stall.MEMORY;
+          }
+        }
+      }
+      return found;
+    });
+  }
+
+  /** Returns the owner of that name; creates it if it is missing. */
+  LeaseOwner owner(String name) {
+    LeaseOwner owner = owners.get(name);
+    if (owner != null) {
+      return owner;
+    }
+    if (owners.size() >= crowded) {
+      List.copyOf(owners.values()).stream()
+          .filter(LeaseOwner::isIdle)
+          .forEach(idle -> idle.consumer.close());
+      crowded = Math.max(MAX_IDLE_OWNERS, 2 * owners.size());
+    }
+    if (subscription.hasConsumers()) {
+      subscription.services().budget().checkConsumer(Subscription.CONSUMER_BYTES);
+    }
+    var options = SubscribeOptions.unnamed().withFilter(subscription.identity().filter());
+    ConsumerState consumer = subscription.attach(options, defaults.get(), () -> {});
+    consumer.peer(terms::peer);
+    if (owners.isEmpty()) {
+      sweep.schedule();
+    }
+    owner = new LeaseOwner(this, name, consumer);
+    owners.put(name, owner);
+    return owner;
+  }
+
+  // ---- settling
+
+  /**
+   * Acknowledges leases; returns how many. A lease that has expired counts too, as long as its
+   * message has not been delivered again.
+   */
+  public int acknowledge(List<Lease> leases) {
+    return subscription.lock.call(() -> {
+      int done = 0;
+      for (Lease lease : leases) {
+        UnackedMessage unacked = lease.unacked;
+        boolean latest =
+            unacked != null
+                && unacked.state != UnackedMessage.State.SETTLED
+                && unacked.attempt == lease.attempt();
+        done += latest ? dispose(lease, Disposition.ACCEPT) : 0;
+      }
+      return done;
+    });
+  }
+
+  /** Returns leases to the group that no client has received; that is no failed attempt. */
+  public void giveBack(List<Lease> leases) {
+    subscription.lock.run(
+        () -> leases.forEach(lease -> disposeIfHeld(lease, new Disposition.GiveBack())));
+  }
+
+  /**
+   * Returns a lease as a failed attempt. Like the following methods, returns false if the lease is
+   * no longer held.
+   *
+   * @param delayMillis how long the message waits; negative for the group's backoff
+   */
+  public boolean retry(Lease lease, long delayMillis, String reason) {
+    return disposeIfHeld(lease, new Disposition.Retry(delayMillis, reason));
+  }
+
+  /** Makes its message a dead letter. */
+  public boolean reject(Lease lease, String reason) {
+    return disposeIfHeld(lease, new Disposition.Reject(reason));
+  }
+
+  /** Keeps a lease from expiring for this long. It never shortens a deadline. */
+  public boolean extend(Lease lease, Duration time) {
+    return disposeIfHeld(lease, Disposition.Extend.by(time));
+  }
+
+  /** Starts its ack deadline again. */
+  public boolean renew(Lease lease) {
+    return subscription.lock.call(() -> {
+      if (lease.held) {
+        lease.deliveredNanos = subscription.services().nanos();
+      }
+      return disposeIfHeld(lease, Disposition.RESTART);
+    });
+  }
+
+  /**
+   * Gives a lease to another owner, and starts its ack deadline again. While two owners hold
+   * messages of one key, neither gets further ones.
+   */
+  public boolean transfer(Lease lease, String owner) {
+    return subscription.lock.call(() -> {
+      if (!lease.held || lease.owner.name.equals(owner)) {
+        return renew(lease);
+      }
+      owner(owner).takeOver(lease, Objects.requireNonNull(lease.unacked));
+      return true;
+    });
+  }
+
+  /** Returns all leases of an owner as failed attempts, without a backoff; returns how many. */
+  public int expire(String owner, String reason) {
+    return subscription.lock.call(() -> {
+      List<Lease> held = heldBy(owner);
+      // The last of a key first, or the earlier ones would take it back uncounted.
+      held.stream()
+          .sorted(Comparator.comparingLong(Lease::offset).reversed())
+          .forEach(lease -> retry(lease, 0, reason));
+      return held.size();
+    });
+  }
+
+  private boolean disposeIfHeld(Lease lease, Disposition how) {
+    return subscription.lock.call(() -> lease.held && dispose(lease, how) > 0);
+  }
+
+  private static int dispose(Lease lease, Disposition how) {
+    return lease.cursor.taken.dispose(lease.owner.consumer, lease.offset(), lease.offset(), how);
+  }
+
+  // ---- listing
+
+  /** Returns the lease on an offset, or null. */
+  public @Nullable Lease find(long offset) {
+    return subscription.lock.call(() -> index().get(offset));
+  }
+
+  /** Returns the lease with the highest offset, or null. */
+  public @Nullable Lease last() {
+    return subscription.lock.call(() -> index().isEmpty() ? null : index().lastEntry().getValue());
+  }
+
+  /**
+   * Returns up to {@code max} leases from an offset on, in the order of their offsets.
+   *
+   * @param owner null for those of all owners
+   */
+  public List<Lease> list(@Nullable String owner, long fromOffset, int max) {
+    return subscription.lock.call(() -> {
+      if (owner != null && count(owner) <= MAX_SORTED) {
+        return heldBy(owner).stream()
+            .filter(lease -> lease.partition() == 0 && lease.offset() >= fromOffset)
+            .sorted(Comparator.comparingLong(Lease::offset))
+            .limit(max)
+            .toList();
+      }
+      List<Lease> found = new ArrayList<>();
+      for (Lease lease : index().tailMap(fromOffset, true).values()) {
+        if (found.size() == max) {
+          break;
+        }
+        if (owner == null || lease.owner().equals(owner)) {
+          found.add(lease);
+        }
+      }
+      return found;
+    });
+  }
+
+  /** Returns how many leases are held. */
+  public int count() {
+    return subscription.lock.call(() -> count);
+  }
+
+  /** Returns how many leases an owner holds. */
+  public int count(String owner) {
+    return subscription.lock.call(() -> {
+      LeaseOwner found = owners.get(owner);
+      return found == null ? 0 : found.consumer.inFlight.size();
+    });
+  }
+
+  /** Returns the owners that hold leases, and how many each holds. */
+  public SortedMap<String, Integer> counts() {
+    return subscription.lock.call(() -> {
+      SortedMap<String, Integer> counts = new TreeMap<>();
+      owners.forEach((name, owner) -> counts.put(name, owner.consumer.inFlight.size()));
+      counts.values().removeIf(held -> held == 0);
+      return counts;
+    });
+  }
+
+  private List<Lease> heldBy(String owner) {
+    LeaseOwner found = owners.get(owner);
+    return found == null ? List.of() : found.held();
+  }
+
+  private NavigableMap<Long, Lease> index() {
+    if (index == null) {
+      index = new TreeMap<>();
+      owners.values().forEach(owner -> owner.held().forEach(this::index));
+    }
+    return index;
+  }
+
+  private void index(Lease lease) {
+    if (index != null && lease.partition() == 0) {
+      index.put(lease.offset(), lease);
+    }
+  }
+
+  // ---- the owners' calls
+
+  void added(Lease lease) {
+    count++;
+    index(lease);
+  }
+
+  void removed(Lease lease, boolean byOwner) {
+    count--;
+    if (index != null && lease.partition() == 0) {
+      index.remove(lease.offset());
+    }
+    if (!byOwner) {
+      Consumer<Lease> revoked = terms.revoked();
+      subscription.lock.later(() -> revoked.accept(lease));
+    }
+  }
+
+  void ended(LeaseOwner owner) {
+    owners.remove(owner.name);
+    if (owners.isEmpty()) {
+      subscription.services().timers().cancel(sweep);
+    }
+  }
+
+  /** Detaches the owners that have been idle for a whole interval. Runs while there are owners. */
+  private final class Sweep extends Timeout {
+    void schedule() {
+      subscription
+          .services()
+          .timers()
+          .schedule(this, subscription.services().nanos() + SWEEP_NANOS);
+    }
+
+    @Override
+    protected void fire() {
+      subscription.lock.run(() -> {
+        for (LeaseOwner owner : List.copyOf(owners.values())) {
+          if (owner.isIdle() && !owner.used) {
+            owner.consumer.close();
+          }
+          owner.used = false;
+        }
+        if (!owners.isEmpty()) {
+          schedule();
+        }
+      });
+    }
+  }
+}
