@@ -161,7 +161,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Limits its messages in flight by how quickly it answers, see {@link Pace}. */
   public void pace() {
-    subscription.lock.run(() -> pace = new Pace());
+    subscription.lock.run(() -> pace = new Pace(this, subscription));
   }
 
   /** From now on a message only waits in its buffer, until it says that it has {@link #started}. */
@@ -417,7 +417,7 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   boolean mayTake(int bytes) {
-    if (hasSuspect || (pace != null && !pace.admits(inFlight.size(), subscription))) {
+    if (hasSuspect || (pace != null && !pace.admits(inFlight.size()))) {
       throttled = true;
       return false;
     }
@@ -542,7 +542,7 @@ public final class ConsumerState implements AutoCloseable {
       return;
     }
     if (pace != null && byItself) {
-      pace.answered(unacked, inFlight.size(), subscription);
+      pace.answered(unacked, inFlight.size());
     }
     if ((refills && credit++ == 0) || (throttled && credit > 0)) {
       throttled = false;

@@ -1,42 +1,110 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.core.timer.Timeout;
+
 /**
  * Limits the messages in flight with a consumer whose protocol cannot give any back, so that a slow
  * one does not hoard its group's work. Guarded by the subscription's lock.
  *
  * <p>The window starts at one. It grows by one with each quick answer while it is the limit. A slow
  * answer halves it, unless the group has far more work than all its consumers hold.
+ *
+ * <p>A consumer that acknowledges in batches stays silent until it has a whole batch. So the window
+ * also grows with each second of silence while messages wait, until the consumer has shown that it
+ * works through its messages one by one.
  */
-final class Pace {
+final class Pace extends Timeout {
   private static final long QUICK_NANOS = 250_000_000;
+
+  /** Answers that follow each other within this time belong to one batch. */
+  private static final long BURST_NANOS = 5_000_000;
+
   private static final long IDLE_NANOS = 1_000_000_000;
   private static final int PLENTY = 4;
 
-  private int window = 1;
-  private boolean limiting;
-  private long answeredNanos;
+  /** A second of silence widens the window by one, plus the window divided by this. */
+  private static final int GROWTH_DIVISOR = 32;
 
-  /** Returns whether a consumer with so many messages in flight may take another. */
-  boolean admits(int inFlight, Subscription subscription) {
-    if (inFlight == 0
-        && window > 1
-        && subscription.services().nanos() - answeredNanos > IDLE_NANOS) {
+  private final ConsumerState consumer;
+  private final Subscription subscription;
+  private int window = 1;
+  private int inFlight;
+  private boolean limiting;
+  private boolean timed;
+  private long answeredNanos;
+  private Habit habit = Habit.UNKNOWN;
+
+  /** How the consumer has lately answered messages that it had held for long. */
+  private enum Habit {
+    UNKNOWN,
+    ONE_BY_ONE,
+    IN_BATCHES
+  }
+
+  Pace(ConsumerState consumer, Subscription subscription) {
+    this.consumer = consumer;
+    this.subscription = subscription;
+    this.answeredNanos = subscription.services().nanos();
+  }
+
+  /** Returns whether a consumer with so many messages in flight may take one that waits. */
+  boolean admits(int inFlight) {
+    this.inFlight = inFlight;
+    if (inFlight == 0 && window > 1 && habit != Habit.IN_BATCHES && silentNanos() > IDLE_NANOS) {
       window = 1;
       limiting = false;
     }
-    limiting |= inFlight >= window;
-    return inFlight < window;
+    if (inFlight < window) {
+      return true;
+    }
+    limiting = true;
+    watch();
+    return false;
   }
 
   /** The consumer has answered a delivery. */
-  void answered(UnackedMessage unacked, int inFlight, Subscription subscription) {
+  void answered(UnackedMessage unacked, int inFlight) {
+    this.inFlight = inFlight;
+    boolean inBurst = silentNanos() < BURST_NANOS;
     answeredNanos = subscription.services().nanos();
-    boolean quick = answeredNanos - unacked.sinceNanos < QUICK_NANOS;
-    if (!quick && subscription.lagPerConsumer() < (long) PLENTY * window) {
+    boolean slow = answeredNanos - unacked.sinceNanos >= QUICK_NANOS;
+    if (slow && inBurst) {
+      habit = Habit.IN_BATCHES;
+    } else if (slow && inFlight > 0) {
+      habit = Habit.ONE_BY_ONE;
+    }
+    if (slow && !inBurst && subscription.lagPerConsumer() < (long) PLENTY * window) {
       window = Math.max(1, window / 2);
     } else if (limiting) {
       window++;
     }
     limiting &= inFlight > 0;
+  }
+
+  private long silentNanos() {
+    return subscription.services().nanos() - answeredNanos;
+  }
+
+  private void watch() {
+    if (!timed && habit != Habit.ONE_BY_ONE) {
+      timed = true;
+      subscription.services().timers().schedule(this, subscription.services().nanos() + IDLE_NANOS);
+    }
+  }
+
+  @Override
+  protected void fire() {
+    subscription.lock.run(() -> {
+      timed = false;
+      if (consumer.ended != null || inFlight < window || habit == Habit.ONE_BY_ONE) {
+        return;
+      }
+      if (silentNanos() >= IDLE_NANOS) {
+        window += 1 + window / GROWTH_DIVISOR;
+        subscription.refilled(consumer);
+      } else {
+        watch();
+      }
+    });
   }
 }
