@@ -13,12 +13,25 @@ import java.util.random.RandomGenerator;
  * @param random jitter and numbers; must be safe for use by several threads
  * @param manual whether timers run only when {@code Broker.runTimers} is called; else the broker
  *     has a thread for them
+ * @param inStep whether both clocks run at the same rate, so that a difference means that the wall
+ *     clock has jumped
  */
 public record Environment(
-    LongSupplier nanos, InstantSource wall, RandomGenerator random, boolean manual) {
+    LongSupplier nanos,
+    InstantSource wall,
+    RandomGenerator random,
+    boolean manual,
+    boolean inStep) {
+  /** Creates one for a test whose clocks run independently; the engine looks for no jumps. */
+  public Environment(
+      LongSupplier nanos, InstantSource wall, RandomGenerator random, boolean manual) {
+    this(nanos, wall, random, manual, false);
+  }
+
   /** The machine's own. */
   public static Environment system() {
-    return new Environment(System::nanoTime, InstantSource.system(), new SharedRandom(), false);
+    return new Environment(
+        System::nanoTime, InstantSource.system(), new SharedRandom(), false, true);
   }
 
   /** {@link java.util.concurrent.ThreadLocalRandom}, whichever thread asks. */
