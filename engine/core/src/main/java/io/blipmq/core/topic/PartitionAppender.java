@@ -173,6 +173,7 @@ final class PartitionAppender {
   private long store(
       Publication publication, long delayed, PublishListener listener, long waitedNanos) {
     long first = chain.next();
+    listener.placed(first, publication.count());
     Stamps stamps = partition.stamps();
     List<Message> messages = publication.messages();
     if (stamps != null) {

@@ -24,6 +24,14 @@ public interface PublishListener {
    */
   default void stamped(long millis) {}
 
+  /**
+   * Called when the messages get their offsets, before the journal or any reader sees them. Runs
+   * under the partition's lock, so it must not call a topic or a subscription. Not called for a
+   * duplicate, a delayed or retained message, or on a topic that stamps its messages. If the
+   * publication is refused afterwards, the offsets may be assigned again.
+   */
+  default void placed(long firstOffset, int count) {}
+
   /** Not accepted; the text says what to do. */
   void refused(ErrorCode code, String message);
 }
