@@ -76,8 +76,14 @@ public final class BrokerSettings {
   /**
    * Sets one of the daemon's configuration keys, such as {@code auth.allowed_api_keys}, overriding
    * the configuration file. Requires {@link #withListen}.
+   *
+   * @throws BlipException.InvalidRequest if the value is null
    */
   public BrokerSettings withServerSetting(String key, String value) {
+    if (value == null) {
+      throw new BlipException.InvalidRequest(
+          "the value of " + key + " is null; if it comes from an environment variable, set that");
+    }
     Map<String, String> all = new HashMap<>(serverSettings);
     all.put(key, value);
     return new BrokerSettings(groups, newGroupsAtLatest, listen, serverConfig, Map.copyOf(all));
