@@ -20,6 +20,16 @@ public interface Caller {
   /** Throws unless the caller may publish to a topic. */
   void checkPublish(String topic);
 
+  /** Returns whether {@link #checkPublish} would pass. */
+  default boolean mayPublish(String topic) {
+    try {
+      checkPublish(topic);
+      return true;
+    } catch (BlipException.NotPermitted e) {
+      return false;
+    }
+  }
+
   boolean mayManage();
 
   boolean mayWatch();
