@@ -64,6 +64,7 @@ final class Maintenance extends Timeout {
       MemoryPressure pressure = registry.services().budget().pressure();
       rounds.next(registry.topics(), topic -> attempt(() -> tend(topic, pressure)));
       attempt(registry.expiry()::round);
+      attempt(registry.deadLetters()::round);
       attempt(noteActivity);
       attempt(() -> registry.services().log().ifPresent(log -> log.reclaim(needs)));
       attempt(() -> checkpoint.begin(registry.locked(registry.expiry()::isCheckpointDue)));

@@ -1,9 +1,12 @@
 package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.port.LogNeeds.Need;
@@ -70,15 +73,15 @@ class KeptDeadLettersTest extends BacklogFixture {
   }
 
   @Test
-  void theyMayGoWhenAGroupHasSettledThem() {
+  void theyBecomeHistoryWhenAGroupHasSettledThem() {
     die(500);
     Reader clerk = engine.reader(LETTERS, SubscribeOptions.group("clerk").withPrefetch(50));
     drain(clerk);
-    assertThat(need(0, 499)).isEqualTo(Need.NONE);
+    assertThat(need(0, 499)).isEqualTo(Need.UNREAD_HISTORY);
     restartFromACheckpoint();
-    assertThat(need(0, 499)).isEqualTo(Need.NONE);
+    assertThat(need(0, 499)).isEqualTo(Need.UNREAD_HISTORY);
     engine.broker.admin().deleteGroup(LETTERS, "clerk");
-    assertThat(need(0, 499)).isEqualTo(Need.NONE);
+    assertThat(need(0, 499)).isEqualTo(Need.UNREAD_HISTORY);
     die(50);
     assertThat(need(500, 549)).isEqualTo(Need.REQUIRED);
   }
@@ -91,10 +94,10 @@ class KeptDeadLettersTest extends BacklogFixture {
     die(50);
     late.ackAll(late.poll());
     assertThat(need(0, 499)).isEqualTo(Need.REQUIRED);
-    assertThat(need(500, 549)).isEqualTo(Need.NONE);
+    assertThat(need(500, 549)).isEqualTo(Need.UNREAD_HISTORY);
     engine = Engine.on(small(), log().crash(0));
     assertThat(need(0, 499)).isEqualTo(Need.REQUIRED);
-    assertThat(need(500, 549)).isEqualTo(Need.NONE);
+    assertThat(need(500, 549)).isEqualTo(Need.UNREAD_HISTORY);
   }
 
   @Test
@@ -104,14 +107,14 @@ class KeptDeadLettersTest extends BacklogFixture {
     clerk.consumer.seek(new StartPosition.Offset(400));
     engine.settle();
     for (int start = 0; start < 2; start++) {
-      assertThat(need(0, 399)).isEqualTo(Need.NONE);
+      assertThat(need(0, 399)).isEqualTo(Need.UNREAD_HISTORY);
       assertThat(need(400, 400)).isEqualTo(Need.REQUIRED);
       engine = Engine.on(small(), log().crash(0));
     }
   }
 
   @Test
-  void thoseThatAreSettledDuringACheckpointMayGo() {
+  void thoseThatAreSettledDuringACheckpointBecomeHistory() {
     die(50);
     Reader clerk = engine.reader(LETTERS, SubscribeOptions.group("clerk").withPrefetch(50));
     List<Got> letters = clerk.poll(50);
@@ -125,7 +128,7 @@ class KeptDeadLettersTest extends BacklogFixture {
     }
     assertThat(engine.broker.checkpoint().isUnderWay()).isFalse();
     engine = Engine.on(engine.config, log().crashAfterCheckpoint());
-    assertThat(need(0, 49)).isEqualTo(Need.NONE);
+    assertThat(need(0, 49)).isEqualTo(Need.UNREAD_HISTORY);
   }
 
   @Test
@@ -136,7 +139,10 @@ class KeptDeadLettersTest extends BacklogFixture {
     die(50);
     assertThat(need(50, 99)).as("nobody has settled them").isEqualTo(Need.REQUIRED);
     drain(engine.reader(LETTERS, SubscribeOptions.group("clerk")));
-    assertThat(need(50, 99)).isEqualTo(Need.NONE);
+    assertThat(need(0, 49)).isEqualTo(Need.NONE);
+    assertThat(need(50, 99)).as("a resend was less than an hour ago").isEqualTo(Need.REQUIRED);
+    engine.advance(Duration.ofHours(2));
+    assertThat(need(50, 99)).isEqualTo(Need.UNREAD_HISTORY);
   }
 
   private long resend() {
@@ -147,6 +153,17 @@ class KeptDeadLettersTest extends BacklogFixture {
       Thread.onSpinWait();
     }
     return sent.join();
+  }
+
+  @Test
+  void withoutAJournalAResendStopsAtTheCapacityOfTheGroup() {
+    engine = Engine.inMemory();
+    engine.broker.admin().create("t", TopicOptions.defaults().withCapacity(60));
+    die(150);
+    assertThatThrownBy(() -> engine.broker.admin().resendDeadLetters("t", "g"))
+        .isInstanceOf(BlipException.QueueFull.class)
+        .hasMessageStartingWith("the resend stopped after 60 dead letters, and 90 are still");
+    same(drain(engine.reader("t", GROUP)), range(0, 60));
   }
 
   @Test

@@ -366,8 +366,13 @@ public final class Administration implements Admin, RetainedSource<Message> {
 
   @Override
   public long resendDeadLetters(String topic, String group, DeadLetterSelection selection) {
-    long count = letters(topic, group).resend(topic, group, selection, shared.deadLetterLock());
-    return counted("dead_letters.resent", topic, "group", group, count);
+    return letters(topic, group)
+        .resend(
+            topic,
+            group,
+            selection,
+            shared.deadLetterLock(),
+            count -> counted("dead_letters.resent", topic, "group", group, count));
   }
 
   @Override

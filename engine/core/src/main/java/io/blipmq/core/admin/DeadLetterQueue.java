@@ -6,9 +6,10 @@ import io.blipmq.api.DeadLetterSummary;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
-import io.blipmq.api.StartPosition;
-import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.Routing;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Plural;
+import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.subscription.ConsumerState;
@@ -32,25 +33,26 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
- * The dead letters of one group of a topic, for operators, who resend or discard them. What has
- * been dealt with is settled by a group of its own, {@link DeadLetters#RESENDING}, which consumes
- * nothing; the letters stay in their topic until its retention or nobody needs them. For threads
- * that may wait.
+ * The pending dead letters of one group of a topic, for operators, who resend or discard them.
+ * {@link PendingDeadLetters} knows which letters those are. For threads that may wait.
  */
 final class DeadLetterQueue {
   private static final Duration DEADLINE = Duration.ofSeconds(30);
 
-  /** So many of the oldest letters are looked at for a summary. */
-  private static final int MOST_SUMMARIZED = 1_000;
+  /** How many of the oldest letters a summary reads. */
+  private static final int MAX_SUMMARIZED = 1_000;
 
   private final Registry registry;
+  private final PendingDeadLetters pending;
   private final BrokerTopic letters;
   private final Partition partition;
 
   private DeadLetterQueue(Registry registry, BrokerTopic letters) {
     this.registry = registry;
+    this.pending = registry.deadLetters();
     this.letters = letters;
     this.partition = letters.partitions().getFirst();
   }
@@ -71,35 +73,27 @@ final class DeadLetterQueue {
     return new DeadLetterQueue(registry, letters);
   }
 
-  /** The open ones of all groups of which there are any, by the names of their topics. */
+  /** Summarizes the groups that have pending letters, ordered by dead-letter topic. */
   static List<DeadLetterSummary> all(Registry registry, String after, int most) {
     return registry.topics().all().stream()
         .filter(topic -> topic.hasDeadLetters() && topic.name().compareTo(after) > 0)
         .sorted(Comparator.comparing(BrokerTopic::name))
         .map(topic -> new DeadLetterQueue(registry, topic))
         .filter(queue -> queue.count() > 0)
-        .limit(most)
         .map(DeadLetterQueue::summary)
+        .filter(summary -> summary.count() > 0)
+        .limit(most)
         .toList();
   }
 
-  /** Whether somebody has still to deal with a message of a topic; so of all but dead letters. */
+  /** Whether a message is a pending dead letter, or no dead letter at all. */
   static boolean isOpen(Registry registry, Partition partition, long offset) {
     return !partition.topic().hasDeadLetters()
-        || new DeadLetterQueue(registry, partition.topic()).unsettled(offset, offset + 1) > 0;
-  }
-
-  private Optional<Subscription> desk() {
-    return registry.subscriptions().named(letters.name(), DeadLetters.RESENDING);
-  }
-
-  private long unsettled(long from, long to) {
-    return desk().map(desk -> desk.unsettled(partition, from, to)).orElse(to - from);
+        || registry.deadLetters().count(partition, offset, offset + 1) > 0;
   }
 
   private long count() {
-    long end = partition.visible();
-    return unsettled(Math.min(end, partition.firstKept()), end);
+    return pending.count(partition);
   }
 
   private DeadLetterSummary summary() {
@@ -125,7 +119,7 @@ final class DeadLetterQueue {
           reasons.merge(reason, 1, Integer::sum);
           causes.merge(letter.headers().get(DeadLetters.CAUSE).orElse(reason), 1, Integer::sum);
           seen.add(offset);
-          return seen.size() < MOST_SUMMARIZED;
+          return seen.size() < MAX_SUMMARIZED;
         });
     return DeadLetterSummary.of(place[0], place[1], letters.name(), count(), time(oldest[0]))
         .withCounts(reasons, causes);
@@ -143,27 +137,53 @@ final class DeadLetterQueue {
     return selection.offsets().isEmpty() && selection.filter().isEmpty();
   }
 
-  /** Shows the open letters of a selection before an offset. */
+  /**
+   * Shows the pending letters of a selection before an offset. Offsets that turn out to hold no
+   * letter stop being pending: the journal refused or lost it, or an earlier release deleted it.
+   */
   private void scan(DeadLetterSelection selection, long end, MessageScan.Visitor visitor) {
     MessageFilter filter = MessageFilter.parse(selection.filter());
-    long from = partition.firstKept();
+    long from = pending.first(partition);
     long to = end;
     if (!selection.offsets().isEmpty()) {
       from = Math.max(from, Collections.min(selection.offsets()));
       to = Math.min(to - 1, Collections.max(selection.offsets())) + 1;
     }
-    MessageScan.run(
-        partition,
-        from,
-        to,
-        (offset, letter) -> {
-          boolean chosen = selection.offsets().isEmpty() || selection.offsets().contains(offset);
-          boolean meant = chosen && filter.test(letter) && unsettled(offset, offset + 1) > 0;
-          return !meant || visitor.see(offset, letter);
-        });
+    List<Long> gaps = new ArrayList<>();
+    long[] expected = {from};
+    long reached =
+        MessageScan.run(
+            partition,
+            from,
+            to,
+            (offset, letter) -> {
+              addGap(gaps, expected[0], offset);
+              expected[0] = offset + 1;
+              boolean meant =
+                  (selection.offsets().isEmpty() || selection.offsets().contains(offset))
+                      && filter.test(letter)
+                      && isOpen(registry, partition, offset);
+              return !meant || visitor.see(offset, letter);
+            });
+    addGap(gaps, expected[0], Math.min(reached, to));
+    forget(gaps);
   }
 
-  /** How many open letters a selection has. */
+  private static void addGap(List<Long> gaps, long from, long to) {
+    if (from < to) {
+      gaps.addAll(List.of(from, to));
+    }
+  }
+
+  private void forget(List<Long> gaps) {
+    try {
+      registry.locked(() -> letters.deleted() ? 0L : pending.discard(partition, gaps));
+    } catch (BlipException.QueueFull | BlipException.StorageFull e) {
+      // There is no room for the broker's group yet; the next scan tries again.
+    }
+  }
+
+  /** Returns the number of pending letters in a selection. */
   long count(DeadLetterSelection selection) {
     if (isAll(selection)) {
       return count();
@@ -173,32 +193,71 @@ final class DeadLetterQueue {
     return count[0];
   }
 
-  /** Has letters never come again; returns how many. */
+  /** Discards letters, and returns how many. */
   long discard(DeadLetterSelection selection, ReentrantLock lock) {
-    return deal(
+    long[] count = {0};
+    deal(
         selection,
         lock,
-        (desk, end) -> {
+        (group, end) -> {
           if (isAll(selection)) {
-            long count = count();
-            desk.settleAhead(partition, 0, end);
-            return count;
+            count[0] = count();
+            group.settleAhead(partition, 0, end);
+          } else {
+            each(selection, end, group, letter -> count[0]++);
           }
-          return each(selection, end, desk, letter -> {});
         });
+    return count[0];
   }
 
   /**
-   * Publishes letters again to the topic that they come from, for the group alone that gave up on
-   * them. What dies again in the meantime is left for the next time.
+   * Republishes letters to their topic, only for the group that gave up on them. Letters that
+   * arrive meanwhile are left for the next resend.
    *
-   * @return how many
+   * @param resent learns how many were resent, also if the resend stops early
+   * @return how many were resent
    * @throws BlipException.SubscriptionNotFound if the group does not read the topic any more
+   * @throws BlipException.QueueFull if the topic or the group has no room for the next letter
    */
-  long resend(String topic, String group, DeadLetterSelection selection, ReentrantLock lock) {
+  long resend(
+      String topic,
+      String group,
+      DeadLetterSelection selection,
+      ReentrantLock lock,
+      LongConsumer resent) {
     BrokerTopic target = registry.topic(topic);
-    if (registry.subscriptions().reading(topic).stream()
-        .noneMatch(reader -> DeadLetters.owner(reader).equals(group))) {
+    ResendRoom room = new ResendRoom(registry.services(), readers(topic, group));
+    long[] count = {0};
+    Consumer<Message> resend =
+        letter -> {
+          publish(target, DeadLetters.back(letter, group, registry.services().millis()), room);
+          count[0]++;
+        };
+    pending.hold(partition);
+    try {
+      deal(selection, lock, (own, end) -> each(selection, end, own, resend));
+      return count[0];
+    } catch (BlipException.QueueFull | BlipException.StorageFull e) {
+      long left = count();
+      throw BlipException.of(
+          e.code(),
+          "the resend stopped after %s, and %d %s still pending: %s; then resend again"
+              .formatted(
+                  Plural.of(count[0], "dead letter"),
+                  left,
+                  left == 1 ? "is" : "are",
+                  e.getMessage()));
+    } finally {
+      resent.accept(count[0]);
+    }
+  }
+
+  private List<Subscription> readers(String topic, String group) {
+    List<Subscription> readers =
+        registry.subscriptions().reading(topic).stream()
+            .filter(reader -> DeadLetters.owner(reader).equals(group))
+            .toList();
+    if (readers.isEmpty()) {
       throw new BlipException.SubscriptionNotFound(
           "no subscription "
               + group
@@ -207,46 +266,31 @@ final class DeadLetterQueue {
               + ", so its dead letters cannot be resent; subscribe first, or read topic "
               + letters.name());
     }
-    return deal(
-        selection,
-        lock,
-        (desk, end) ->
-            each(
-                selection,
-                end,
-                desk,
-                letter ->
-                    publish(
-                        target, DeadLetters.back(letter, group, registry.services().millis()))));
+    return readers;
   }
 
   private interface Work {
-    long on(Subscription desk, long end);
+    void on(Subscription group, long end);
   }
 
   /**
-   * One at a time deals with dead letters, so that none is resent twice. While it does, a consumer
-   * is attached, which has the journal keep them.
+   * Runs one resend or discard at a time, so that no letter is resent twice. The attached consumer
+   * makes the journal keep the letters meanwhile.
    */
-  private long deal(DeadLetterSelection selection, ReentrantLock lock, Work work) {
+  private void deal(DeadLetterSelection selection, ReentrantLock lock, Work work) {
     var ignored = MessageFilter.parse(selection.filter());
     lock.lock();
     try {
       long end = partition.visible();
-      ConsumerState consumer =
-          registry.subscribe(
-              letters.name(),
-              Optional.of(DeadLetters.RESENDING),
-              SubscribeOptions.group(DeadLetters.RESENDING)
-                  .withCapacity(Integer.MAX_VALUE)
-                  .from(new StartPosition.Earliest()),
-              () -> {});
+      ConsumerState consumer = pending.attach(partition);
       try {
-        long done = work.on(consumer.subscription(), end);
-        RecordedFuture settled = new RecordedFuture();
-        consumer.afterRecorded(settled);
-        settled.await();
-        return done;
+        try {
+          work.on(consumer.subscription(), end);
+        } catch (BlipException.QueueFull e) {
+          awaitSettlements(consumer);
+          throw e;
+        }
+        awaitSettlements(consumer);
       } finally {
         registry.unsubscribe(consumer);
       }
@@ -255,23 +299,30 @@ final class DeadLetterQueue {
     }
   }
 
-  private long each(
-      DeadLetterSelection selection, long end, Subscription desk, Consumer<Message> deal) {
-    long[] count = {0};
+  private static void awaitSettlements(ConsumerState consumer) {
+    RecordedFuture settled = new RecordedFuture();
+    consumer.afterRecorded(settled);
+    settled.await();
+  }
+
+  private void each(
+      DeadLetterSelection selection, long end, Subscription group, Consumer<Message> deal) {
     scan(
         selection,
         end,
         (offset, letter) -> {
           deal.accept(letter);
-          desk.settleAhead(partition, offset, offset + 1);
-          return ++count[0] > 0;
+          group.settleAhead(partition, offset, offset + 1);
+          return true;
         });
-    return count[0];
   }
 
-  private static void publish(BrokerTopic target, Message message) {
+  private static void publish(BrokerTopic target, Message message, ResendRoom room) {
+    Partition partition = target.partition(message, Routing.byKey());
+    room.await(partition, message);
     RecordedFuture stored = new RecordedFuture();
     target.publishOwn(
+        partition,
         Publication.of(List.of(message), DEADLINE.toNanos()),
         new PublishListener() {
           @Override

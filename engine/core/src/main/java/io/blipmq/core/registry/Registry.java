@@ -44,6 +44,7 @@ public final class Registry {
   private final IdDeduplication dedup;
   private final ProducerDeduplication producers;
   private final Tables tables;
+  private final PendingDeadLetters deadLetters;
   private final TopicRegistry topics;
   private final SubscriptionRegistry subscriptions;
   private final TopicExpiry expiry;
@@ -69,6 +70,7 @@ public final class Registry {
     this.dedup = new IdDeduplication(services, config.dedupWindow());
     this.producers = new ProducerDeduplication(services);
     this.tables = new Tables(services);
+    this.deadLetters = new PendingDeadLetters(this);
     this.topics =
         new TopicRegistry(
             this,
@@ -80,6 +82,7 @@ public final class Registry {
                 delayed,
                 config.history(),
                 config.deadLetters(),
+                deadLetters,
                 config.defaultTtl().toMillis(),
                 config.sizeLimit(),
                 new TableRetainer(tables.table(Tables.RETAINED)),
@@ -121,6 +124,10 @@ public final class Registry {
 
   public ProducerDeduplication producers() {
     return producers;
+  }
+
+  public PendingDeadLetters deadLetters() {
+    return deadLetters;
   }
 
   public Tables tables() {

@@ -290,7 +290,7 @@ public final class TopicExpiry {
   }
 
   private boolean retire(BrokerTopic topic, long end) {
-    if (recovering || mustStay(topic.name())) {
+    if (recovering || mustStay(topic.name()) || registry.deadLetters().holdsAny(topic)) {
       return false;
     }
     List<Subscription> own =
@@ -298,6 +298,10 @@ public final class TopicExpiry {
     if (!own.stream().allMatch(TopicExpiry::isIdleDeadLetterGroup)
         || !partition(topic).close(end)) {
       return false;
+    }
+    if (topic.hasDeadLetters()) {
+      PendingDeadLetters.logEviction(
+          partition(topic), registry.deadLetters().count(partition(topic)), "their topic is idle");
     }
     own.forEach(registry.subscriptions()::remove);
     topics.retire(topic, end);

@@ -5,6 +5,7 @@
  *   Registry ──▶ TopicRegistry          name ▶ topic.BrokerTopic
  *       ├──────▶ SubscriptionRegistry   name ▶ subscription.Subscription, FilterIndex
  *       ├──────▶ TopicExpiry            implicit topics go by themselves
+ *       ├──────▶ PendingDeadLetters     which dead letters can still be resent
  *       └──────▶ RetryingLog ──▶ port.MessageLog
  * </pre>
  *

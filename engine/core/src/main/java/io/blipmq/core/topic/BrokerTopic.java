@@ -253,7 +253,12 @@ public final class BrokerTopic implements TopicEntry {
    * the size limit.
    */
   public void publishOwn(Publication publication, PublishListener listener) {
-    Partition partition = partition(publication.messages().get(0), publication.routing());
+    publishOwn(
+        partition(publication.messages().get(0), publication.routing()), publication, listener);
+  }
+
+  /** Does the same in a partition that {@link #partition} has named. */
+  public void publishOwn(Partition partition, Publication publication, PublishListener listener) {
     PublishListener admitted = Admission.admit(rules, publication, listener);
     if (admitted != null) {
       store(partition, publication, admitted);
@@ -335,6 +340,10 @@ public final class BrokerTopic implements TopicEntry {
     return options
         .retention()
         .orElse(hasDeadLetters() ? rules.deadLetters() : rules.defaultRetention());
+  }
+
+  TopicRules.DeadLetterRetention deadLetterRetention() {
+    return rules.deadLetterRetention();
   }
 
   boolean retentionConfigured() {

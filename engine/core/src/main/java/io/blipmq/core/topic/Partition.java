@@ -494,6 +494,22 @@ public final class Partition {
     }
   }
 
+  /**
+   * Returns the kept messages before an offset that somebody has read, or settled if they are dead
+   * letters, as pairs of from (inclusive) and to (exclusive).
+   */
+  public List<Long> readRanges(long before) {
+    lock.lock();
+    try {
+      followers.forEach(readMarks::add);
+      return readMarks.toList(history.firstKept()).stream()
+          .map(offset -> Math.min(offset, before))
+          .toList();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private void countUnread(long messages) {
     if (messages > 0) {
       topic.tally().dropped(DropReason.UNREAD, messages);
@@ -580,8 +596,11 @@ public final class Partition {
     } finally {
       lock.unlock();
     }
-    return all.stream().anyMatch(partitionReader -> partitionReader.needs(first, last))
-        ? LogNeeds.Need.REQUIRED
+    if (all.stream().anyMatch(partitionReader -> partitionReader.needs(first, last))) {
+      return LogNeeds.Need.REQUIRED;
+    }
+    return later == LogNeeds.Need.NONE && topic.hasDeadLetters()
+        ? topic.deadLetterRetention().needOfAcknowledged(this, first, last)
         : later;
   }
 
@@ -682,6 +701,10 @@ public final class Partition {
    * that.
    */
   public void evict(long before) {
+    if (topic.hasDeadLetters()) {
+      topic.deadLetterRetention().evictAcknowledged(this, before);
+      return;
+    }
     LogRecord record;
     lock.lock();
     try {

@@ -39,7 +39,7 @@ public record Publication(
   static final int WHOLE = (1 << PART_BITS) - 1;
 
   /** Only subscriptions of this name get a message with this header. */
-  public static final String ONLY_FOR = "blip-only-for";
+  public static final String ONLY_FOR = LogRecord.Publish.ONLY_FOR;
 
   /** One as it comes from a publisher. */
   public Publication(

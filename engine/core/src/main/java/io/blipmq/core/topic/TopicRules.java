@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.Retention;
+import io.blipmq.core.port.LogNeeds;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -21,8 +22,19 @@ public record TopicRules(
     DelayedMessages delayed,
     Retention defaultRetention,
     Retention deadLetters,
+    DeadLetterRetention deadLetterRetention,
     long defaultTtlMillis,
     SizeLimit sizeLimit,
     Retainer retainer,
     BooleanSupplier shuttingDown,
-    Function<String, BrokerTopic> successor) {}
+    Function<String, BrokerTopic> successor) {
+
+  /** Decides how long the log keeps dead letters that a group has acknowledged. Any thread. */
+  public interface DeadLetterRetention {
+    /** Returns who still needs such letters between two offsets, both included. */
+    LogNeeds.Need needOfAcknowledged(Partition letters, long first, long last);
+
+    /** Gives up such letters before an offset, because the log needs their space. */
+    void evictAcknowledged(Partition letters, long before);
+  }
+}

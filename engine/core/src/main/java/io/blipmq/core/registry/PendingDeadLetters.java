@@ -1,0 +1,204 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.spi.Logger;
+import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.TopicRules;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Tracks which dead letters are pending: stored, and neither resent nor discarded. Any thread.
+ *
+ * <p>The broker's own group {@link DeadLetters#RESENDING} consumes nothing, and settles the letters
+ * that are no longer pending. The journal keeps every pending letter. It may ask for the space of
+ * those that another group has acknowledged, because a program that archives dead letters must not
+ * fill the journal. Such letters are discarded and logged first, so no list shows them afterwards.
+ *
+ * <p>A resend that stops halfway has to be repeated, often because the journal is full. So no
+ * letters of a group are given up for an hour after a resend, even across a restart.
+ */
+public final class PendingDeadLetters implements TopicRules.DeadLetterRetention {
+  private static final Logger LOG = Logger.of(PendingDeadLetters.class);
+
+  /** By dead-letter topic, an empty message that was created at the last resend. */
+  private static final String RESENDS = "dead-letters/resends";
+
+  private static final long HOLD_MILLIS = Duration.ofHours(1).toMillis();
+  private static final long RENEWAL_MILLIS = Duration.ofMinutes(1).toMillis();
+
+  private final Registry registry;
+  private final Table resends;
+
+  /** The offsets before which the journal wants the space of acknowledged letters. */
+  private final Map<Partition, Long> evictions = new ConcurrentHashMap<>();
+
+  PendingDeadLetters(Registry registry) {
+    this.registry = registry;
+    this.resends = registry.tables().table(RESENDS);
+  }
+
+  /** Returns the number of a group's pending letters from one topic. Does not read the journal. */
+  public long count(String topic, String group) {
+    return registry.topics().entry(DeadLetters.topic(topic, group)) instanceof BrokerTopic letters
+        ? count(letters.partitions().getFirst())
+        : 0;
+  }
+
+  /** Returns the number of pending letters in the partition of a dead-letter topic. */
+  public long count(Partition letters) {
+    return count(letters, letters.firstKept(), letters.visible());
+  }
+
+  /** Returns the number of pending letters from one offset (inclusive) to another (exclusive). */
+  public long count(Partition letters, long from, long to) {
+    return from >= to
+        ? 0
+        : group(letters).map(group -> group.unsettled(letters, from, to)).orElse(to - from);
+  }
+
+  /** Returns an offset before which no letter is pending. */
+  public long first(Partition letters) {
+    return Math.max(
+        letters.firstKept(), group(letters).map(group -> group.committed(letters)).orElse(0L));
+  }
+
+  private Optional<Subscription> group(Partition letters) {
+    return registry.subscriptions().named(letters.topic().name(), DeadLetters.RESENDING);
+  }
+
+  /** Attaches a consumer to the broker's own group; the caller unsubscribes it. */
+  public ConsumerState attach(Partition letters) {
+    return registry.subscribe(
+        letters.topic().name(),
+        Optional.of(DeadLetters.RESENDING),
+        SubscribeOptions.group(DeadLetters.RESENDING)
+            .withCapacity(Integer.MAX_VALUE)
+            .from(new StartPosition.Earliest()),
+        () -> {});
+  }
+
+  /**
+   * Discards letters without waiting for the journal, and returns how many were pending.
+   *
+   * @param ranges pairs of offsets: from (inclusive), to (exclusive)
+   */
+  public long discard(Partition letters, List<Long> ranges) {
+    long count = count(letters, ranges);
+    if (count > 0) {
+      ConsumerState consumer = attach(letters);
+      try {
+        for (int i = 0; i < ranges.size(); i += 2) {
+          if (ranges.get(i) < ranges.get(i + 1)) {
+            consumer.subscription().settleAhead(letters, ranges.get(i), ranges.get(i + 1));
+          }
+        }
+      } finally {
+        registry.unsubscribe(consumer);
+      }
+    }
+    return count;
+  }
+
+  private long count(Partition letters, List<Long> ranges) {
+    long count = 0;
+    for (int i = 0; i < ranges.size(); i += 2) {
+      count += count(letters, ranges.get(i), ranges.get(i + 1));
+    }
+    return count;
+  }
+
+  /** Keeps all pending letters of a topic for the next hour, because a resend begins. */
+  public void hold(Partition letters) {
+    String name = letters.topic().name();
+    long now = registry.services().millis();
+    Message last = resends.get(name);
+    if (registry.services().journaled()
+        && (last == null || now - last.createdMillis() >= RENEWAL_MILLIS)) {
+      // Unlike put, this is never refused: the entry is small and lasts for an hour.
+      resends.putBack(name, Message.builder("").createdMillis(now).build(), Table.NOBODY);
+    }
+  }
+
+  /** Whether the topic has pending letters that a recent resend keeps. */
+  boolean holdsAny(BrokerTopic topic) {
+    return isHeld(topic.name()) && count(topic.partitions().getFirst()) > 0;
+  }
+
+  private boolean isHeld(String topic) {
+    return resends.get(topic) != null;
+  }
+
+  @Override
+  public LogNeeds.Need needOfAcknowledged(Partition letters, long first, long last) {
+    if (isHeld(letters.topic().name())) {
+      return count(letters, Math.max(first, letters.firstLogged()), last + 1) > 0
+          ? LogNeeds.Need.REQUIRED
+          : LogNeeds.Need.NONE;
+    }
+    // An eviction takes all earlier letters too, so they count as well.
+    return count(letters, letters.readRanges(last + 1)) > 0
+        ? LogNeeds.Need.UNREAD_HISTORY
+        : LogNeeds.Need.NONE;
+  }
+
+  @Override
+  public void evictAcknowledged(Partition letters, long before) {
+    evictions.merge(letters, before, Math::max);
+  }
+
+  /** Ends the holds that are over, and frees what the journal has asked for. The timer's thread. */
+  public void round() {
+    long now = registry.services().millis();
+    resends
+        .entries()
+        .forEach((name, resend) -> {
+          if (Math.abs(now - resend.createdMillis()) >= HOLD_MILLIS + RENEWAL_MILLIS) {
+            resends.remove(name, Table.NOBODY);
+          }
+        });
+    for (Partition letters : List.copyOf(evictions.keySet())) {
+      Long before = evictions.remove(letters);
+      if (before != null) {
+        evict(letters, before);
+      }
+    }
+  }
+
+  private void evict(Partition letters, long before) {
+    try {
+      long count =
+          registry.locked(() ->
+              letters.topic().deleted() || isHeld(letters.topic().name())
+                  ? 0L
+                  : discard(letters, letters.readRanges(before)));
+      logEviction(letters, count, "the journal needs their space");
+    } catch (BlipException.QueueFull | BlipException.StorageFull e) {
+      // There is no room for the broker's group yet. The letters stay, and the journal asks again.
+    }
+  }
+
+  /** Logs that pending letters are gone which a group has acknowledged. */
+  static void logEviction(Partition letters, long count, String reason) {
+    if (count > 0) {
+      LOG.warn(
+          "event=dead_letters_evicted topic={} letters={} reason=\"a group has acknowledged them,"
+              + " and {}\"",
+          letters.topic().name(),
+          count,
+          reason);
+    }
+  }
+}
