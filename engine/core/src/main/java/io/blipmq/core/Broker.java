@@ -9,6 +9,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.Caller;
 import io.blipmq.core.admin.TopicListing;
@@ -175,6 +176,11 @@ public final class Broker implements AutoCloseable {
     checkpoint.recovered(recovery.lastCheckpoint());
     return new Recovered(
         recovery.records(), recovery.messages(), Duration.ofNanos(services.nanos() - before));
+  }
+
+  /** Returns the broker as a caller may use it, with its permissions checked. */
+  public BrokerAccess access(Caller caller) {
+    return new BrokerAccess(registry, admin, caller);
   }
 
   // ---- topics
