@@ -18,9 +18,18 @@ final class KeptLog extends ScriptedLog {
 
   /** What a broker finds that starts now: if this one still runs, it was killed. */
   KeptLog copy() {
+    return copy(size());
+  }
+
+  /** What a broker finds if this one was killed after that many records. */
+  KeptLog copy(int count) {
     KeptLog copy = new KeptLog();
-    copy.records.addAll(records);
+    copy.records.addAll(List.copyOf(records).subList(0, count));
     return copy;
+  }
+
+  int size() {
+    return records.size();
   }
 
   /** The messages that have been published. */

@@ -1,7 +1,6 @@
 package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Durability;
 import io.blipmq.api.GroupSettings;
@@ -9,58 +8,16 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.port.MessageLog;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Redis clients, where BlipMQ is more than Redis or differs from it. Valkey referees the rest. */
-final class RedisIT {
-  private final List<RedisPeer> peers = new ArrayList<>();
-  private KeptLog log = new KeptLog();
-  private RunningGateway gateway = RunningGateway.withLog(log);
-  private RedisPeer redis = connect();
-
-  @AfterEach
-  void stop() {
-    peers.forEach(RedisPeer::close);
-    gateway.close();
-  }
-
-  private RedisPeer connect() {
-    peers.add(new RedisPeer(gateway.port()));
-    return peers.getLast();
-  }
-
-  private void replace(RunningGateway next) {
-    gateway.close();
-    gateway = next;
-    redis = connect();
-  }
-
-  private void kill() {
-    log = log.copy();
-    replace(RunningGateway.withLog(log));
-  }
-
-  private static void until(Callable<Boolean> condition) {
-    await()
-        .pollInSameThread()
-        .pollInterval(Duration.ofMillis(2))
-        .atMost(Duration.ofSeconds(30))
-        .until(condition);
-  }
-
-  private void untilBlocked(int clients) {
-    until(() -> redis.call("INFO clients").contains("blocked_clients:" + clients + "\r"));
-  }
-
+final class RedisIT extends RedisFixture {
   @Test
   void everyPopTakesTheOldest() {
     redis.is("LPUSH q a b c", ":3").is("LRANGE q 0 -1", "[c, b, a]").is("LINDEX q -1", "a");

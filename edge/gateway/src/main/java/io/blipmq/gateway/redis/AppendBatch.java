@@ -14,6 +14,7 @@ import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +27,9 @@ final class AppendBatch extends Mailbox.Letter implements PublishListener {
 
   private record Part(int start, Client.Appended appended, PendingReply reply) {}
 
-  private final RedisConnection connection;
   private final BrokerTopic topic;
+  private final Consumer<AppendBatch> post;
+  private final Runnable answered;
   private final List<Message> messages = new ArrayList<>();
   private final List<Part> parts = new ArrayList<>();
   private long bytes;
@@ -35,9 +37,16 @@ final class AppendBatch extends Mailbox.Letter implements PublishListener {
   private long stampMillis;
   private @Nullable RedisError refusal;
 
-  AppendBatch(RedisConnection connection, BrokerTopic topic) {
-    this.connection = connection;
+  /**
+   * Creates an empty batch.
+   *
+   * @param post has the batch read once the engine has answered
+   * @param answered runs after the replies are complete
+   */
+  AppendBatch(BrokerTopic topic, Consumer<AppendBatch> post, Runnable answered) {
     this.topic = topic;
+    this.post = post;
+    this.answered = answered;
   }
 
   /** A topic with a limit might refuse a whole batch although it has room for a part. */
@@ -50,14 +59,12 @@ final class AppendBatch extends Mailbox.Letter implements PublishListener {
                 && topic.options().capacity() == 0));
   }
 
-  Reply add(List<Message> more, Client.Appended appended) {
-    PendingReply reply = new PendingReply(() -> {});
+  void add(List<Message> more, Client.Appended appended, PendingReply reply) {
     parts.add(new Part(messages.size(), appended, reply));
     for (Message message : more) {
       messages.add(message);
       bytes += message.size();
     }
-    return reply;
   }
 
   void publish() {
@@ -76,13 +83,13 @@ final class AppendBatch extends Mailbox.Letter implements PublishListener {
   @Override
   public void confirmed(int partition, long first, int count, Durability durability) {
     firstOffset = first;
-    connection.mailbox().post(this);
+    post.accept(this);
   }
 
   @Override
   public void refused(ErrorCode code, String message) {
     refusal = RedisError.of(code, message);
-    connection.mailbox().post(this);
+    post.accept(this);
   }
 
   @Override
@@ -90,7 +97,7 @@ final class AppendBatch extends Mailbox.Letter implements PublishListener {
     for (Part part : parts) {
       part.reply().complete(refusal != null ? refusal : reply(part));
     }
-    connection.goOn();
+    answered.run();
   }
 
   private Reply reply(Part part) {

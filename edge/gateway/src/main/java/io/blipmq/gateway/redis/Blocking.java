@@ -73,7 +73,7 @@ final class Blocking extends Mailbox.Letter {
   @Override
   protected void read() {
     PendingReply pending = reply;
-    Reply result = wait == null || connection.isClosing() ? null : attempt(wait);
+    Reply result = wait == null || connection.isAbandoned() ? null : attempt(wait);
     if (result != null && pending != null) {
       end();
       pending.complete(result);
@@ -107,7 +107,7 @@ final class Blocking extends Mailbox.Letter {
       timer = null;
     }
     if (ended != null) {
-      ended.ended();
+      ended.end();
     }
     if (counted) {
       counted = false;

@@ -3,11 +3,10 @@ package io.blipmq.gateway.redis;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.gateway.redis.command.PendingReply;
+import io.blipmq.gateway.redis.command.Postponed;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Starts a connection's commands in order and writes their replies in order. On its event loop.
  *
  * <p>Pipelined commands overlap. Any other command starts when all replies before it are written,
- * and nothing starts until its own is. EXEC writes the head of its array and puts the transaction's
- * commands in front, so that their replies become the elements.
+ * and nothing starts until its own is. EXEC writes the head of its array, and the transaction's
+ * commands go first, so that their replies become the elements.
  */
 final class Pipeline {
   private static final int MAX_UNANSWERED = 16_384;
@@ -41,21 +40,19 @@ final class Pipeline {
   private boolean exclusive;
 
   private boolean forStreams;
+  private boolean pushes;
+
+  /** Whether the command that started last has to run again. */
+  private boolean postponed;
 
   /** The commands since MULTI; null outside a transaction. */
-  private @Nullable List<Request> queued;
+  private @Nullable Transaction queued;
 
-  private long queuedBytes;
-  private boolean aborted;
-
-  /** How many commands of EXEC have not started. */
-  private int executing;
-
-  private boolean withinExec;
+  private @Nullable Execution execution;
 
   Pipeline(RedisConnection connection) {
     this.connection = connection;
-    this.maxBytes = connection.maxRequestBytes();
+    this.maxBytes = connection.maxUnansweredBytes();
   }
 
   void add(Request request) {
@@ -69,46 +66,64 @@ final class Pipeline {
         ? waitingBytes < READ_AHEAD_BYTES
         : waiting.isEmpty()
             && !exclusive
+            && execution == null
             && unanswered.size() < MAX_UNANSWERED
             && unansweredBytes < maxBytes;
   }
 
   boolean isIdle() {
-    return waiting.isEmpty() && unanswered.isEmpty();
+    return waiting.isEmpty() && unanswered.isEmpty() && execution == null;
   }
 
-  /** Whether the command that runs, or ran last, is one of a transaction. */
+  /** Returns whether a transaction is between its EXEC and its last reply. */
   boolean isWithinExec() {
-    return withinExec;
+    return execution != null;
   }
 
-  /** Whether EXEC's array may be incomplete, so that no push may be written. */
-  boolean isReplyOpen() {
-    return executing > 0 || (withinExec && !unanswered.isEmpty());
+  boolean popsAreFinal() {
+    return execution != null && execution.popsAreFinal();
   }
 
   long heldBytes() {
-    return waitingBytes + queuedBytes;
+    return waitingBytes
+        + (queued == null ? 0 : queued.bytes())
+        + (execution == null ? 0 : execution.heldBytes());
   }
 
   /** Writes the replies that are due and starts the commands that may, as far as it can. */
   void advance() {
     writeReplies();
-    while (!waiting.isEmpty() && mayStart(waiting.getFirst()) && connection.mayRun()) {
-      Request request = waiting.removeFirst();
-      waitingBytes -= request.memoryBytes();
-      withinExec = executing > 0;
-      executing -= withinExec ? 1 : 0;
+    for (Request request = next();
+        request != null && mayStart(request) && connection.mayRun();
+        request = next()) {
+      if (execution != null) {
+        execution.started();
+      } else {
+        waitingBytes -= waiting.removeFirst().memoryBytes();
+      }
+      postponed = false;
       Reply reply = start(request);
       Reply outcome = unanswered.isEmpty() ? PendingReply.outcome(reply) : null;
       if (outcome != null) {
-        connection.write(outcome);
+        write(outcome);
       } else {
         unanswered.add(new Unanswered(reply, request.memoryBytes()));
         unansweredBytes += request.memoryBytes();
-        exclusive = !isPipelined(request);
+        exclusive = postponed || !isPipelined(request);
         forStreams = isForStreams(request);
+        pushes = Transaction.isPush(request);
       }
+    }
+  }
+
+  private @Nullable Request next() {
+    return execution == null ? waiting.peekFirst() : execution.next();
+  }
+
+  private void write(Reply outcome) {
+    connection.write(outcome);
+    if (execution != null && execution.answered(outcome)) {
+      execution = null;
     }
   }
 
@@ -117,7 +132,8 @@ final class Pipeline {
         || (!exclusive
             && isPipelined(request)
             && forStreams == isForStreams(request)
-            && withinExec == (executing > 0));
+            // A removal in a transaction has to know that the pushes before it are stored.
+            && (execution == null || !pushes || Transaction.isPush(request)));
   }
 
   /** Pushes and stream writes do not overlap: a list looks empty until its push is confirmed. */
@@ -130,14 +146,14 @@ final class Pipeline {
   }
 
   private void writeReplies() {
-    while (!unanswered.isEmpty() && !connection.isClosing()) {
+    while (!unanswered.isEmpty() && !connection.isAbandoned()) {
       Reply outcome = PendingReply.outcome(unanswered.getFirst().reply());
       if (outcome == null) {
         return;
       }
       unansweredBytes -= unanswered.removeFirst().bytes();
-      exclusive = false;
-      connection.write(outcome);
+      exclusive &= !unanswered.isEmpty();
+      write(outcome);
     }
   }
 
@@ -163,13 +179,35 @@ final class Pipeline {
     if (queued != null && !NOT_QUEUED.contains(name)) {
       return enqueue(queued, request);
     }
+    return run(request);
+  }
+
+  private Reply run(Request.Valid request) {
     try {
       return request.command().handler().run(connection, request.args());
+    } catch (Postponed e) {
+      return postpone(request, e);
     } catch (RedisError e) {
       return e;
     } catch (BlipException e) {
       return RedisError.of(e);
     }
+  }
+
+  private Reply postpone(Request.Valid request, Postponed reason) {
+    postponed = true;
+    PendingReply reply = connection.pending();
+    var ignored =
+        reason
+            .until()
+            .thenAcceptAsync(
+                failure -> {
+                  if (!connection.isAbandoned()) {
+                    reply.complete(failure.isPresent() ? failure.get() : run(request));
+                  }
+                },
+                connection.loop());
+    return reply;
   }
 
   private static boolean isSubscription(String command) {
@@ -178,26 +216,23 @@ final class Pipeline {
 
   // ---- transactions
 
-  private Reply enqueue(List<Request> transaction, Request.Valid request) {
+  private Reply enqueue(Transaction transaction, Request.Valid request) {
     if (isSubscription(request.command().name())) {
       return refuse(new RedisError("ERR Command not allowed inside a transaction"));
     }
-    if (queuedBytes + request.memoryBytes() > maxBytes) {
-      return refuse(
-          RedisError.of(
-              ErrorCode.TOO_LARGE,
-              "a transaction of more than " + maxBytes + " bytes; send fewer commands at once"));
-    }
-    if (!aborted) {
+    try {
       transaction.add(request);
-      queuedBytes += request.memoryBytes();
+      return QUEUED;
+    } catch (RedisError e) {
+      return refuse(e);
     }
-    return QUEUED;
   }
 
   /** An error before a command runs also aborts the transaction. */
   private Reply refuse(RedisError error) {
-    aborted = queued != null;
+    if (queued != null) {
+      queued.abort();
+    }
     return error;
   }
 
@@ -205,7 +240,7 @@ final class Pipeline {
     if (queued != null) {
       return refuse(new RedisError("ERR Command 'multi' not allowed inside a transaction"));
     }
-    queued = new ArrayList<>();
+    queued = new Transaction(connection.maxRequestBytes());
     return Reply.OK;
   }
 
@@ -215,27 +250,21 @@ final class Pipeline {
   }
 
   Reply exec() {
-    boolean failed = aborted;
-    List<Request> transaction = endTransaction("EXEC");
-    if (failed) {
+    Transaction transaction = endTransaction("EXEC");
+    if (transaction.isAborted()) {
       throw new RedisError("EXECABORT Transaction discarded because of previous errors.");
     }
-    for (Request request : transaction.reversed()) {
-      waiting.addFirst(request);
-      waitingBytes += request.memoryBytes();
-    }
-    executing = transaction.size();
-    return out -> out.array(transaction.size());
+    Execution begun = new Execution(connection, transaction);
+    execution = begun;
+    return begun.begin();
   }
 
-  private List<Request> endTransaction(String command) {
-    List<Request> transaction = queued;
+  private Transaction endTransaction(String command) {
+    Transaction transaction = queued;
     if (transaction == null) {
       throw new RedisError("ERR " + command + " without MULTI");
     }
     queued = null;
-    queuedBytes = 0;
-    aborted = false;
     return transaction;
   }
 }

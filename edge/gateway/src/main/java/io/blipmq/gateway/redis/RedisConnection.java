@@ -31,6 +31,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +40,11 @@ final class RedisConnection extends StreamConnection implements Client {
   /** What an argument may have before the login, as in Redis, and at least after it. */
   private static final int SMALL_BYTES = 16 << 10;
 
+  /** The largest command that fits into one entry of a cluster's log. */
+  private static final long LARGE_REQUEST_BYTES = 16 << 20;
+
   private final CommandTable table;
+  private final @Nullable PendingPushes pendingPushes;
   private final RespWriter out = new RespWriter(() -> outbound().buffer());
   private final RequestDecoder decoder = new RequestDecoder(SMALL_BYTES, 4L * SMALL_BYTES);
   private final Pipeline pipeline;
@@ -70,9 +75,12 @@ final class RedisConnection extends StreamConnection implements Client {
   private @Nullable Command lastCommand;
   private @Nullable Key lastKey;
 
-  RedisConnection(GatewayServices services, CommandTable table) {
+  /** A node that does not lead has no pending pushes. */
+  RedisConnection(
+      GatewayServices services, CommandTable table, @Nullable PendingPushes pendingPushes) {
     super(services, "redis", 1);
     this.table = table;
+    this.pendingPushes = pendingPushes;
     this.pipeline = new Pipeline(this);
   }
 
@@ -135,8 +143,15 @@ final class RedisConnection extends StreamConnection implements Client {
     }
   }
 
-  /** The most memory for one request, for one transaction, and for all unconfirmed requests. */
+  /** The most memory for one request, and for one transaction. */
   long maxRequestBytes() {
+    var limits = services().limits();
+    return Math.max(
+        Math.min(LARGE_REQUEST_BYTES, limits.bufferBytes() / 4 * 3), maxUnansweredBytes());
+  }
+
+  /** The most memory for all unconfirmed requests. */
+  long maxUnansweredBytes() {
     var limits = services().limits();
     return Math.max(limits.maxUnconfirmedBytes(), limits.maxMessageBytes() + 4L * SMALL_BYTES);
   }
@@ -158,6 +173,9 @@ final class RedisConnection extends StreamConnection implements Client {
   void goOn() {
     stalled = false;
     advance();
+    if (isClosing()) {
+      publishBatch();
+    }
     resume();
   }
 
@@ -175,10 +193,23 @@ final class RedisConnection extends StreamConnection implements Client {
 
   /** Whether another command may start, as far as the socket is concerned. */
   boolean mayRun() {
-    return !isClosing() && !outbound().overfull();
+    return isClosing() ? pipeline.isWithinExec() : !outbound().overfull();
+  }
+
+  /** Returns whether it is closing, and has no transaction to finish. */
+  boolean isAbandoned() {
+    return isClosing() && !pipeline.isWithinExec();
+  }
+
+  /** Returns whether a reply may never reach the client. */
+  boolean cannotTellClient() {
+    return isClosing() || services().goingDown().get() || !outbound().writable();
   }
 
   void write(Reply reply) {
+    if (isClosing()) {
+      return;
+    }
     reply.write(out);
     buffered = unwritten.size();
     if (reply instanceof RedisError error) {
@@ -219,7 +250,7 @@ final class RedisConnection extends StreamConnection implements Client {
     if (current != null && current.hasOverflowed()) {
       client().closing(Cause.NOT_READING, "a Redis subscriber has fallen too far behind");
       closeNow();
-    } else if (current != null && !pipeline.isReplyOpen()) {
+    } else if (current != null && !pipeline.isWithinExec()) {
       advancing = true;
       current.deliver(out, this::hasRoom);
       advancing = false;
@@ -278,7 +309,11 @@ final class RedisConnection extends StreamConnection implements Client {
   @Override
   protected void closed() {
     publishBatch();
-    blocking.end();
+    if (pipeline.isWithinExec()) {
+      wake();
+    } else {
+      blocking.end();
+    }
     unwritten.forEach(listener -> listener.done(false));
     unwritten.clear();
     buffered = 0;
@@ -315,10 +350,12 @@ final class RedisConnection extends StreamConnection implements Client {
     AppendBatch open = batch;
     if (open == null || !open.takes(topic, pipeline.isWithinExec())) {
       publishBatch();
-      open = new AppendBatch(this, topic);
+      open = new AppendBatch(topic, mailbox()::post, this::goOn);
       batch = open;
     }
-    return open.add(messages, appended);
+    PendingReply reply = new PendingReply(() -> {});
+    open.add(messages, appended, reply);
+    return reply;
   }
 
   @Override
@@ -350,7 +387,9 @@ final class RedisConnection extends StreamConnection implements Client {
 
   @Override
   public void afterWritten(Written listener) {
-    if (hasEnded()) {
+    if (pipeline.popsAreFinal()) {
+      listener.done(true);
+    } else if (hasEnded()) {
       listener.done(false);
     } else {
       unwritten.add(listener);
@@ -364,6 +403,10 @@ final class RedisConnection extends StreamConnection implements Client {
 
   CommandTable table() {
     return table;
+  }
+
+  PendingPushes pendingPushes() {
+    return Objects.requireNonNull(pendingPushes);
   }
 
   Pipeline pipeline() {

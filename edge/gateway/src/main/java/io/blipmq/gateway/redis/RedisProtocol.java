@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
 /** RESP2 and RESP3. One for all connections of a gateway; any thread. */
 public final class RedisProtocol implements Protocol {
   private final Duration ackDeadline;
+  private final boolean exact;
   private final Supplier<Optional<String>> leader;
+  private volatile @Nullable PendingPushes pendingPushes;
   private volatile @Nullable CommandTable table;
   private volatile @Nullable Keyspace keyspace;
 
@@ -25,11 +27,18 @@ public final class RedisProtocol implements Protocol {
    * For a gateway with a broker.
    *
    * @param ackDeadline for the groups that Redis clients create
+   * @param exact whether every move stores its value in a list, so that none is retried
    * @param leader where clients reach the leader, as host:port; empty without a cluster
    */
-  public RedisProtocol(Duration ackDeadline, Supplier<Optional<String>> leader) {
+  public RedisProtocol(Duration ackDeadline, boolean exact, Supplier<Optional<String>> leader) {
+    this.exact = exact;
     this.leader = leader;
     this.ackDeadline = ackDeadline;
+  }
+
+  /** The same, with retries for moved values. */
+  public RedisProtocol(Duration ackDeadline, Supplier<Optional<String>> leader) {
+    this(ackDeadline, false, leader);
   }
 
   /**
@@ -75,7 +84,7 @@ public final class RedisProtocol implements Protocol {
       return;
     }
     Keyspace keys = new Keyspace(services, ackDeadline);
-    Lists lists = new Lists(keys);
+    Lists lists = new Lists(keys, exact);
     keys.add(lists);
     keys.add(new Streams(keys));
     Channels channels = new Channels(services.broker());
@@ -83,12 +92,19 @@ public final class RedisProtocol implements Protocol {
     keys.types().forEach(type -> commands.add(type.commands()));
     commands.add(channels.commands());
     commands.add(new KeyCommands(keys, lists).all());
+    PendingPushes pushes = new PendingPushes(services, commands::find);
+    pushes.recover();
+    pendingPushes = pushes;
     keyspace = keys;
     table = commands;
   }
 
   /** Called after the last connection has ended. */
   public void close() {
+    PendingPushes pushes = pendingPushes;
+    if (pushes != null) {
+      pushes.close();
+    }
     Keyspace keys = keyspace;
     if (keys != null) {
       keys.close();
@@ -97,6 +113,6 @@ public final class RedisProtocol implements Protocol {
 
   @Override
   public ChannelHandler handler(GatewayServices services) {
-    return new RedisConnection(services, Objects.requireNonNull(table));
+    return new RedisConnection(services, Objects.requireNonNull(table), pendingPushes);
   }
 }

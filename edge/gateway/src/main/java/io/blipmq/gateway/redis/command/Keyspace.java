@@ -1,9 +1,12 @@
 package io.blipmq.gateway.redis.command;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.GatewayServices;
@@ -12,6 +15,7 @@ import io.blipmq.gateway.redis.resp.Reply;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,16 +26,24 @@ public final class Keyspace {
   private static final int MAX_SLOW_COMMANDS = 2;
   private static final long MAX_REPLY_BYTES = 64 << 20;
 
+  final WaitMemory waitMemory;
+
   private final GatewayServices services;
   private final Duration ackDeadline;
   private final Watches watches;
+  private final Table declared;
   private final List<DataType> types = new CopyOnWriteArrayList<>();
   private final Semaphore slowCommands = new Semaphore(MAX_SLOW_COMMANDS, true);
 
   public Keyspace(GatewayServices services, Duration ackDeadline) {
     this.services = services;
     this.ackDeadline = ackDeadline;
+    this.waitMemory = new WaitMemory(services);
     this.watches = new Watches(services.broker());
+    this.declared = services.broker().table("declared-streams");
+    declared.entries().keySet().stream()
+        .filter(name -> !services.broker().hasTopic(name))
+        .forEach(name -> declared.remove(name, Table.NOBODY));
   }
 
   /** Adds a type, before the first connection. */
@@ -97,15 +109,34 @@ public final class Keyspace {
     }
   }
 
-  /** Like {@link #check}, before a type creates the key: the others clear what they have left. */
+  /**
+   * Like {@link #check}, before a type creates the key: the others clear what they have left. The
+   * caller has checked the permission to publish.
+   *
+   * @throws Postponed if the command must run again later
+   */
   public void claim(Key key, DataType wanted) {
     check(key, wanted);
     types.stream().filter(type -> !type.equals(wanted)).forEach(type -> type.vacate(key));
+    BrokerTopic topic = find(key);
+    if (topic != null && wanted.name().equals("stream") && isDeclared(topic)) {
+      declared.put(topic.name(), Message.of(Integer.toString(topic.id())), Table.NOBODY);
+    }
+  }
+
+  /** Becoming a stream declares a topic too, so a table has those that were declared before. */
+  private boolean isDeclared(BrokerTopic topic) {
+    if (topic.partitions().getFirst().stampedFrom() == Long.MAX_VALUE) {
+      return topic.origin() == TopicOrigin.DECLARED;
+    }
+    Message id = declared.get(topic.name());
+    return id != null && id.text().equals(Integer.toString(topic.id()));
   }
 
   /**
    * Whether somebody may destroy a key's messages: by the permission to manage, or because it may
-   * publish and read there, and all groups that read the topic belong to Redis clients.
+   * publish and read there, and all groups that read the topic belong to Redis clients. A declared
+   * topic must have such a group, or nothing shows that it is theirs.
    */
   public boolean mayDestroy(Access access, Key key) {
     var permissions = access.principal().permissions();
@@ -113,13 +144,19 @@ public final class Keyspace {
       return true;
     }
     String topic = key.topic();
-    return permissions.mayPublish(topic)
-        && permissions.mayRead(topic)
-        && broker().readers(topic).stream()
-            .filter(Subscription::named)
-            .allMatch(one ->
-                one.pattern().equals(topic)
-                    && types.stream().anyMatch(type -> type.ownsGroup(key, one.name())));
+    if (!permissions.mayPublish(topic) || !permissions.mayRead(topic)) {
+      return false;
+    }
+    List<Subscription> groups =
+        broker().readers(topic).stream().filter(Subscription::named).toList();
+    BrokerTopic found = find(key);
+    if (groups.isEmpty()) {
+      return found == null || !isDeclared(found);
+    }
+    return groups.stream()
+        .allMatch(one ->
+            one.pattern().equals(topic)
+                && types.stream().anyMatch(type -> type.ownsGroup(key, one.name())));
   }
 
   /** Throws NOPERM unless {@link #mayDestroy}. */
@@ -155,12 +192,22 @@ public final class Keyspace {
    */
   public Reply offload(Client client, Supplier<Reply> work) {
     PendingReply reply = client.pending();
-    Thread.ofVirtual().name("blipmq-redis-read").start(() -> reply.complete(run(work)));
+    Executor loop = client.loop();
+    Runnable task =
+        () -> {
+          slowCommands.acquireUninterruptibly();
+          try {
+            reply.complete(run(work));
+          } finally {
+            // The event loop first writes the reply to a buffer, where it is counted.
+            loop.execute(slowCommands::release);
+          }
+        };
+    Thread.ofVirtual().name("blipmq-redis-read").start(task);
     return reply;
   }
 
   private Reply run(Supplier<Reply> work) {
-    slowCommands.acquireUninterruptibly();
     try {
       return work.get();
     } catch (RedisError e) {
@@ -170,8 +217,6 @@ public final class Keyspace {
     } catch (RuntimeException e) {
       LOG.error("event=redis_command_failed", e);
       return new RedisError("ERR the broker has failed; see its log");
-    } finally {
-      slowCommands.release();
     }
   }
 }

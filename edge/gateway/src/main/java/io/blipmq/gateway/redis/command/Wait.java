@@ -1,17 +1,21 @@
 package io.blipmq.gateway.redis.command;
 
 import io.blipmq.gateway.redis.resp.Reply;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A command that may have to wait for messages, or for the journal to read them. On the
- * connection's event loop, but {@link #wake}. It is never attempted for a client that has gone.
+ * connection's event loop, but {@link #wake}. It is not attempted for a client that has gone,
+ * except to finish a transaction.
  */
 public abstract class Wait {
   /** The timeout of a command that waits only for the journal. */
   public static final long NO_BLOCKING = -1;
 
   private volatile @Nullable Runnable waker;
+  private @Nullable WaitMemory memory;
+  private long reservedBytes;
 
   /**
    * Tries to answer. A thrown {@code RedisError} or {@code BlipException} becomes the reply.
@@ -24,6 +28,28 @@ public abstract class Wait {
 
   /** Called once: it has its reply, has failed, or the connection has ended. */
   public abstract void ended();
+
+  /**
+   * Counts the memory for waiting on these keys until the command ends. Call it before registering
+   * for them; only the first call counts.
+   *
+   * @throws io.blipmq.api.BlipException.QueueFull if the keys exceed the limit of subscriptions, or
+   *     blocked commands have used up their share of memory
+   */
+  protected final void reserve(Keyspace keyspace, List<Key> keys) {
+    if (memory == null) {
+      reservedBytes = keyspace.waitMemory.reserve(keys);
+      memory = keyspace.waitMemory;
+    }
+  }
+
+  /** For the connection: calls {@link #ended}, and releases what was reserved. */
+  public final void end() {
+    if (memory != null) {
+      memory.release(reservedBytes);
+    }
+    ended();
+  }
 
   /** Has it attempted again soon, unless it has ended. Any thread, under any lock. */
   public final void wake() {

@@ -145,6 +145,7 @@ abstract class ListWait extends Wait {
   private boolean enlist() {
     boolean changed = !enlisted;
     if (!enlisted) {
+      reserve(lists.keys, keys);
       enlisted = true;
       watches = new HashMap<>();
       keys.forEach(key -> lists.queues.waiters.add(key.topic(), this));

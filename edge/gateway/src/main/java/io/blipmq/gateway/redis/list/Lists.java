@@ -20,7 +20,11 @@ public final class Lists implements DataType {
   final Keyspace keys;
   final ListQueues queues;
 
-  public Lists(Keyspace keys) {
+  /** Whether every destination of a move is a list, and never a view. */
+  final boolean exact;
+
+  public Lists(Keyspace keys, boolean exact) {
+    this.exact = exact;
     this.keys = keys;
     this.queues = new ListQueues(keys);
   }

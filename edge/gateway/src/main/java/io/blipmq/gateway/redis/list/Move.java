@@ -44,7 +44,8 @@ final class Move extends ListWait {
     Element element = elements.getFirst();
     Reply value = out -> out.bulk(element.message);
     String target = to.key().topic();
-    if (lists.queues.views.has(target) || !lists.keys.broker().hasTopic(target)) {
+    if (lists.queues.views.has(target)
+        || (!lists.exact && !fromView && !lists.keys.broker().hasTopic(target))) {
       lists.queues.views.add(target, element, to.left());
       return value;
     }

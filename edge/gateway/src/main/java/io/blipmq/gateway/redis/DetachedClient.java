@@ -1,0 +1,107 @@
+package io.blipmq.gateway.redis;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.gateway.connection.Access;
+import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.redis.command.Client;
+import io.blipmq.gateway.redis.command.Command;
+import io.blipmq.gateway.redis.command.Key;
+import io.blipmq.gateway.redis.command.PendingReply;
+import io.blipmq.gateway.redis.command.Postponed;
+import io.blipmq.gateway.redis.command.Wait;
+import io.blipmq.gateway.redis.resp.Arguments;
+import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.gateway.redis.resp.Reply;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+
+/** Runs a push whose connection is gone. It may only publish. For a thread that may wait. */
+final class DetachedClient implements Client {
+  private static final Principal PUBLISHER =
+      new Principal("Redis transaction", Permissions.of(List.of("#"), List.of(), false));
+
+  private final GatewayServices services;
+  private final int database;
+  private final Semaphore progress = new Semaphore(0);
+
+  DetachedClient(GatewayServices services, int database) {
+    this.services = services;
+    this.database = database;
+  }
+
+  /** Runs a command and waits for its reply. */
+  Reply run(Command command, Arguments args) {
+    try {
+      Reply reply = command.handler().run(this, args);
+      Reply outcome = PendingReply.outcome(reply);
+      while (outcome == null) {
+        progress.acquireUninterruptibly();
+        outcome = PendingReply.outcome(reply);
+      }
+      return outcome;
+    } catch (Postponed postponed) {
+      RedisError failure = postponed.until().join().orElse(null);
+      return failure == null ? run(command, args) : failure;
+    } catch (RedisError e) {
+      return e;
+    } catch (BlipException e) {
+      return RedisError.of(e);
+    }
+  }
+
+  @Override
+  public Key key(byte[] name) {
+    return Key.of(database, name);
+  }
+
+  @Override
+  public Access access() {
+    return services.access(PUBLISHER);
+  }
+
+  @Override
+  public BrokerTopic published(Key key) {
+    return services.broker().topic(key.topic());
+  }
+
+  @Override
+  public Reply append(BrokerTopic topic, List<Message> messages, Appended appended) {
+    PendingReply reply = pending();
+    var batch = new AppendBatch(topic, done -> done.read(), () -> {});
+    batch.add(messages, appended, reply);
+    batch.publish();
+    return reply;
+  }
+
+  @Override
+  public PendingReply pending() {
+    return new PendingReply(progress::release);
+  }
+
+  @Override
+  public Reply block(Wait wait, long timeoutMillis) {
+    throw new IllegalStateException("a push does not block");
+  }
+
+  @Override
+  public RecordedListener audited(AuditEvent event, RecordedListener next) {
+    return next;
+  }
+
+  @Override
+  public void afterWritten(Written listener) {
+    listener.done(true);
+  }
+
+  @Override
+  public Executor loop() {
+    return Runnable::run;
+  }
+}

@@ -1,0 +1,112 @@
+package io.blipmq.gateway.redis;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.gateway.redis.command.PendingReply;
+import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.gateway.redis.resp.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transaction from EXEC to its last reply. It finishes even if its client has gone, and keeps its
+ * removals from being stored without its pushes. On the connection's event loop.
+ */
+final class Execution {
+  private final RedisConnection connection;
+  private final List<Request.Valid> requests;
+  private final List<PendingPushes.Push> pushes;
+  private final List<PendingPushes.Push> unfinished = new ArrayList<>();
+  private final long bytes;
+  private @Nullable String entry;
+  private int started;
+  private int nextPush;
+
+  /** The number of replies to the commands; -1 until EXEC has its own. */
+  private int answered = -1;
+
+  /** Why a push found no room; later removals are refused for the same reason. */
+  private @Nullable RedisError noRoom;
+
+  Execution(RedisConnection connection, Transaction transaction) {
+    this.connection = connection;
+    this.requests = transaction.requests();
+    this.bytes = transaction.bytes();
+    this.pushes = transaction.pushesAfterRemoval(connection.database(), connection.access());
+  }
+
+  /** Returns the head of EXEC's array once the commands may run, or the reason why they may not. */
+  Reply begin() {
+    Reply head = out -> out.array(requests.size());
+    if (pushes.isEmpty()) {
+      return head;
+    }
+    PendingReply reply = connection.pending();
+    var stored =
+        new MessageLog.AppendListener() {
+          @Override
+          public void appended(Durability durability) {
+            reply.complete(head);
+          }
+
+          @Override
+          public void failed(BlipException reason) {
+            reply.complete(RedisError.of(reason));
+          }
+        };
+    entry = connection.pendingPushes().store(pushes, stored);
+    return reply;
+  }
+
+  /** Returns the command to start next; null if there is none, or EXEC has no reply yet. */
+  @Nullable Request next() {
+    if (answered < 0 || started == requests.size()) {
+      return null;
+    }
+    Request request = requests.get(started);
+    return noRoom != null && Transaction.isRemoval(request) ? new Request.Refused(noRoom) : request;
+  }
+
+  void started() {
+    started++;
+  }
+
+  /** Returns whether pops count even if their replies are never written. */
+  boolean popsAreFinal() {
+    return entry != null;
+  }
+
+  /** Takes the next reply, of which the first is EXEC's; returns whether that was the last. */
+  boolean answered(Reply reply) {
+    RedisError error = reply instanceof RedisError failed ? failed : null;
+    if (answered >= 0) {
+      note(requests.get(answered), error);
+    }
+    answered++;
+    boolean over = answered == requests.size() || (answered == 0 && error != null);
+    if (over && entry != null) {
+      connection.pendingPushes().finish(entry, unfinished);
+    }
+    return over;
+  }
+
+  private void note(Request.Valid request, @Nullable RedisError error) {
+    boolean temporary = error != null && PendingPushes.isTemporary(error.code());
+    if (nextPush < pushes.size() && pushes.get(nextPush).args().equals(request.args())) {
+      PendingPushes.Push push = pushes.get(nextPush++);
+      // A client that gets the error can push again itself.
+      if (temporary && connection.cannotTellClient()) {
+        unfinished.add(push);
+      }
+    }
+    if (temporary && Transaction.isPush(request)) {
+      noRoom = error;
+    }
+  }
+
+  long heldBytes() {
+    return bytes;
+  }
+}
