@@ -11,7 +11,6 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.api.spi.Logger;
@@ -40,7 +39,6 @@ public final class Bridge implements AutoCloseable {
   private static final Logger LOG = Logger.of(Bridge.class);
   private static final long FIRST_WAIT_MILLIS = 250;
   private static final long LONGEST_WAIT_MILLIS = 30_000;
-  private static final Duration SUBSCRIBE_TIMEOUT = Duration.ofSeconds(10);
   private static final int RETAINED_PAGE = 256;
 
   /** Stands in place of the last topic whose retained message has crossed; it is no topic. */
@@ -56,6 +54,7 @@ public final class Bridge implements AutoCloseable {
 
   private final BlipMQ local;
   private final BridgeOptions options;
+  private final InboundPatterns inbound;
   private final SubscribeOptions group;
   private final Forwarder.Tally sent = new Forwarder.Tally();
   private final Forwarder.Tally received = new Forwarder.Tally();
@@ -77,6 +76,7 @@ public final class Bridge implements AutoCloseable {
   private Bridge(BlipMQ local, BridgeOptions options, MqttOptions mqtt) {
     this.local = local;
     this.options = options;
+    this.inbound = InboundPatterns.of(options);
     this.state = new BridgeState(local, options);
     this.warnings = new Warnings(options.name());
     this.session =
@@ -107,8 +107,24 @@ public final class Bridge implements AutoCloseable {
       // Whatever comes while the other broker is away waits for this group.
       local.subscribe(pattern, bridge.group.withPrefetch(0)).close();
     }
+    bridge.reportUnusablePatterns();
     Thread.ofVirtual().name("blipmq-bridge-" + options.name()).start(bridge::run);
     return bridge;
+  }
+
+  private void reportUnusablePatterns() {
+    List<String> unusable = new ArrayList<>(inbound.skipped());
+    options.out().stream()
+        .filter(pattern -> pattern.startsWith("$") && !pattern.matches("\\$(dlq|SYS)(/.*)?"))
+        .forEach(unusable::add);
+    if (!unusable.isEmpty()) {
+      warnings.set(
+          "pattern-skipped",
+          "The bridge skips "
+              + Printable.of(String.join(", ", unusable))
+              + ", because only the local broker itself can publish to topics that begin with $."
+              + " Remove the pattern, or have the other broker republish under another name.");
+    }
   }
 
   /** Returns the current state and counters of this bridge. */
@@ -176,7 +192,7 @@ public final class Bridge implements AutoCloseable {
         try (BlipMQ remote = BlipMQ.connect(watched(how))) {
           sendRetained(new BlipSink(remote, ended), ended);
           fetchRetained(remote, ended);
-          for (String pattern : options.in()) {
+          for (String pattern : inbound.subscribed()) {
             consumers.add(consume(remote, pattern, inward(ended), ended));
           }
           forward(() -> new BlipSink(remote, ended), consumers, ended);
@@ -185,7 +201,7 @@ public final class Bridge implements AutoCloseable {
         Forwarder in = inward(ended);
         try (MqttConnection remote = session.orElseThrow().connect(one -> take(one, in), ended)) {
           sendRetained(remote.sink(), ended);
-          Waits.atMost(SUBSCRIBE_TIMEOUT, CompletableFuture.anyOf(remote.subscribe(), ended));
+          CompletableFuture.anyOf(remote.subscribe(), ended).join();
           forward(remote::sink, consumers, ended);
         }
       }
@@ -226,7 +242,7 @@ public final class Bridge implements AutoCloseable {
    * arrives last.
    */
   private void fetchRetained(BlipMQ remote, CompletableFuture<String> ended) {
-    for (String pattern : options.in()) {
+    for (String pattern : inbound.subscribed()) {
       String note = "fetched " + pattern;
       if (state.isKept() && !state.get(note).equals(ALL_SENT)) {
         ConnectorGroups.join(remote, pattern, group.withPrefetch(0), GroupSettings.unchanged())
@@ -367,21 +383,27 @@ public final class Bridge implements AutoCloseable {
     return consumer;
   }
 
-  /** The session may still have subscriptions of an earlier configuration. */
+  /** Forwards a message from an MQTT broker, or refuses and reports it. */
   private void take(Incoming incoming, Forwarder in) {
-    if (options.in().stream().anyMatch(each -> TopicName.matches(each, incoming.topic()))) {
-      in.forward(
-          new Incoming(
-              incoming.topic(),
-              incoming.message(),
-              incoming.id(),
-              incoming.settled(),
-              reason -> {
-                dropped(incoming.topic(), reason);
-                incoming.refused().accept(reason);
-              }));
+    Incoming reported =
+        new Incoming(
+            incoming.topic(),
+            incoming.message(),
+            incoming.id(),
+            incoming.settled(),
+            reason -> {
+              dropped(incoming.topic(), reason);
+              incoming.refused().accept(reason);
+            });
+    if (inbound.matches(incoming.topic())) {
+      in.forward(reported);
     } else {
-      incoming.settled().run();
+      received.refused().increment();
+      reported
+          .refused()
+          .accept(
+              "it matches no \"in\" pattern, so the session may still have a subscription of an"
+                  + " earlier configuration");
     }
   }
 

@@ -7,12 +7,14 @@ import java.io.IOException;
 import java.net.SocketException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -32,10 +34,16 @@ final class MqttConnection implements AutoCloseable {
   private static final int PUBACK = 0x40;
   private static final byte[] DISCONNECT = {(byte) 0xE0, 0};
   private static final int RECEIVE_MAXIMUM = 1_000;
-  private static final int RESUBSCRIBE_SECONDS = 30;
+  private static final int RESUBSCRIBE_TIMEOUTS = 3;
 
   /** QoS 1, no echo, the retain flag as published, retained messages if the subscription is new. */
   private static final int V5_SUBSCRIPTION = 0x1D;
+
+  /** The same options without No Local, which a shared subscription forbids [MQTT-3.8.3-4]. */
+  private static final int V5_SHARED_SUBSCRIPTION = 0x19;
+
+  /** Takes the place of a SUBACK's reason code until the SUBACK comes. */
+  private static final int UNANSWERED = 0x100;
 
   private final MqttSession session;
   private final MqttSocket socket;
@@ -45,7 +53,7 @@ final class MqttConnection implements AutoCloseable {
   private final CompletableFuture<String> ended;
   private final CompletableFuture<Void> subscribed = new CompletableFuture<>();
 
-  /** The broker's answer to each pattern; only the reader uses it. */
+  /** The broker's answer to each pattern. Guarded by this. */
   private final SortedMap<String, Integer> granted = new TreeMap<>();
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -59,6 +67,7 @@ final class MqttConnection implements AutoCloseable {
   private static final class Unsettled {
     final int id;
     boolean settled;
+    boolean refused;
 
     Unsettled(int id) {
       this.id = id;
@@ -178,6 +187,8 @@ final class MqttConnection implements AutoCloseable {
   private void publish() {
     try {
       publisher.run();
+    } catch (TimeoutException e) {
+      end(MqttPublisher.BLAMELESS, String.valueOf(e.getMessage()));
     } catch (InterruptedException | RuntimeException e) {
       end(MqttPublisher.BLAMELESS, e.toString());
     }
@@ -185,29 +196,65 @@ final class MqttConnection implements AutoCloseable {
 
   /**
    * Subscribes to each pattern by itself, because brokers limit the filters in a packet. The future
-   * completes when all are answered.
+   * completes when all are answered, or when the answers are overdue.
    */
   CompletableFuture<Void> subscribe() {
     // With version 3.1.1, each SUBSCRIBE brings all retained messages again.
-    if (session.bridge.in().isEmpty() || (!v5 && session.subscribed)) {
+    if (session.filters.isEmpty() || (!v5 && session.subscribed)) {
       subscribed.complete(null);
     } else {
-      for (int id = 1; id <= session.bridge.in().size(); id++) {
+      for (int id = 1; id <= session.filters.size(); id++) {
         subscribe(id);
       }
+      later(session.ackTimeout(), this::reportUnanswered);
     }
     return subscribed;
   }
 
+  private void later(Duration delay, Runnable action) {
+    CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS)
+        .execute(() -> {
+          if (!closed) {
+            action.run();
+          }
+        });
+  }
+
+  private synchronized void reportUnanswered() {
+    for (int id = 1; id <= session.filters.size(); id++) {
+      if (!granted.containsKey(session.filters.get(id - 1))) {
+        answered(id, UNANSWERED);
+      }
+    }
+  }
+
+  /** Repeats a SUBSCRIBE until the broker grants it. */
+  private void resubscribeLater(int id) {
+    later(
+        session.mqtt.ackTimeout().multipliedBy(RESUBSCRIBE_TIMEOUTS),
+        () -> {
+          if (!isGranted(id)) {
+            subscribe(id);
+            resubscribeLater(id);
+          }
+        });
+  }
+
+  private synchronized boolean isGranted(int id) {
+    return granted.getOrDefault(session.filters.get(id - 1), UNANSWERED) < REFUSED;
+  }
+
   private void subscribe(int id) {
+    String pattern = session.filters.get(id - 1);
     ByteArrayOutputStream body = new ByteArrayOutputStream();
     body.write(id >>> 8);
     body.write(id);
     if (v5) {
       new MqttProperties().writeTo(body);
     }
-    MqttProperties.write(body, session.bridge.in().get(id - 1));
-    body.write(v5 ? V5_SUBSCRIPTION : 1);
+    MqttProperties.write(body, pattern);
+    body.write(
+        !v5 ? 1 : InboundPatterns.isShared(pattern) ? V5_SHARED_SUBSCRIPTION : V5_SUBSCRIPTION);
     socket.send(MqttMessages.packet(SUBSCRIBE, body));
   }
 
@@ -235,7 +282,7 @@ final class MqttConnection implements AutoCloseable {
         int reason = body.hasRemaining() ? body.get() & 0xFF : 0;
         publisher.answered(id, reason, reason < REFUSED ? "" : rest(body).describe(reason));
       }
-      case 9 -> subscribed(body);
+      case 9 -> answered(body.getShort() & 0xFFFF, body.get(body.limit() - 1) & 0xFF);
       case 13 -> {}
       case 14 -> {
         int reason = body.hasRemaining() ? body.get() & 0xFF : 0;
@@ -247,14 +294,10 @@ final class MqttConnection implements AutoCloseable {
     return true;
   }
 
-  private void subscribed(ByteBuffer body) {
-    List<String> patterns = session.bridge.in();
-    int id = body.getShort() & 0xFFFF;
-    int code = body.get(body.limit() - 1) & 0xFF;
-    granted.put(patterns.get(id - 1), code);
-    if (code >= REFUSED) {
-      CompletableFuture.delayedExecutor(RESUBSCRIBE_SECONDS, TimeUnit.SECONDS)
-          .execute(() -> subscribe(id));
+  private synchronized void answered(int id, int code) {
+    List<String> patterns = session.filters;
+    if (granted.put(patterns.get(id - 1), code) == null && code >= REFUSED) {
+      resubscribeLater(id);
     }
     if (!granted.keySet().containsAll(patterns)) {
       return;
@@ -265,7 +308,7 @@ final class MqttConnection implements AutoCloseable {
         patterns.stream().filter(one -> granted.getOrDefault(one, 1) == 0).toList();
     warn(
         "subscription-refused",
-        "The broker refuses %s, so those topics are not received.",
+        "The broker refuses %s, or does not answer, so those topics are not received.",
         refused);
     warn(
         "subscription-qos0",
@@ -301,17 +344,23 @@ final class MqttConnection implements AutoCloseable {
       }
     }
     Message message = MqttMessages.message(properties, payload, qos, (first & 1) == 1);
-    Runnable settled = () -> settle(one);
-    received.accept(new Incoming(topic, message, one, settled, reason -> settled.run()));
+    received.accept(
+        new Incoming(topic, message, one, () -> settle(one, false), reason -> settle(one, true)));
   }
 
-  private void settle(Unsettled one) {
+  /** Only MQTT 5 can tell the broker that a message was refused. */
+  private void settle(Unsettled one, boolean refused) {
     lock.lock();
     try {
       one.settled = true;
+      one.refused = refused;
       while (!unsettled.isEmpty() && unsettled.element().settled) {
-        int id = unsettled.remove().id;
-        socket.send(new byte[] {PUBACK, 2, (byte) (id >>> 8), (byte) id});
+        Unsettled next = unsettled.remove();
+        byte high = (byte) (next.id >>> 8);
+        socket.send(
+            v5 && next.refused
+                ? new byte[] {PUBACK, 3, high, (byte) next.id, (byte) REFUSED}
+                : new byte[] {PUBACK, 2, high, (byte) next.id});
       }
       fewerUnsettled.signal();
     } finally {

@@ -20,6 +20,7 @@ public final class MqttOptions {
   private @Nullable String alpn;
   private int maxRate;
   private Duration sessionExpiry = Duration.ofDays(7);
+  private Duration ackTimeout = Duration.ofSeconds(10);
 
   /** An MQTT protocol version. */
   public enum Version {
@@ -125,6 +126,17 @@ public final class MqttOptions {
     return sessionExpiry;
   }
 
+  /** Sets how long the bridge waits for a PUBACK or SUBACK at first. */
+  MqttOptions withAckTimeout(Duration timeout) {
+    MqttOptions copy = copy();
+    copy.ackTimeout = timeout;
+    return copy;
+  }
+
+  Duration ackTimeout() {
+    return ackTimeout;
+  }
+
   private static String checked(String text, String pattern, String rule) {
     if (!text.matches(pattern)) {
       throw new BlipException.InvalidRequest(rule + ", without control characters");
@@ -140,6 +152,7 @@ public final class MqttOptions {
     copy.alpn = alpn;
     copy.maxRate = maxRate;
     copy.sessionExpiry = sessionExpiry;
+    copy.ackTimeout = ackTimeout;
     return copy;
   }
 }

@@ -1,17 +1,18 @@
 package io.blipmq.connectors.bridge;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.api.internal.BrokerTables;
+import io.blipmq.api.Units;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 
 /**
  * The messages that go out on one MQTT connection. Each is settled by its own PUBACK. Any thread;
@@ -19,6 +20,10 @@ import java.util.concurrent.locks.ReentrantLock;
  *
  * <p>A message that the broker refuses for now goes again, before all others, when everything in
  * flight has been answered and the {@link Throttle} allows it.
+ *
+ * <p>Some brokers discard a message without an answer, as AWS IoT does above its rate limit. MQTT
+ * allows resending only on a new connection [MQTT-4.4.0-1], so the connection ends when one message
+ * has been the oldest unconfirmed one for too long. Silence is never blamed on a message.
  *
  * <p>Some brokers refuse a message by ending the connection. The next connection starts with one
  * message at a time, and sends the suspect alone. A message collects blame only while it is alone,
@@ -44,6 +49,7 @@ final class MqttPublisher implements Sink {
   private final int maxUnconfirmed;
   private final long maxPacketBytes;
   private final boolean mayRetain;
+  private final Duration ackTimeout;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final ArrayDeque<Incoming> waiting = new ArrayDeque<>();
@@ -54,6 +60,9 @@ final class MqttPublisher implements Sink {
 
   private int lastId;
   private boolean anyConfirmed;
+
+  /** When the oldest unconfirmed message became the oldest. */
+  private long oldestSinceNanos;
 
   /** Whether a message at QoS 0, which could be the one to blame, followed the last PUBACK. */
   private boolean unanswered;
@@ -68,6 +77,7 @@ final class MqttPublisher implements Sink {
         Math.clamp(granted.number(MqttProperties.RECEIVE_MAXIMUM, 0xFFFF), 1, MAX_UNCONFIRMED);
     this.maxPacketBytes = granted.number(MqttProperties.MAXIMUM_PACKET_SIZE, Long.MAX_VALUE);
     this.mayRetain = granted.number(MqttProperties.RETAIN_AVAILABLE, 1) == 1;
+    this.ackTimeout = session.ackTimeout();
   }
 
   @Override
@@ -83,13 +93,17 @@ final class MqttPublisher implements Sink {
     }
   }
 
-  /** Sends until the connection has ended. */
-  void run() throws InterruptedException {
+  /**
+   * Sends until the connection has ended.
+   *
+   * @throws TimeoutException if a PUBACK is overdue; the caller must end the connection
+   */
+  void run() throws InterruptedException, TimeoutException {
     while (true) {
       Runnable then;
       lock.lock();
       try {
-        for (long nanos = delayNanos(); !over && nanos > 0; nanos = delayNanos()) {
+        for (long nanos = waitNanos(); !over && nanos > 0; nanos = waitNanos()) {
           var ignored = changed.awaitNanos(nanos);
         }
         if (over) {
@@ -101,6 +115,34 @@ final class MqttPublisher implements Sink {
       }
       then.run();
     }
+  }
+
+  /** Returns the time until the next message may go, or until a PUBACK is overdue. */
+  private long waitNanos() throws TimeoutException {
+    if (unconfirmed.isEmpty()) {
+      return delayNanos();
+    }
+    long leftNanos = oldestSinceNanos + ackTimeout.toNanos() - System.nanoTime();
+    if (leftNanos <= 0) {
+      throw overdue();
+    }
+    return Math.min(leftNanos, delayNanos());
+  }
+
+  private TimeoutException overdue() {
+    String problem =
+        "did not confirm a message on %s within %s"
+            .formatted(unconfirmed.firstEntry().getValue().topic(), Units.text(ackTimeout));
+    session.silentConnections = anyConfirmed ? 0 : session.silentConnections + 1;
+    session.throttle.slowDownAfterSilence(System.nanoTime());
+    session.warnings.raise(
+        "unconfirmed",
+        "The broker "
+            + problem
+            + ". The bridge has slowed down, and will reconnect and resend it. If the broker limits"
+            + " the rate of messages, set max_rate below its limit.",
+        Duration.ofMinutes(10));
+    return new TimeoutException("the MQTT broker " + problem);
   }
 
   private long delayNanos() {
@@ -123,11 +165,10 @@ final class MqttPublisher implements Sink {
   private Runnable publish(Incoming next) {
     boolean once = next.message().qos() == QoS.AT_MOST_ONCE;
     int id = once ? 0 : freeId();
+    boolean retain = mayRetain && next.isRetained() && !session.superseded.contains(next.id());
     byte[] packet;
     try {
-      packet =
-          MqttMessages.publish(
-              next.topic(), next.message(), id, mayRetain && next.isRetained(), v5);
+      packet = MqttMessages.publish(next.topic(), next.message(), id, retain, v5);
     } catch (BlipException e) {
       return () -> next.refused().accept(String.valueOf(e.getMessage()));
     }
@@ -146,6 +187,9 @@ final class MqttPublisher implements Sink {
       // Not before it is written, or any number could wait for a slow network.
       socket.send(packet, next.settled());
     } else {
+      if (unconfirmed.isEmpty()) {
+        oldestSinceNanos = System.nanoTime();
+      }
       unconfirmed.put(id, next);
       socket.send(packet);
     }
@@ -155,7 +199,7 @@ final class MqttPublisher implements Sink {
   /** The lowest identifiers belong to the subscriptions [MQTT-2.2.1-3]. */
   private int freeId() {
     do {
-      lastId = Math.max(lastId % 0xFFFF, session.bridge.in().size()) + 1;
+      lastId = Math.max(lastId % 0xFFFF, session.filters.size()) + 1;
     } while (unconfirmed.containsKey(lastId));
     return lastId;
   }
@@ -165,8 +209,15 @@ final class MqttPublisher implements Sink {
     Runnable then = () -> {};
     lock.lock();
     try {
-      Incoming one = unconfirmed.remove(id);
+      Incoming one = unconfirmed.get(id);
       if (one != null) {
+        if (unconfirmed.firstEntry().getKey() == id) {
+          oldestSinceNanos = System.nanoTime();
+        }
+        if (reason < MqttConnection.REFUSED) {
+          supersedeOlder(one);
+        }
+        unconfirmed.remove(id);
         unanswered = false;
         then = reason < MqttConnection.REFUSED ? confirmed(one) : refused(one, reason, text);
       }
@@ -186,21 +237,24 @@ final class MqttPublisher implements Sink {
     anyConfirmed = true;
     session.suspects.remove(one.id());
     session.throttle.confirmed(System.nanoTime(), unconfirmed.size() + 1);
-    if (one.isRetained()) {
-      refused.replaceAll(older -> older.topic().equals(one.topic()) ? superseded(older) : older);
-    }
+    session.superseded.remove(one.id());
     return one.settled();
   }
 
-  /** A message that a newer retained one has overtaken must not replace it. */
-  private static Incoming superseded(Incoming older) {
-    Message message = older.message();
-    return new Incoming(
-        older.topic(),
-        message.toBuilder().headers(message.headers().without(BrokerTables.WAS_RETAINED)).build(),
-        older.id(),
-        older.settled(),
-        older.refused());
+  /** Makes sure that an older message which is sent again does not replace this retained one. */
+  private void supersedeOlder(Incoming newer) {
+    if (!newer.isRetained() || session.superseded.contains(newer.id())) {
+      return;
+    }
+    if (session.superseded.size() > 2 * MAX_UNCONFIRMED) {
+      // Those messages have expired, or were purged.
+      session.superseded.clear();
+    }
+    Stream.concat(
+            refused.stream(),
+            unconfirmed.values().stream().takeWhile(one -> !one.id().equals(newer.id())))
+        .filter(older -> older.topic().equals(newer.topic()))
+        .forEach(older -> session.superseded.add(older.id()));
   }
 
   private Runnable refused(Incoming one, int reason, String text) {

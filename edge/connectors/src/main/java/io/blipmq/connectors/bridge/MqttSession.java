@@ -6,8 +6,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -25,16 +27,27 @@ final class MqttSession {
   private static final int V3_BRIDGE = 0x84;
 
   private static final String NOTE = "session";
+  private static final int MAX_DOUBLINGS = 5;
 
   final Remote.Mqtt remote;
   final MqttOptions mqtt;
   final BridgeOptions bridge;
+
+  /** The patterns to subscribe to. */
+  final List<String> filters;
+
   final Warnings warnings;
   final Throttle throttle;
   final AtomicLong lost = new AtomicLong();
 
   /** How much each message in doubt has been blamed, by {@link Incoming#id}. */
   final Map<Object, Integer> suspects = new ConcurrentHashMap<>();
+
+  /** The ids of unconfirmed retained messages that a newer one has overtaken. */
+  final Set<Object> superseded = ConcurrentHashMap.newKeySet();
+
+  /** How many connections in a row ended for a missing PUBACK without confirming anything. */
+  volatile int silentConnections;
 
   /** Whether the last connection ended over a message, so that waiting would gain nothing. */
   volatile boolean reconnectsSoon;
@@ -53,10 +66,16 @@ final class MqttSession {
     this.remote = remote;
     this.mqtt = mqtt;
     this.bridge = bridge;
+    this.filters = InboundPatterns.of(bridge).subscribed();
     this.state = state;
     this.warnings = warnings;
     double rate = mqtt.maxRate().isPresent() ? mqtt.maxRate().getAsInt() : Double.POSITIVE_INFINITY;
     this.throttle = new Throttle(rate, System.nanoTime());
+  }
+
+  /** Returns the limit for a PUBACK, which grows so that a slow link still makes progress. */
+  Duration ackTimeout() {
+    return mqtt.ackTimeout().multipliedBy(1L << Math.min(silentConnections, MAX_DOUBLINGS));
   }
 
   String clientId() {
@@ -98,7 +117,7 @@ final class MqttSession {
             ? ""
             : "The broker does not support MQTT 5, so messages lose their keys, headers and"
                 + " time to live. Set the MQTT version to 3.1.1 to accept that.");
-    if (bridge.in().isEmpty()) {
+    if (filters.isEmpty()) {
       return;
     }
     warnings.set(
@@ -137,7 +156,7 @@ final class MqttSession {
   /** Returns whether a topic can match a pattern of each direction. */
   private boolean mayEcho() {
     return bridge.out().stream()
-        .anyMatch(out -> bridge.in().stream().anyMatch(in -> overlap(out, in)));
+        .anyMatch(out -> filters.stream().anyMatch(in -> overlap(out, InboundPatterns.topics(in))));
   }
 
   private static boolean overlap(String one, String other) {

@@ -7,14 +7,12 @@ import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.InetAddress;
 import java.net.Socket;
-import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,6 +27,12 @@ final class MqttSocket implements AutoCloseable {
   static final int KEEP_ALIVE_SECONDS = 30;
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+
+  /** The limit for all handshakes together, against a peer that answers byte by byte. */
+  private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
+
+  /** The limit for one write, against a broker that keeps sending but has stopped reading. */
+  private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(5);
 
   /** The longest packet that this side takes, but for its first bytes. */
   static final int MOST_BODY_BYTES = 64 << 20;
@@ -48,7 +52,9 @@ final class MqttSocket implements AutoCloseable {
   private final AtomicBoolean pongWaits = new AtomicBoolean();
   private final DataInputStream in;
   private final BlockingQueue<Outgoing> packets = new LinkedBlockingQueue<>();
+  private final Future<?> handshakeTimer;
   private volatile long keepAliveSeconds = KEEP_ALIVE_SECONDS;
+  private volatile long pingedNanos = System.nanoTime();
 
   private record Outgoing(ByteBuffer packet, Runnable written) {}
 
@@ -63,7 +69,9 @@ final class MqttSocket implements AutoCloseable {
     }
   }
 
-  private MqttSocket(Socket socket, DataInputStream bytes, boolean webSocket) {
+  private MqttSocket(
+      Socket socket, DataInputStream bytes, boolean webSocket, Future<?> handshakeTimer) {
+    this.handshakeTimer = handshakeTimer;
     this.socket = socket;
     this.webSocket = webSocket;
     this.in = webSocket ? new DataInputStream(new WebSocketStream(bytes, this::pong)) : bytes;
@@ -71,7 +79,10 @@ final class MqttSocket implements AutoCloseable {
 
   /** Reads the files for TLS each time, so that renewed ones apply to the next connection. */
   static MqttSocket connect(Remote.Mqtt remote, MqttOptions options) throws IOException {
-    Socket plain = Sockets.connect(List.of(addresses(remote)), remote.port(), CONNECT_TIMEOUT);
+    Socket plain =
+        Sockets.connect(
+            Sockets.resolve(remote.host(), CONNECT_TIMEOUT), remote.port(), CONNECT_TIMEOUT);
+    Future<?> timer = Sockets.abortAfter(plain, HANDSHAKE_TIMEOUT);
     try {
       plain.setSoTimeout((int) CONNECT_TIMEOUT.toMillis());
       Socket socket = plain;
@@ -85,20 +96,12 @@ final class MqttSocket implements AutoCloseable {
       if (options.webSocketPath().isPresent()) {
         WebSocketStream.handshake(in, out, authority(remote), options.webSocketPath().get());
       }
-      MqttSocket open = new MqttSocket(plain, in, options.webSocketPath().isPresent());
+      MqttSocket open = new MqttSocket(plain, in, options.webSocketPath().isPresent(), timer);
       Thread.ofVirtual().name("blipmq-bridge-writer").start(() -> open.write(out));
       return open;
     } catch (IOException | RuntimeException e) {
       plain.close();
       throw e;
-    }
-  }
-
-  private static InetAddress[] addresses(Remote.Mqtt remote) throws IOException {
-    try {
-      return InetAddress.getAllByName(remote.host());
-    } catch (UnknownHostException e) {
-      throw new IOException("unknown host " + remote.host(), e);
     }
   }
 
@@ -131,7 +134,6 @@ final class MqttSocket implements AutoCloseable {
   }
 
   private void write(OutputStream out) {
-    long pinged = System.nanoTime();
     try {
       while (true) {
         long pause = TimeUnit.SECONDS.toNanos(keepAliveSeconds) / 3;
@@ -145,9 +147,9 @@ final class MqttSocket implements AutoCloseable {
           next.written().run();
         }
         // Also among other packets: those that need no answer get none.
-        if (System.nanoTime() - pinged >= pause) {
+        if (System.nanoTime() - pingedNanos >= pause) {
           out.write(framed(PING));
-          pinged = System.nanoTime();
+          pingedNanos = System.nanoTime();
         }
         if (packets.isEmpty()) {
           out.flush();
@@ -161,6 +163,9 @@ final class MqttSocket implements AutoCloseable {
 
   /** Waits for the next packet, a limited time. */
   Packet read() throws IOException {
+    if (System.nanoTime() - pingedNanos > WRITE_TIMEOUT.toNanos()) {
+      throw new IOException("the MQTT broker has stopped reading");
+    }
     int first = in.readUnsignedByte();
     int length = 0;
     int shift = 0;
@@ -184,6 +189,7 @@ final class MqttSocket implements AutoCloseable {
    * @param seconds the keep-alive time that the broker asks for [MQTT-3.2.2-21]; 0 if it does not
    */
   void established(long seconds) throws IOException {
+    handshakeTimer.cancel(false);
     socket.setSoTimeout(KEEP_ALIVE_SECONDS * 1_000);
     if (seconds > 0 && seconds < KEEP_ALIVE_SECONDS) {
       keepAliveSeconds = seconds;

@@ -73,6 +73,11 @@ final class Throttle {
   /** Call it once for all refusals of the messages that were in flight together. */
   synchronized void slowDown(long nowNanos) {
     advance(nowNanos);
+    slowDownAfterSilence(nowNanos);
+  }
+
+  /** Slows down to the rate of the last confirmations, however long ago they came. */
+  synchronized void slowDownAfterSilence(long nowNanos) {
     if (pauseNanos == 0) {
       double taken = Math.min(rate, Math.max(confirmedThisSecond, confirmedLastSecond));
       rate = Math.min(maxRate, Math.max(MIN_RATE, DECREASE * taken));

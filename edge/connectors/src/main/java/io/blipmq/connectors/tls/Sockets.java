@@ -6,11 +6,47 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** Opens and closes TCP connections. Stateless. */
 public final class Sockets {
   private Sockets() {}
+
+  /**
+   * Looks up the addresses of a host.
+   *
+   * @throws IOException if the host is unknown, or the name server does not answer in time
+   */
+  public static List<InetAddress> resolve(String host, Duration timeout) throws IOException {
+    FutureTask<InetAddress[]> lookup = new FutureTask<>(() -> InetAddress.getAllByName(host));
+    Thread.ofVirtual().name("blipmq-lookup").start(lookup);
+    try {
+      return List.of(lookup.get(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS));
+    } catch (ExecutionException e) {
+      throw new IOException("unknown host " + host, e);
+    } catch (TimeoutException e) {
+      throw new IOException(
+          "the name " + host + " was not resolved within " + timeout.toMillis() + " ms", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the lookup of " + host + " was interrupted", e);
+    }
+  }
+
+  /** Closes a socket after a delay, unless the returned future is cancelled first. */
+  public static Future<?> abortAfter(Socket socket, Duration delay) {
+    CompletableFuture<Void> timer = new CompletableFuture<>();
+    var ignored =
+        timer
+            .completeOnTimeout(null, TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS)
+            .thenRun(() -> abort(socket));
+    return timer;
+  }
 
   /** Tries the addresses in turn, each for its share of the time that is left. */
   public static Socket connect(List<InetAddress> addresses, int port, Duration timeout)

@@ -11,9 +11,9 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSocketFactory;
@@ -32,6 +32,9 @@ final class HttpExchange {
 
   private static final int BODY_MILLIS = 1_000;
 
+  /** A name lookup may take this much longer than a request, to allow for a second name server. */
+  private static final Duration LOOKUP_GRACE = Duration.ofSeconds(10);
+
   private final Endpoint endpoint;
   private final Supplier<SSLSocketFactory> tls;
 
@@ -47,15 +50,13 @@ final class HttpExchange {
    */
   Answer send(byte[] request) throws IOException {
     Duration timeout = endpoint.timeout();
-    List<InetAddress> addresses = allowed(InetAddress.getAllByName(endpoint.host()));
+    List<InetAddress> addresses =
+        allowed(Sockets.resolve(endpoint.host(), timeout.plus(LOOKUP_GRACE)));
     long deadlineNanos = System.nanoTime() + TimeUnit.NANOSECONDS.convert(timeout);
-    CompletableFuture<Void> timer = new CompletableFuture<>();
+    Future<?> timer = new CompletableFuture<>();
     try (Socket socket = Sockets.connect(addresses, endpoint.port(), timeout)) {
-      // Below TLS: that would wait for a writer that waits for the server.
-      var ignored =
-          timer
-              .completeOnTimeout(null, deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
-              .thenRun(() -> Sockets.abort(socket));
+      // Closes the plain socket, because closing the TLS socket would wait for a blocked writer.
+      timer = Sockets.abortAfter(socket, Duration.ofNanos(deadlineNanos - System.nanoTime()));
       try (Socket spoken =
           endpoint.isEncrypted() ? PemTls.handshake(tls.get(), socket, endpoint.host()) : socket) {
         spoken.getOutputStream().write(request);
@@ -72,15 +73,15 @@ final class HttpExchange {
     }
   }
 
-  private List<InetAddress> allowed(InetAddress[] addresses) throws IOException {
+  private List<InetAddress> allowed(List<InetAddress> addresses) throws IOException {
     List<InetAddress> allowed =
-        Arrays.stream(addresses)
+        addresses.stream()
             .filter(address -> endpoint.allowPrivate() || PublicAddresses.contains(address))
             .toList();
     if (!allowed.isEmpty()) {
       return allowed;
     }
-    String address = addresses[0].getHostAddress();
+    String address = addresses.getFirst().getHostAddress();
     throw new IOException(
         "the address "
             + (address.equals(endpoint.host()) ? address : address + " of " + endpoint.host())

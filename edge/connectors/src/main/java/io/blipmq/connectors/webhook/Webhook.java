@@ -15,7 +15,6 @@ import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.group.Waits;
 import io.blipmq.connectors.tls.PemTls;
 import java.io.IOException;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -49,6 +48,7 @@ public final class Webhook implements AutoCloseable {
   private final BlipMQ broker;
   private final String topic;
   private final SubscribeOptions group;
+  private final GroupSettings defaults;
   private final Endpoint endpoint;
   private final HttpExchange server;
   private final LongAdder delivered = new LongAdder();
@@ -79,7 +79,13 @@ public final class Webhook implements AutoCloseable {
   }
 
   private Webhook(
-      BlipMQ broker, String topic, SubscribeOptions group, Endpoint endpoint, HttpExchange server) {
+      BlipMQ broker,
+      String topic,
+      SubscribeOptions group,
+      GroupSettings defaults,
+      Endpoint endpoint,
+      HttpExchange server) {
+    this.defaults = defaults;
     this.broker = broker;
     this.topic = topic;
     this.group = group;
@@ -101,6 +107,29 @@ public final class Webhook implements AutoCloseable {
    */
   public static Webhook start(
       BlipMQ broker, String topicOrPattern, SubscribeOptions group, Endpoint endpoint) {
+    return start(
+        broker,
+        topicOrPattern,
+        group,
+        endpoint,
+        GroupSettings.unchanged()
+            .withMaxRetries(RETRIES)
+            .withRetryBackoff(FIRST_BACKOFF)
+            .withRetryBackoffMax(LONGEST_BACKOFF));
+  }
+
+  /**
+   * Like {@link #start(BlipMQ, String, SubscribeOptions, Endpoint)}, with other defaults for the
+   * group. With {@link GroupSettings#unchanged()}, the broker's own defaults apply.
+   *
+   * @param defaults the settings of a new group, where the options have none
+   */
+  public static Webhook start(
+      BlipMQ broker,
+      String topicOrPattern,
+      SubscribeOptions group,
+      Endpoint endpoint,
+      GroupSettings defaults) {
     if (group.group().isEmpty()) {
       throw new BlipException.InvalidRequest(
           "a webhook needs a group to keep track of its position");
@@ -118,21 +147,14 @@ public final class Webhook implements AutoCloseable {
     } catch (IOException e) {
       throw new BlipException.InvalidRequest(String.valueOf(e.getMessage()));
     }
-    Webhook webhook = new Webhook(broker, topicOrPattern, options, endpoint, server);
+    Webhook webhook = new Webhook(broker, topicOrPattern, options, defaults, endpoint, server);
     Consumer first = webhook.joinGroup();
     THREADS.execute(() -> webhook.run(first));
     return webhook;
   }
 
   private Consumer joinGroup() {
-    return ConnectorGroups.join(
-        broker,
-        topic,
-        group,
-        GroupSettings.unchanged()
-            .withMaxRetries(RETRIES)
-            .withRetryBackoff(FIRST_BACKOFF)
-            .withRetryBackoffMax(LONGEST_BACKOFF));
+    return ConnectorGroups.join(broker, topic, group, defaults);
   }
 
   /** Returns the current state and counters of this webhook. */
@@ -216,8 +238,6 @@ public final class Webhook implements AutoCloseable {
       problem = "the server answered " + answer.status();
       counts = answer.isFailedAttempt();
       obey(answer, pause);
-    } catch (UnknownHostException e) {
-      problem = "unknown host " + endpoint.host();
     } catch (IOException e) {
       problem = e.getMessage() == null ? e.toString() : e.getMessage();
     } catch (RuntimeException e) {

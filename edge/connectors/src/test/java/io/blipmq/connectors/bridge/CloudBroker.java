@@ -20,6 +20,9 @@ final class CloudBroker implements AutoCloseable {
   /** Added to a reason code: it comes in a DISCONNECT instead of a PUBACK. */
   static final int DISCONNECT = 0x100;
 
+  /** In place of a reason code: the packet is discarded without an answer. */
+  static final int SILENCE = -1;
+
   final List<Publish> accepted = new CopyOnWriteArrayList<>();
   final List<String> filters = new CopyOnWriteArrayList<>();
   final AtomicInteger publishes = new AtomicInteger();
@@ -103,7 +106,11 @@ final class CloudBroker implements AutoCloseable {
       String filter = MqttProperties.text(body);
       body.get();
       filters.add(filter);
-      answer.write(onSubscribe.applyAsInt(filter));
+      int code = onSubscribe.applyAsInt(filter);
+      if (code == SILENCE) {
+        return;
+      }
+      answer.write(code);
     }
     out.write(MqttMessages.packet(0x90, answer));
   }
@@ -126,7 +133,7 @@ final class CloudBroker implements AutoCloseable {
     if (reason == 0) {
       accepted.add(publish);
       out.write(new byte[] {0x40, 2, (byte) (id >>> 8), (byte) id});
-    } else {
+    } else if (reason != SILENCE) {
       out.write(new byte[] {0x40, 3, (byte) (id >>> 8), (byte) id, (byte) reason});
     }
     return true;

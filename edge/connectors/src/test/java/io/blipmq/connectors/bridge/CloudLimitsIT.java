@@ -153,4 +153,63 @@ final class CloudLimitsIT {
       assertThat(bridge.warnings()).containsOnlyKeys("downgraded", "echo");
     }
   }
+
+  private Bridge startImpatient(String... in) {
+    return Bridge.start(
+        local,
+        new BridgeOptions("b", cloud.remote(), List.of("up/#"), List.of(in)),
+        MqttOptions.defaults().withAckTimeout(Duration.ofMillis(100)));
+  }
+
+  @Test
+  void messagesThatAreDiscardedWithoutAnAnswerAreSentAgainAndReported() throws Exception {
+    cloud.onPublish =
+        _ -> cloud.connections.get() == 1 && cloud.publishes.get() > 3 ? CloudBroker.SILENCE : 0;
+    List<String> backlog = publish("up/t", 6);
+    try (Bridge bridge = startImpatient()) {
+      until(() -> bridge.stats().sent() == backlog.size());
+      assertThat(cloud.accepted).extracting(Publish::text).containsAll(backlog);
+      assertThat(bridge.stats().refused()).isZero();
+      assertThat(bridge.warnings().get("unconfirmed")).contains("up/t", "max_rate");
+    }
+  }
+
+  @Test
+  void aDiscardedRetainedMessageDoesNotReplaceANewerOne() throws Exception {
+    AtomicBoolean newer = new AtomicBoolean();
+    cloud.onPublish =
+        one -> {
+          newer.compareAndSet(false, one.text().equals("new"));
+          return newer.get() ? 0 : CloudBroker.SILENCE;
+        };
+    for (String text : List.of("old", "new")) {
+      local.topic("up/t").publish(Message.builder(text).header("mqtt-retain", "1").build());
+    }
+    try (Bridge bridge = startImpatient()) {
+      until(() -> bridge.stats().sent() == 2);
+      assertThat(cloud.accepted).filteredOn(Publish::retained).last().returns("new", Publish::text);
+    }
+  }
+
+  @Test
+  void anUnansweredSubscriptionIsReportedAndRepeated() {
+    AtomicBoolean answers = new AtomicBoolean();
+    cloud.onSubscribe = _ -> answers.get() ? 1 : CloudBroker.SILENCE;
+    try (Bridge bridge = startImpatient("down/#")) {
+      until(() -> bridge.warnings().containsKey("subscription-refused"));
+      answers.set(true);
+      until(() -> bridge.warnings().isEmpty());
+      assertThat(cloud.connections).hasValue(1);
+    }
+  }
+
+  @Test
+  void patternsThatCannotWorkAreSkippedAndReported() {
+    try (Bridge bridge = start("$aws/things/+/shadow", "$share/g/$SYS/#", "down/#")) {
+      until(() -> bridge.stats().connected());
+      assertThat(cloud.filters).containsExactly("down/#");
+      assertThat(bridge.warnings().get("pattern-skipped"))
+          .contains("$aws/things/+/shadow, $share/g/$SYS/#,");
+    }
+  }
 }

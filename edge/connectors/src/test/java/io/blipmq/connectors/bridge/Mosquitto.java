@@ -64,6 +64,10 @@ record Mosquitto(Process process, int port, int webSocketPort) implements AutoCl
     run("mosquitto_pub", "-r", "-t", topic, "-m", text);
   }
 
+  void publish(String topic, String text) throws IOException, InterruptedException {
+    run("mosquitto_pub", "-t", topic, "-m", text);
+  }
+
   /** Returns what a new subscriber gets first, with 1 in front if it is retained. */
   String read(String topic) throws IOException, InterruptedException {
     return run("mosquitto_sub", "-t", topic, "-C", "1", "-W", "50", "-F", "%r %p").strip();

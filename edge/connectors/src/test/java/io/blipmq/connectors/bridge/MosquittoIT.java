@@ -187,4 +187,20 @@ final class MosquittoIT {
       until(() -> bridge.stats().connected());
     }
   }
+
+  @ParameterizedTest
+  @CsvSource({"V5", "V3_1_1"})
+  void aSharedSubscriptionDeliversUnderThePlainTopic(MqttOptions.Version version) throws Exception {
+    Remote remote = Remote.Mqtt.at("127.0.0.1", port);
+    BridgeOptions options = new BridgeOptions("b", remote, List.of(), List.of("$share/g/jobs/#"));
+    try (Mosquitto far = Mosquitto.start(folder, port, "");
+        BlipMQ local = BlipMQ.open();
+        Consumer reader = local.subscribe("jobs/#", SubscribeOptions.group("reader"));
+        Bridge bridge = Bridge.start(local, options, MqttOptions.defaults().withVersion(version))) {
+      until(() -> bridge.stats().connected());
+      far.publish("jobs/a", "job");
+      assertThat(reader.receive(LONG).orElseThrow().topic()).isEqualTo("jobs/a");
+      assertThat(bridge.warnings()).isEmpty();
+    }
+  }
 }

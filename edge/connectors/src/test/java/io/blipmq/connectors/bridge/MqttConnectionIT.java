@@ -284,4 +284,25 @@ final class MqttConnectionIT {
       await().atMost(LONG).until(() -> received.size() == 1_000);
     }
   }
+
+  @Test
+  void aMessageThatWasNotStoredIsRefusedInsteadOfAcknowledged() throws Exception {
+    BlockingQueue<byte[]> answers = new LinkedBlockingQueue<>();
+    broker(
+        Optional.empty(),
+        (client, in) -> {
+          skipPacket(in);
+          client.getOutputStream().write(new byte[] {0x32, 6, 0, 1, 'x', 0, 7, 0});
+          answers.add(in.readNBytes(5));
+        });
+    Remote remote = Remote.Mqtt.at("127.0.0.1", server.getLocalPort());
+    try (BlipMQ local = BlipMQ.open();
+        Bridge bridge =
+            Bridge.start(local, new BridgeOptions("c", remote, List.of(), List.of("t")))) {
+      assertThat(answers.poll(LONG.toSeconds(), TimeUnit.SECONDS))
+          .containsExactly(0x40, 3, 0, 7, 0x80);
+      assertThat(bridge.warnings().get("message-dropped")).contains("on x", "matches no");
+      assertThat(bridge.stats().refused()).isPositive();
+    }
+  }
 }
