@@ -51,7 +51,11 @@ final class Connectors implements AutoCloseable, Check {
       for (WebhookEntry entry : config.webhooks()) {
         label = "webhook " + entry.name();
         connectors.webhooks.put(
-            entry, Webhook.start(own, entry.topic(), entry.group(), entry.endpoint()));
+            entry,
+            entry.followsBroker()
+                ? Webhook.start(
+                    own, entry.topic(), entry.group(), entry.endpoint(), GroupSettings.unchanged())
+                : Webhook.start(own, entry.topic(), entry.group(), entry.endpoint()));
         if (entry.longestBackoff().isPresent()) {
           own.topics()
               .alterGroup(

@@ -21,13 +21,16 @@ import java.util.Optional;
  *
  * @param topic or a pattern
  * @param longestBackoff empty to leave the group's
+ * @param followsBroker whether {@code delivery.retry_backoff_max_ms} is set, and so takes the place
+ *     of a webhook's default of 12 hours
  */
 public record WebhookEntry(
     String name,
     String topic,
     SubscribeOptions group,
     Endpoint endpoint,
-    Optional<Duration> longestBackoff) {
+    Optional<Duration> longestBackoff,
+    boolean followsBroker) {
   static final String EXPECTED =
       "[[connectors.webhook]] tables with name, topic, url, secret and more, or a list of strings"
           + " like \"name=crm;topic=orders/#;url=https://crm.example/hook;secret=whsec_…\"";
@@ -68,7 +71,21 @@ public record WebhookEntry(
             .withRetryBackoff(fields.millis("retry_backoff_ms", RETRY_BACKOFF_MS));
     String longest = "retry_backoff_max_ms";
     return new WebhookEntry(
-        name, topic, group, endpoint, fields.get(longest).map(given -> fields.millis(longest, 1)));
+        name,
+        topic,
+        group,
+        endpoint,
+        fields.get(longest).map(given -> fields.millis(longest, 1)),
+        false);
+  }
+
+  /** Returns the entries with {@link #followsBroker} set as given. */
+  static List<WebhookEntry> followingBroker(List<WebhookEntry> entries, boolean follows) {
+    return entries.stream()
+        .map(each ->
+            new WebhookEntry(
+                each.name, each.topic, each.group, each.endpoint, each.longestBackoff, follows))
+        .toList();
   }
 
   /** Only a warning, so that one webhook that cannot deliver does not stop the broker. */
