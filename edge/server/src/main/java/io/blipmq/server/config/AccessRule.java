@@ -8,8 +8,9 @@ import java.util.Optional;
  * One permission of a user.
  *
  * @param template whether {@code %u} and {@code %c} stand for the user name and the client ID
+ * @param accessList whether the rule comes from an ACL file
  */
-record AccessRule(Kind kind, String pattern, boolean template) {
+record AccessRule(Kind kind, String pattern, boolean template, boolean accessList) {
   /** What a rule says about the topics that it matches. */
   enum Kind {
     READ,
@@ -21,23 +22,31 @@ record AccessRule(Kind kind, String pattern, boolean template) {
     TopicName.checkPattern(pattern);
   }
 
+  AccessRule(Kind kind, String pattern, boolean template) {
+    this(kind, pattern, template, false);
+  }
+
   /**
-   * The pattern for one client; empty if it matches nothing. A client must not widen its
-   * permissions by its choice of names: not by a wildcard or a further level, and not by a leading
-   * {@code $}, which would reach the broker's own topics.
+   * Returns the pattern for one client, or empty if it matches nothing.
+   *
+   * <p>A client must not widen its permissions by its choice of names. So a grant does not apply to
+   * a name with a further level or a leading {@code $}, whereas a denial does. A wildcard in either
+   * name voids all of an ACL file's {@code pattern} lines, as in mosquitto.
    */
   Optional<String> resolve(String user, String clientId) {
     if (!template) {
       return Optional.of(pattern);
+    }
+    if (accessList && (hasWildcard(user) || hasWildcard(clientId))) {
+      return Optional.empty();
     }
     StringBuilder resolved = new StringBuilder();
     int at = 0;
     while (at < pattern.length()) {
       if (pattern.startsWith("%u", at) || pattern.startsWith("%c", at)) {
         String value = pattern.charAt(at + 1) == 'u' ? user : clientId;
-        if (value.isEmpty()
-            || value.chars().anyMatch(c -> c == '+' || c == '#' || c == '/')
-            || (at == 0 && value.startsWith("$"))) {
+        boolean widens = value.contains("/") || (at == 0 && value.startsWith("$"));
+        if (value.isEmpty() || hasWildcard(value) || (widens && kind != Kind.DENY)) {
           return Optional.empty();
         }
         resolved.append(value);
@@ -46,8 +55,20 @@ record AccessRule(Kind kind, String pattern, boolean template) {
         resolved.append(pattern.charAt(at++));
       }
     }
+    String text = resolved.toString();
+    // If only the final "/#" makes the pattern too long, it still denies the topic in front of it.
+    return kind == Kind.DENY
+        ? valid(text).or(() -> valid(text.replaceFirst("/#$", "")))
+        : valid(text);
+  }
+
+  private static boolean hasWildcard(String name) {
+    return name.contains("+") || name.contains("#");
+  }
+
+  private static Optional<String> valid(String pattern) {
     try {
-      return Optional.of(TopicName.checkPattern(resolved.toString()));
+      return Optional.of(TopicName.checkPattern(pattern));
     } catch (BlipException.InvalidRequest noTopicHasSuchAName) {
       return Optional.empty();
     }

@@ -87,7 +87,7 @@ final class AclFile {
           "permissions do not apply to shared subscription names; give the topics"
               + " without $share/GROUP/");
     }
-    return kinds.stream().map(kind -> new AccessRule(kind, pattern, template)).toList();
+    return kinds.stream().map(kind -> new AccessRule(kind, pattern, template, true)).toList();
   }
 
   private static BlipException invalid(String problem) {
