@@ -2,7 +2,10 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Message;
+import io.blipmq.core.table.Table;
 import io.blipmq.gateway.connection.config.MqttConfig;
+import java.util.Objects;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -92,5 +95,37 @@ final class MqttAbsentIT {
     garage().subscribe(filter, "00").disconnect();
     home().publish("cmnd", "old");
     garage().message(0x30, "cmnd", 0, "old");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"cmnd", "$share/g/cmnd"})
+  void aBacklogFromBeforeSuspensionExistedIsKeptUntilTheClientReturns(String filter) {
+    gateway.close();
+    KeptLog old = new KeptLog();
+    gateway =
+        RunningGateway.withLog(
+            old, config -> config.withMqtt(MqttConfig.defaults().withQueueQos0(true)));
+    garage().subscribe(filter, "00").disconnect();
+    Table sessions = gateway.broker().table("mqtt/sessions");
+    Awaitility.await()
+        .until(() -> !stored(sessions).headers().get("since").orElseThrow().equals("0"));
+    home().publish("cmnd", "old");
+    Message record = stored(sessions);
+    sessions.put(
+        "garage",
+        record.toBuilder().headers(record.headers().without("suspendable")).build(),
+        Table.NOBODY);
+    for (int restart = 0; restart < 2; restart++) {
+      old = old.copy();
+      gateway.close();
+      gateway = RunningGateway.withLog(old);
+    }
+    garage().message(0x30, "cmnd", 0, "old").disconnect();
+    awaitNoFilters();
+    Awaitility.await().until(() -> !gateway.broker().hasGroup("cmnd", "g"));
+  }
+
+  private static Message stored(Table sessions) {
+    return Objects.requireNonNull(sessions.get("garage"));
   }
 }

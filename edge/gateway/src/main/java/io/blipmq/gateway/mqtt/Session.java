@@ -44,6 +44,12 @@ final class Session {
   /** Whether it has had a connection before this one, and so may have a backlog. */
   boolean resumed;
 
+  /**
+   * Whether its QoS 0 subscriptions keep their backlog until the client returns. Only a session
+   * that was stored before such subscriptions were suspended can have one.
+   */
+  boolean keepsQos0Backlog;
+
   /** Ends it; null while it is connected, or never ends. */
   @Nullable Timeout expiry;
 

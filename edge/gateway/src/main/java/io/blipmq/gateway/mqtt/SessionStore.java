@@ -22,6 +22,10 @@ final class SessionStore {
   private static final String EXPIRY = "expiry";
   private static final String SINCE = "since";
   private static final String OWNER = "owner";
+
+  /** Marks a session whose QoS 0 subscriptions have no backlog to keep. */
+  private static final String SUSPENDABLE = "suspendable";
+
   private static final String PRODUCER = "producer";
   private static final String SEQUENCE = "sequence";
 
@@ -50,6 +54,9 @@ final class SessionStore {
               .header(SINCE, Long.toString(sinceMillis));
       if (!session.owner.isEmpty()) {
         value.header(OWNER, session.owner);
+      }
+      if (!session.keepsQos0Backlog) {
+        value.header(SUSPENDABLE, "1");
       }
       sessions.put(session.clientId, value.build(), Table.NOBODY);
     }
@@ -133,6 +140,7 @@ final class SessionStore {
         .forEach((id, value) -> {
           Session session = new Session(id, number(value, EXPIRY));
           session.owner = value.headers().get(OWNER).orElse("");
+          session.keepsQos0Backlog = value.headers().get(SUSPENDABLE).isEmpty();
           found.put(id, new Found(session, number(value, SINCE)));
         });
     subscriptions

@@ -94,6 +94,7 @@ final class Sessions {
       session.subscriptions.all().stream()
           .filter(GrantedSubscription::shared)
           .forEach(shared -> groups.recover(session, shared));
+      session.keepsQos0Backlog = session.keepsQos0Backlog && hasQos0Backlog(session);
       long since = found.sinceMillis() == 0 ? now : found.sinceMillis();
       store.put(session, since);
       expireLater(slot, session, Math.max(0, now - since));
@@ -191,6 +192,7 @@ final class Sessions {
     }
     session.owner = slot.belongsTo;
     session.pseudonym = pseudonyms.of(session.clientId);
+    session.keepsQos0Backlog = false;
     if (slot.session == session) {
       return;
     }
@@ -252,13 +254,10 @@ final class Sessions {
    * does not have them until {@link DeliveryFlow#attach}.
    */
   private void suspend(Session session) {
-    if (config.queueQos0()) {
+    if (config.queueQos0() || session.keepsQos0Backlog) {
       return;
     }
-    List<String> filters =
-        broker.filters(session.clientId).stream()
-            .filter(filter -> !EngineFilters.isAcknowledged(session.subscriptions, filter))
-            .toList();
+    List<String> filters = qos0Filters(session);
     try {
       for (GrantedSubscription granted : session.subscriptions.all()) {
         if (granted.options().qos() == 0 && granted.shared()) {
@@ -278,6 +277,19 @@ final class Sessions {
           session.clientId,
           e.getMessage());
     }
+  }
+
+  private List<String> qos0Filters(Session session) {
+    return broker.filters(session.clientId).stream()
+        .filter(filter -> !EngineFilters.isAcknowledged(session.subscriptions, filter))
+        .toList();
+  }
+
+  private boolean hasQos0Backlog(Session session) {
+    return (!qos0Filters(session).isEmpty() && broker.lag("", session.clientId) > 0)
+        || session.subscriptions.all().stream()
+            .filter(granted -> granted.shared() && granted.options().qos() == 0)
+            .anyMatch(granted -> broker.lag(granted.pattern(), granted.group()) > 0);
   }
 
   private void expireLater(Slot slot, Session session, long goneMillis) {
