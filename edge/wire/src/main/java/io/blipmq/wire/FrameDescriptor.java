@@ -86,5 +86,8 @@ public final class FrameDescriptor {
   public static final int RESULT = 0x3B;
   public static final int PROGRESS = 0x3C;
 
+  /** The highest frame type; those of version 2 run from {@link #WELCOME} to this one. */
+  public static final int LAST_TYPE = PROGRESS;
+
   private FrameDescriptor() {}
 }

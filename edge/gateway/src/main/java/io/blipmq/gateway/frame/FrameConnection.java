@@ -62,7 +62,7 @@ final class FrameConnection extends StreamConnection {
         auth(correlationId, payload);
       } else if (session != null && isAuthorized()) {
         session.frame(type, correlationId, payload);
-      } else if (!isKnown(type)) {
+      } else if (!isKnown(type) && (session == null || !isPushType(type))) {
         throw unknown(type);
       } else if (isAuthorized()) {
         refuse(correlationId, Nacks.INVALID, "HELLO not performed");
@@ -88,6 +88,10 @@ final class FrameConnection extends StreamConnection {
   static boolean isKnown(int type) {
     return (type >= FrameDescriptor.HELLO && type <= FrameDescriptor.POLL)
         || (type >= FrameDescriptor.WELCOME && type <= FrameDescriptor.GOODBYE);
+  }
+
+  private static boolean isPushType(int type) {
+    return type >= FrameDescriptor.WELCOME && type <= FrameDescriptor.LAST_TYPE;
   }
 
   static MalformedFrameException unknown(int type) {

@@ -114,8 +114,9 @@ final class PushSession implements FrameSession {
     int id = lastSubscription + 1;
     PushSubscription subscription = new PushSubscription(id, this, outbound, services.limits());
     ConsumerState consumer = connection.subscribe(frame.pattern(), frame.options(), subscription);
-    consumer.join(worker);
     if (frame.reportsProgress()) {
+      // Only such a client knows that it must unsubscribe to not count as a lost worker.
+      consumer.join(worker);
       consumer.expectReports();
     }
     if (frame.resumes() && !consumer.subscription().named()) {

@@ -1,0 +1,26 @@
+package io.blipmq.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.Message;
+import io.blipmq.api.SubscribeOptions;
+import org.junit.jupiter.api.Test;
+
+/** Native clients that disconnect while they hold a message. */
+final class PushWorkersIT {
+  @Test
+  void aClientThatReportsNoProgressIsNeverALostWorker() {
+    try (RunningGateway server = RunningGateway.start();
+        Peer boss = Peer.pushed(server.port())) {
+      Push.publish(boss, 1, "jobs", Message.of("job"));
+      Push.confirm(boss, 1);
+      for (int i = 0; i < 10; i++) {
+        try (Peer worker = Peer.pushed(server.port())) {
+          Push.subscribe(worker, "jobs", SubscribeOptions.group("g"), 1);
+          assertThat(Push.deliveries(worker, 1)).singleElement().asString().contains("job");
+        }
+      }
+      assertThat(server.broker().hasTopic("$dlq/jobs/g")).isFalse();
+    }
+  }
+}
