@@ -2,8 +2,9 @@ package io.blipmq.gateway;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.Objects;
 
-/** An address can't be listened on, for example because it is in use. */
+/** Binding an address has failed, for example because it is in use. */
 public final class CannotListenException extends IOException {
   private static final long serialVersionUID = 1;
 
@@ -11,11 +12,16 @@ public final class CannotListenException extends IOException {
   private final InetSocketAddress address;
 
   CannotListenException(InetSocketAddress address, Throwable cause) {
-    super("can't listen on " + address + ": " + cause.getMessage(), cause);
+    super("cannot listen on " + address + ": " + cause.getMessage(), cause);
     this.address = address;
   }
 
-  /** Where. */
+  /** Returns the operating system's reason, without the address. */
+  public String reason() {
+    return String.valueOf(Objects.requireNonNull(getCause()).getMessage());
+  }
+
+  /** Returns the address that could not be bound. */
   public InetSocketAddress address() {
     return address;
   }

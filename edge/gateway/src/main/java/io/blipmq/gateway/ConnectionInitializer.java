@@ -44,20 +44,25 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
     this.handlers = handlers;
   }
 
-  /** For a listener. Where one protocol is spoken, it is whatever the first bytes are. */
+  /**
+   * Returns the initializer of a listener. A single protocol is assumed, whatever the first bytes.
+   *
+   * @param skipsProxyHeader whether a PROXY header is tolerated where none is demanded
+   */
   static ConnectionInitializer of(
       GatewayConfig config,
       GatewayServices all,
       Listener listener,
       List<Protocol> protocols,
-      @Nullable Tls tls) {
+      @Nullable Tls tls,
+      boolean skipsProxyHeader) {
     GatewayServices services = all.on(listener.anonymous(), listener.ignoresUnknownLogins());
     return new ConnectionInitializer(
         config,
         services,
         pipeline -> {
-          if (listener.proxyProtocol()) {
-            pipeline.addLast(new ProxyHeaderDecoder(services.stats()));
+          if (listener.proxyProtocol() || skipsProxyHeader) {
+            pipeline.addLast(new ProxyHeaderDecoder(services.stats(), listener.proxyProtocol()));
           }
           if (tls != null && listener.encryption() == Listener.Encryption.TLS) {
             pipeline.addLast(

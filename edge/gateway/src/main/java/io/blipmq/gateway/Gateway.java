@@ -17,6 +17,7 @@ import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.connection.config.MqttConfig;
 import io.blipmq.gateway.http.Routes;
 import io.blipmq.gateway.http.Routes.Route;
+import io.blipmq.gateway.relay.Claim;
 import io.blipmq.gateway.relay.RelayEntrance;
 import io.blipmq.gateway.relay.RelayTls;
 import io.netty.bootstrap.ServerBootstrap;
@@ -44,6 +45,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -188,7 +190,8 @@ public final class Gateway implements AutoCloseable {
   /**
    * Serves HTTP routes and nothing else, on event loops of their own: they answer while those of
    * clients are busy, and before there is a broker. A connection too many takes the place of the
-   * oldest, so that nobody keeps others out by not finishing a request.
+   * oldest, so that nobody keeps others out by not finishing a request. A PROXY header is skipped,
+   * because some load balancers put one before their health checks.
    *
    * @param broker for endpoints that need one; may throw until it has started
    * @throws IOException as start does
@@ -259,7 +262,8 @@ public final class Gateway implements AutoCloseable {
     tls = tls(config, protocols);
     for (Listener listener : config.listeners()) {
       entrances.add(
-          ConnectionInitializer.of(config, services, listener, spoken.apply(listener), tls));
+          ConnectionInitializer.of(
+              config, services, listener, spoken.apply(listener), tls, protocols.servesProbes()));
     }
   }
 
@@ -314,8 +318,15 @@ public final class Gateway implements AutoCloseable {
     var ignored = loops.register(client);
   }
 
-  /** Serves a connection over which another node relays a client. */
-  void adoptRelayed(SocketChannel socket, RelayTls relayTls) {
+  /**
+   * Serves a connection over which another node relays a client.
+   *
+   * @param fromNode whether its address or the required certificate shows that the peer is a node;
+   *     any other peer may claim only what one of this gateway's own listeners allows
+   */
+  void adoptRelayed(SocketChannel socket, RelayTls relayTls, boolean fromNode) {
+    Predicate<Claim> credible =
+        claim -> fromNode || config.listeners().stream().anyMatch(own -> allows(own, claim));
     Channel channel = new NioSocketChannel(socket);
     channel
         .pipeline()
@@ -324,8 +335,16 @@ public final class Gateway implements AutoCloseable {
                 config,
                 services,
                 pipeline ->
-                    pipeline.addLast(new RelayEntrance(services, protocols.all(), relayTls))));
+                    pipeline.addLast(
+                        new RelayEntrance(services, protocols.all(), relayTls, credible))));
     var ignored = Objects.requireNonNull(relayLoops).register(channel);
+  }
+
+  private static boolean allows(Listener listener, Claim claim) {
+    Claim.Admission asked = claim.admission();
+    return listener.protocol().orElse(claim.protocol()).equals(claim.protocol())
+        && (listener.anonymous() || !asked.anonymous())
+        && (listener.ignoresUnknownLogins() || !asked.ignoresUnknownLogins());
   }
 
   /** Sets what runs when it stops taking connections. */

@@ -1,17 +1,23 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.gateway.connection.Protocol;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.http.Routes.Route;
+import io.blipmq.gateway.relay.RelayTls;
 import io.blipmq.gateway.relay.Relays;
 import io.netty.channel.Channel;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -23,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * Otherwise they are relayed to the leader, or told where it is. Any thread.
  */
 public final class NodeGateway implements AutoCloseable {
+  private static final Logger LOG = Logger.of(NodeGateway.class);
+
   /** How long connections wait while nobody leads. */
   public static final Duration HOLD = Duration.ofSeconds(5);
 
@@ -36,6 +44,10 @@ public final class NodeGateway implements AutoCloseable {
   private final Relays relays;
   private final Gateway following;
   private final Supplier<Optional<String>> leader;
+
+  /** The addresses that have been found to belong to nodes since this node took the lead. */
+  private final Set<InetAddress> nodeAddresses = ConcurrentHashMap.newKeySet();
+
   private volatile @Nullable Gateway leading;
 
   /**
@@ -100,6 +112,9 @@ public final class NodeGateway implements AutoCloseable {
     try {
       following.listen(spoken, node::divert);
     } catch (IOException | RuntimeException e) {
+      if (e instanceof CannotListenException) {
+        LOG.warn("event=cannot_listen reason=\"{}\"", e.getMessage());
+      }
       relays.close();
       throw e;
     }
@@ -116,6 +131,7 @@ public final class NodeGateway implements AutoCloseable {
       throws IOException {
     Protocols protocols = Protocols.all(config, more, leader);
     Gateway gateway = Gateway.behind(following, config, broker, authenticator, protocols);
+    nodeAddresses.clear();
     leading = gateway;
     gateway.whenStopped(() -> leading = gateway.equals(leading) ? null : leading);
     return gateway;
@@ -133,9 +149,10 @@ public final class NodeGateway implements AutoCloseable {
    * Takes a connection over which another node relays a client. It must come from the port between
    * nodes, with its first byte read. Blocks for up to a second.
    *
+   * @param nodeHosts the host names or addresses of the cluster's nodes
    * @return false if this node does not lead; the caller closes the socket then
    */
-  public boolean relayed(SocketChannel socket) {
+  public boolean relayed(SocketChannel socket, List<String> nodeHosts) {
     long deadline = System.nanoTime() + OPENING.toNanos();
     Gateway gateway = leading;
     while (gateway == null && System.nanoTime() - deadline < 0) {
@@ -143,9 +160,32 @@ public final class NodeGateway implements AutoCloseable {
       gateway = leading;
     }
     if (gateway != null) {
-      gateway.adoptRelayed(socket, tls.countingIn(gateway.stats()));
+      RelayTls relayTls = tls.countingIn(gateway.stats());
+      boolean fromNode =
+          relayTls.isRequired() || isNode(socket.socket().getInetAddress(), nodeHosts);
+      gateway.adoptRelayed(socket, relayTls, fromNode);
     }
     return gateway != null;
+  }
+
+  /** Takes a relayed connection, and believes that it comes from a node. */
+  public boolean relayed(SocketChannel socket) {
+    return relayed(socket, List.of(socket.socket().getInetAddress().getHostAddress()));
+  }
+
+  private boolean isNode(InetAddress peer, List<String> hosts) {
+    if (!nodeAddresses.contains(peer) && hosts.stream().anyMatch(host -> resolves(host, peer))) {
+      nodeAddresses.add(peer);
+    }
+    return nodeAddresses.contains(peer);
+  }
+
+  private static boolean resolves(String host, InetAddress address) {
+    try {
+      return List.of(InetAddress.getAllByName(host)).contains(address);
+    } catch (UnknownHostException e) {
+      return false;
+    }
   }
 
   /** Where it listens, in the order of the listeners. */

@@ -28,9 +28,20 @@ import java.util.stream.Collectors;
  */
 final class Protocols {
   private final List<Protocol> all;
+  private final boolean servesProbes;
 
   private Protocols(List<Protocol> all) {
+    this(all, false);
+  }
+
+  private Protocols(List<Protocol> all, boolean servesProbes) {
     this.all = all;
+    this.servesProbes = servesProbes;
+  }
+
+  /** Returns whether this is the HTTP of the metrics port, which load balancers probe. */
+  boolean servesProbes() {
+    return servesProbes;
   }
 
   /**
@@ -70,7 +81,8 @@ final class Protocols {
 
   /** HTTP alone, with other routes. */
   static Protocols http(HttpConfig config, Routes routes) {
-    return new Protocols(List.of(new HttpProtocol(config, routes, new WebSockets(List.of()))));
+    return new Protocols(
+        List.of(new HttpProtocol(config, routes, new WebSockets(List.of()))), true);
   }
 
   /**

@@ -14,12 +14,13 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * Reads the header of HAProxy's PROXY protocol, version 1 or 2, and then leaves the pipeline. A
- * listener either demands the header or never reads one: if it guessed, a client behind a proxy
+ * listener either demands the header or never believes one: if it guessed, a client behind a proxy
  * that sends none could send its own. On the connection's event loop.
  *
  * <pre>
@@ -45,9 +46,16 @@ final class ProxyHeaderDecoder extends ByteToMessageDecoder {
   private static final int TCP6 = 0x21;
 
   private final GatewayStats stats;
+  private final boolean demanded;
 
-  ProxyHeaderDecoder(GatewayStats stats) {
+  /**
+   * Creates the decoder for one connection.
+   *
+   * @param demanded false to skip a header if there is one, and to ignore the address in it
+   */
+  ProxyHeaderDecoder(GatewayStats stats, boolean demanded) {
     this.stats = stats;
+    this.demanded = demanded;
   }
 
   /** Whether the bytes begin as a header does. */
@@ -77,21 +85,25 @@ final class ProxyHeaderDecoder extends ByteToMessageDecoder {
   }
 
   /** Returns false if more bytes are needed. */
-  private static boolean read(ByteBuf in, Origin origin) throws UnknownHostException {
+  private boolean read(ByteBuf in, Origin origin) throws UnknownHostException {
+    Consumer<InetSocketAddress> found = demanded ? origin::proxied : client -> {};
     require(
-        origin.isTrustedProxy(),
+        !demanded || origin.isTrustedProxy(),
         "this listener accepts only the proxies in server.trusted_proxies");
     String start = start(in);
     if (start.startsWith(TEXT)) {
-      return readLine(in, origin);
+      return readLine(in, found);
     }
-    require(
-        TEXT.startsWith(start) || BINARY.startsWith(start),
-        "this listener has proxy_protocol = true, and the connection has no PROXY header");
-    return in.readableBytes() >= FIXED_BYTES && readBinary(in, origin);
+    if (!TEXT.startsWith(start) && !BINARY.startsWith(start)) {
+      require(
+          !demanded,
+          "this listener has proxy_protocol = true, and the connection has no PROXY header");
+      return true;
+    }
+    return in.readableBytes() >= FIXED_BYTES && readBinary(in, found);
   }
 
-  private static boolean readLine(ByteBuf in, Origin origin) {
+  private static boolean readLine(ByteBuf in, Consumer<InetSocketAddress> found) {
     int end = in.bytesBefore(Math.min(in.readableBytes(), MAX_LINE_BYTES), (byte) '\n');
     if (end < 0) {
       require(in.readableBytes() < MAX_LINE_BYTES, "the PROXY header is too long");
@@ -102,13 +114,14 @@ final class ProxyHeaderDecoder extends ByteToMessageDecoder {
     if (line.group(1) != null) {
       InetAddress client = NetUtil.createInetAddressFromIpAddressString(line.group(1));
       require(client != null, "the PROXY header has no IP address");
-      origin.proxied(new InetSocketAddress(client, Integer.parseInt(line.group(2))));
+      found.accept(new InetSocketAddress(client, Integer.parseInt(line.group(2))));
     }
     return true;
   }
 
   /** A proxy's own health check, and a client that is not on TCP, keep the proxy's address. */
-  private static boolean readBinary(ByteBuf in, Origin origin) throws UnknownHostException {
+  private static boolean readBinary(ByteBuf in, Consumer<InetSocketAddress> found)
+      throws UnknownHostException {
     int fields = in.readerIndex() + BINARY.length();
     int command = in.getUnsignedByte(fields);
     int family = in.getUnsignedByte(fields + 1);
@@ -124,7 +137,7 @@ final class ProxyHeaderDecoder extends ByteToMessageDecoder {
       int size = family == TCP4 ? 4 : 16;
       require(length >= 2 * (size + Short.BYTES), "the PROXY header is too short");
       InetAddress client = InetAddress.getByAddress(ByteBufUtil.getBytes(body, 0, size));
-      origin.proxied(new InetSocketAddress(client, body.getUnsignedShort(2 * size)));
+      found.accept(new InetSocketAddress(client, body.getUnsignedShort(2 * size)));
     }
     return true;
   }

@@ -57,6 +57,7 @@ final class RunningNode implements AutoCloseable {
   private final Broker broker =
       Broker.open(BrokerConfig.defaults(64 << 20), Optional.empty(), Environment.system());
   private volatile Optional<String> leader = Optional.empty();
+  private volatile List<String> nodeHosts = List.of(ANY.getAddress().getHostAddress());
   private @Nullable Gateway leading;
 
   RunningNode(String name) {
@@ -91,7 +92,7 @@ final class RunningNode implements AutoCloseable {
     while (nodePort.isOpen()) {
       try {
         SocketChannel socket = nodePort.accept();
-        if (socket.socket().getInputStream().read() != 'B' || !ports.relayed(socket)) {
+        if (socket.socket().getInputStream().read() != 'B' || !ports.relayed(socket, nodeHosts)) {
           socket.close();
         }
       } catch (IOException e) {
@@ -113,6 +114,12 @@ final class RunningNode implements AutoCloseable {
 
   RunningNode follow(RunningNode other) {
     return follow(other.nodePort());
+  }
+
+  /** Makes every peer on this machine a stranger to the cluster. */
+  RunningNode withoutKnownNodes() {
+    nodeHosts = List.of();
+    return this;
   }
 
   void forgetLeader() {

@@ -56,6 +56,15 @@ final class ServedRoutesIT {
   }
 
   @Test
+  void skipsTheProxyHeaderOfALoadBalancer() throws Exception {
+    String request = "GET /metrics HTTP/1.1\r\nConnection: close\r\n\r\n";
+
+    assertThat(exchange("\r\n\r\n\0\r\nQUIT\n \0\0\0" + request)).startsWith("HTTP/1.1 200");
+    assertThat(exchange("PROXY TCP4 192.0.2.7 10.0.0.1 51402 9090\r\n" + request))
+        .startsWith("HTTP/1.1 200");
+  }
+
+  @Test
   void leavesTheBodyOutForHead() throws Exception {
     String answer = exchange("HEAD /metrics HTTP/1.1\r\nConnection: close\r\n\r\n");
 

@@ -129,7 +129,7 @@ public record Access(Principal principal, GatewayStats stats) {
     return takes;
   }
 
-  /** Nobody has looked yet at how long it is. */
+  /** Truncates a topic name that has not been validated. */
   private static String shown(String topic) {
     return topic.length() <= TopicName.MAX_BYTES
         ? topic
@@ -138,6 +138,7 @@ public record Access(Principal principal, GatewayStats stats) {
 
   private BlipException refused(String what) {
     stats.countNotPermitted();
+    stats.incidents().log(DetailEvent.NOT_PERMITTED, principal.name(), what);
     String remedy =
         principal.isUser()
             ? "give the user that permission"

@@ -207,6 +207,9 @@ public final class BufferMemory {
                       + " exceeded the limit of %d")
                   .formatted(now, limit));
       stats.countEvicted();
+      stats
+          .incidents()
+          .log(DetailEvent.CONNECTION_EVICTED, ClientConnection.of(channel).address(), now, limit);
       // From the head: a handler behind it may want to say goodbye, and wait for an answer.
       var ignored = head().close();
     }

@@ -41,7 +41,8 @@ public final class HandshakeTimeout extends ChannelInboundHandlerAdapter {
   }
 
   private void passed(ChannelHandlerContext ctx) {
-    if (!ctx.isRemoved()) {
+    StreamConnection stream = ctx.pipeline().get(StreamConnection.class);
+    if (!ctx.isRemoved() && (stream == null || !stream.abandonPasswordCheck())) {
       stats.countProtocolError();
       // Through the whole pipeline, in which a WebSocket says goodbye.
       ClientConnection.of(ctx.channel())

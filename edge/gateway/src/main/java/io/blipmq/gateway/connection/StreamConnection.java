@@ -18,7 +18,6 @@ import io.netty.channel.ChannelHandlerContext;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,13 +31,17 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("NullAway.Init") // acquire sets the parts before any other call
 public abstract class StreamConnection extends Connection {
+  private static final String PASSWORDS_BUSY =
+      "too many password checks are pending; connect again later";
+
   private final int maxUnanswered;
   private OutboundBuffer outbound;
   private ReadGate gate;
   private InboundBuffer inbound;
   private PublishAnswers answers;
   private FeedScheduler scheduler;
-  private @Nullable Future<?> passwordCheck;
+  private @Nullable CompletableFuture<?> passwordCheck;
+  private boolean loginOverdue;
   private boolean paused;
   private boolean closing;
   private String lastText = "";
@@ -155,16 +158,31 @@ public abstract class StreamConnection extends Connection {
             if (!isClosing()) {
               outcome.accept(admit(checked));
               proceed();
+              if (loginOverdue && !isLoggedIn()) {
+                close(Cause.QUEUE_FULL, PASSWORDS_BUSY);
+              }
             }
           }
         };
     var ignored = checked.whenComplete((principal, failure) -> mailbox().post(done));
   }
 
+  /**
+   * Refuses a login that still waits for its password check when the hello timeout passes, and then
+   * closes the connection. Returns false if no login waits.
+   */
+  final boolean abandonPasswordCheck() {
+    if (passwordCheck == null) {
+      return false;
+    }
+    loginOverdue = true;
+    passwordCheck.cancel(false);
+    return true;
+  }
+
   private Optional<BlipException> admit(CompletableFuture<Optional<Principal>> checked) {
     if (checked.isCompletedExceptionally()) {
-      return Optional.of(
-          new BlipException.QueueFull("too many password checks are pending; connect again later"));
+      return Optional.of(new BlipException.QueueFull(PASSWORDS_BUSY));
     }
     Optional<Principal> principal = checked.join();
     principal.ifPresent(this::actAs);

@@ -10,6 +10,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.GatheredMessages;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.PublishAnswers;
@@ -271,6 +272,10 @@ final class PublishFlow {
       if (qos == 0) {
         if (refusal != null) {
           peer.services().stats().countRefusedUnanswered();
+          peer.services()
+              .stats()
+              .incidents()
+              .log(DetailEvent.PUBLISH_REFUSED, session.clientId, text());
         }
         return;
       }

@@ -10,6 +10,7 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.gateway.connection.Cause;
+import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.GatewayStats;
 import java.time.Duration;
 import java.util.HashMap;
@@ -109,6 +110,7 @@ final class QueueLimit extends Timeout {
       }
     }
     stats.countQueueDropped(dropped);
+    stats.incidents().log(DetailEvent.QUEUE_LIMITED, queue.pattern(), queue.name(), dropped);
     stats
         .incidents()
         .dropped(

@@ -11,6 +11,7 @@ import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Cause;
+import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
@@ -215,6 +216,7 @@ final class Wills {
     @Override
     public void refused(ErrorCode code, String message) {
       if (code != ErrorCode.SHUTTING_DOWN) {
+        services.stats().incidents().log(DetailEvent.WILL_REFUSED, clientId, topic, message);
         services
             .stats()
             .incidents()

@@ -11,6 +11,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The leader's end of a relayed connection: reads the greeting and the claim, and then makes way
@@ -23,10 +24,18 @@ public final class RelayEntrance extends ByteToMessageDecoder {
   private final GatewayServices services;
   private final List<Protocol> protocols;
   private final RelayTls tls;
+  private final Predicate<Claim> credible;
   private boolean greeted;
 
-  /** An entrance for one connection. */
-  public RelayEntrance(GatewayServices services, List<Protocol> protocols, RelayTls tls) {
+  /**
+   * Creates the entrance for one connection.
+   *
+   * @param credible whether the listener settings in a claim apply; if not, the client must log in
+   *     as on an ordinary listener
+   */
+  public RelayEntrance(
+      GatewayServices services, List<Protocol> protocols, RelayTls tls, Predicate<Claim> credible) {
+    this.credible = credible;
     this.services = services;
     this.protocols = protocols;
     this.tls = tls;
@@ -79,7 +88,10 @@ public final class RelayEntrance extends ByteToMessageDecoder {
             .orElseThrow(() ->
                 new IllegalArgumentException("the leader does not speak " + claim.protocol()));
     Claim.Admission admission = claim.admission();
-    GatewayServices own = services.on(admission.anonymous(), admission.ignoresUnknownLogins());
+    GatewayServices own =
+        credible.test(claim)
+            ? services.on(admission.anonymous(), admission.ignoresUnknownLogins())
+            : services;
     if (admission.keyRequired() && !own.authenticator().required()) {
       throw new IllegalArgumentException(
           "the relaying node requires an API key but the leader does not; give all nodes"
