@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds a commit and records what it offers in releases/, so that every later build is checked
-# against it. See docs/compatibility.md.
+# against it. See README.md.
 #
 #   JAVA_HOME=<a JDK 25> verification/compatibility/add-release.sh <commit or tag>
 set -euo pipefail

@@ -14,20 +14,29 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The outcome of one step of a {@link Session}, reduced to what a program can rely on. */
 final class Answer {
+  /** The status of a Redis command that the broker does not have. */
+  static final String UNKNOWN = "unknown command";
+
   /** The members whose values are compared; of all others, only the type is. */
   private static final Set<String> EXACT =
       Set.of(
+          "ack_deadline_ms",
           "attempt",
+          "catch_up_ms",
           "code",
+          "cron",
           "encoding",
           "group",
           "key",
+          "max_retries",
           "messages",
+          "next_due",
           "offset",
           "partitions",
           "payload",
           "settled",
-          "topic");
+          "topic",
+          "zone");
 
   private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
 
@@ -83,7 +92,7 @@ final class Answer {
 
   /** Whether the command line or the request was understood. */
   boolean understood() {
-    return !facts.contains("exit 2") && !facts.contains(".code = 400");
+    return !facts.contains("exit 2") && !facts.contains(".code = 400") && !facts.contains(UNKNOWN);
   }
 
   String text() {

@@ -1,24 +1,30 @@
 package io.blipmq.compatibility;
 
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrowseOptions;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.DeadLetterSelection;
+import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Durability;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import io.blipmq.api.Routing;
+import io.blipmq.api.Schedule;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.api.Topics;
 import io.blipmq.api.WhenFull;
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -113,11 +119,10 @@ final class ClientScenario {
     client.stats();
     topics.list();
     topics.describe("orders");
+    call(client.admin());
     topics.resendDeadLetters("orders", "billing");
-    call(topics, "cancelDelayed", "wide", "k");
-    if (!call(topics, "deleteGroup", "orders", "billing")) {
-      call(topics, "deleteSubscription", "orders", "billing");
-    }
+    topics.cancelDelayed("wide", "k");
+    topics.deleteGroup("orders", "billing");
     try (var reader =
         client.subscribe("wide", SubscribeOptions.unnamed().from(new StartPosition.Latest()))) {
       topics.delete("wide");
@@ -126,16 +131,36 @@ final class ClientScenario {
     refused(() -> topics.describe("wide"));
   }
 
-  /** Calls a method that not every release has, and returns whether this one has it. */
-  private static boolean call(Topics topics, String name, String topic, String other)
-      throws ReflectiveOperationException {
-    for (Method method : Topics.class.getMethods()) {
-      if (method.getName().equals(name) && method.getParameterCount() == 2) {
-        method.invoke(topics, topic, other);
-        return true;
-      }
-    }
-    return false;
+  /** Sends the operations of CALL, except those whose arguments differ in every run. */
+  private static void call(Admin admin) {
+    admin.alterGroup("orders", "billing", GroupSettings.unchanged().withMaxRetries(7));
+    admin.groupSettings("orders", "billing");
+    admin.pause("orders", "billing");
+    admin.resume("orders", "billing");
+    admin.previewSeek("orders", "billing", EARLIEST);
+    admin.seek("orders", "billing", EARLIEST);
+    admin.seek("orders", "billing", List.of(4L));
+    admin.alterTopic("orders", TopicSettings.unchanged().withBrokerTimestamps());
+    admin.topicSettings("orders");
+    admin.browse("orders", BrowseOptions.oldest());
+    admin.previewPurge("orders");
+    admin.purge("orders", List.of(1L));
+    admin.deadLetters("", 10);
+    admin.countDeadLetters("orders", "billing", DeadLetterSelection.all());
+    admin.resendDeadLetters("orders", "billing", DeadLetterSelection.of(List.of(9L)));
+    admin.discardDeadLetters("orders", "billing", DeadLetterSelection.of(List.of(9L)));
+    admin.delayed(DelayedQuery.all());
+    admin.deliverDelayed(Long.MAX_VALUE);
+    admin.cancelDelayed(Long.MAX_VALUE);
+    admin.schedules().declare(Schedule.of("rare", "0 0 * FEB MON#5", "jobs", Message.of("tick")));
+    admin.schedules().find("rare");
+    admin.schedules().list("", 10);
+    admin.schedules().delete("rare");
+    admin.explain();
+    admin.explain("orders");
+    admin.explain("orders", "billing");
+    admin.explainMessage("orders", 0, 1);
+    admin.explainMemory();
   }
 
   private static void refused(Callable<?> request) throws Exception {

@@ -111,7 +111,7 @@ final class Cluster implements AutoCloseable {
    * Ports of five digits, so that one address can replace another in a file. They are below those
    * that the system hands out, one of which a connection could take before its node listens.
    */
-  private static List<Integer> freePorts(int count) {
+  static List<Integer> freePorts(int count) {
     return ThreadLocalRandom.current()
         .ints(10_000, 32_768)
         .distinct()

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -24,9 +25,9 @@ import java.util.function.Consumer;
  * its facts are the broker's frames up to the next one.
  *
  * <p>Released clients refuse a frame with an unknown type or with a byte too many, so the broker's
- * frames must stay the same byte for byte. Only texts for people, the figures of statistics, and
- * the grouping of deliveries into frames may differ. The layouts are those of docs/protocol.md;
- * today's codec is not used, because it would change with the broker.
+ * frames must stay the same byte for byte. Only texts for people, the figures of statistics and
+ * results, and the grouping of deliveries into frames may differ. The layouts are those of
+ * docs/protocol.md; today's codec is not used, because it would change with the broker.
  */
 final class Frames {
   private static final int NACK = 0x06;
@@ -36,6 +37,7 @@ final class Frames {
   private static final int DELIVER = 0x27;
   private static final int STATS_REPLY = 0x32;
   private static final int CLOSED = 0x34;
+  private static final int RESULT = 0x3B;
   private static final int PATIENCE_MILLIS = 30_000;
   private static final String FIGURE = " has ";
   private static final HexFormat HEX = HexFormat.of();
@@ -116,7 +118,7 @@ final class Frames {
   }
 
   private static List<String> facts(byte[] frame) {
-    ByteBuffer in = ByteBuffer.wrap(frame);
+    ByteBuffer in = ByteBuffer.wrap(frame.clone());
     int type = in.get();
     String head = "%02x %016x".formatted(type, in.getLong());
     List<String> facts = new ArrayList<>();
@@ -126,6 +128,9 @@ final class Frames {
       case CLOSED -> facts.add(head + " " + beforeText(in, 6));
       case WELCOME -> {
         // A client ignores the flags that it does not know.
+        if ((in.get(in.position() + 2) & 4) != 0) {
+          facts.add(head + FIGURE + "flag 4");
+        }
         in.put(in.position() + 2, (byte) (in.get(in.position() + 2) & 3));
         facts.add(head + " " + beforeText(in, 11));
       }
@@ -136,6 +141,7 @@ final class Frames {
         }
       }
       case STATS_REPLY -> statistics(head, in, facts);
+      case RESULT -> rows(head, in, facts);
       default -> facts.add((head + " " + hex(in, in.remaining())).strip());
     }
     if (in.hasRemaining()) {
@@ -158,6 +164,21 @@ final class Frames {
       }
     }
     facts.addAll(entries.stream().distinct().toList());
+  }
+
+  /** Clients skip unknown tags, and the values include times, so only the names are facts. */
+  private static void rows(String head, ByteBuffer in, List<String> facts) {
+    facts.add(head + " last " + in.get());
+    Set<String> tags = new TreeSet<>();
+    while (in.hasRemaining()) {
+      ByteBuffer row = ByteBuffer.wrap(bytes(in, in.getInt()));
+      while (row.hasRemaining()) {
+        String name = new String(bytes(row, row.getShort()), StandardCharsets.UTF_8);
+        tags.add(head + " row" + FIGURE + name);
+        bytes(row, row.getInt());
+      }
+    }
+    facts.addAll(tags);
   }
 
   private static String message(ByteBuffer in) {

@@ -7,11 +7,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 
 /** Records the release that is on the class path. add-release.sh runs it. */
 final class Recorder {
   /** Only what holds in all runs of a session is recorded. */
   private static final int RUNS = 3;
+
+  /** The status of a step that succeeded; a Redis reply begins with its type. */
+  private static final String SUCCESS = "(exit 0|status 2|return code 0|[+:\"\\[]).*";
 
   private final Path tree;
   private final Path output;
@@ -31,8 +35,8 @@ final class Recorder {
   private void record() throws Exception {
     Facts.write(output.resolve("api.txt"), JavaApi.describe());
     Facts.write(output.resolve("meters.txt"), Meters.describe());
-    List<Facts> commands = Commands.describe();
-    Facts.write(output.resolve("commands.txt"), commands);
+    Facts.write(output.resolve("commands.txt"), Commands.describe());
+    Facts.write(output.resolve("events.txt"), LogEvents.released(tree));
     String page = Files.readString(tree.resolve("docs/configuration.md"));
     Facts.write(
         output.resolve("configuration.txt"),
@@ -41,11 +45,11 @@ final class Recorder {
       Facts.write(output.resolve("frames.txt"), Frames.record(server.port()));
     }
     recordExamples();
-    List<Facts> steps = new ArrayList<>(recordSession());
-    if (commands.stream().anyMatch(command -> command.subject().equals("blipmq cluster"))) {
-      recordBackup();
-      steps.addAll(recordCluster());
-    }
+    List<Facts> steps = new ArrayList<>(recordSteps("session.txt", () -> Session.start(scratch())));
+    recordSteps("redis.txt", () -> Session.start(scratch()));
+    Path backup = recordBackup();
+    recordSteps("read-back.txt", () -> Session.restore(backup, scratch()));
+    steps.addAll(recordCluster());
     try (Session session = Session.start(scratch())) {
       var openApi = new OpenApi(session);
       Facts.write(output.resolve("responses.txt"), openApi.responses());
@@ -69,27 +73,29 @@ final class Recorder {
     Archives.pack(folder, output.resolve("examples.zip"));
   }
 
-  private List<Facts> recordSession() throws Exception {
+  private List<Facts> recordSteps(String file, Callable<Session> sessions) throws Exception {
     List<Facts> steps;
-    try (Session session = Session.start(scratch())) {
-      steps = understood(session, scenario("session.txt"));
+    try (Session session = sessions.call()) {
+      steps = understood(session, scenario(file));
     }
     for (int run = 1; run < RUNS; run++) {
-      try (Session session = Session.start(scratch())) {
+      try (Session session = sessions.call()) {
         keepWhatHoldsAgain(session, steps);
       }
     }
-    Facts.write(output.resolve("session.txt"), steps);
+    Facts.write(output.resolve(file), steps);
     return steps;
   }
 
-  private void recordBackup() throws Exception {
+  private Path recordBackup() throws Exception {
     Path folder = scratch();
     try (var session = new Session(Broker.start(folder.resolve("journal"), Map.of()), folder)) {
       store(session);
       require(session, "blipmq backup ${workFolder}/backup");
     }
-    Archives.pack(folder.resolve("backup"), output.resolve("backup.zip"));
+    Path archive = output.resolve("backup.zip");
+    Archives.pack(folder.resolve("backup"), archive);
+    return archive;
   }
 
   private List<Facts> recordCluster() throws Exception {
@@ -120,7 +126,7 @@ final class Recorder {
 
   private static void require(Session session, String step) throws Exception {
     Answer answer = session.run(step);
-    if (answer.facts().stream().noneMatch(it -> it.matches("(exit 0|status 2|return code 0).*"))) {
+    if (answer.facts().stream().noneMatch(it -> it.matches(SUCCESS))) {
       throw new IllegalStateException(step + " failed: " + answer.text());
     }
   }

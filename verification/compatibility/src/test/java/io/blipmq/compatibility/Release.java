@@ -19,6 +19,11 @@ record Release(String name) {
     }
   }
 
+  /** Lists the releases whose recording has this file; earlier ones lacked the feature. */
+  static List<Release> with(String file) throws IOException {
+    return all().stream().filter(release -> Files.exists(release.file(file))).toList();
+  }
+
   Path file(String file) {
     return ALL.resolve(name).resolve(file);
   }
@@ -42,7 +47,7 @@ record Release(String name) {
         breaks.stream().filter(one -> excepted.stream().noneMatch(one::startsWith)).toList();
     if (!unexpected.isEmpty()) {
       throw new AssertionError(
-          "This breaks programs written for release %s (%s); see docs/compatibility.md:%n  %s"
+          "This breaks programs written for release %s (%s); see verification/compatibility/README.md:%n  %s"
               .formatted(name, file(file), String.join("\n  ", unexpected)));
     }
     assertThat(excepted)

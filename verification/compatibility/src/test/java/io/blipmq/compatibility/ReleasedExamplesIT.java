@@ -1,6 +1,7 @@
 package io.blipmq.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
@@ -20,6 +21,7 @@ import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +30,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -76,6 +79,8 @@ final class ReleasedExamplesIT {
         }
         if (example.equals("LivePage")) {
           runUntilItPublishes(loader, address);
+        } else if (example.equals("EmbeddedWithPort")) {
+          runUntilItAcknowledges(loader);
         } else {
           String printed =
               source.contains(DAEMON) ? run(loader, example, address) : run(loader, example);
@@ -106,6 +111,23 @@ final class ReleasedExamplesIT {
         assertThat(first.get().key()).contains("eu-web");
       } finally {
         page.cancel(true);
+      }
+    }
+  }
+
+  /** This example never ends by itself either. */
+  private void runUntilItAcknowledges(ClassLoader loader) throws Exception {
+    String port = Cluster.freePorts(1).getFirst().toString();
+    ConditionFactory patiently = await().atMost(Duration.ofMinutes(1)).ignoreExceptions();
+    try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
+      Future<String> program =
+          thread.submit(() -> run(loader, "EmbeddedWithPort", port, folder + "/embedded"));
+      try (BlipMQ client = patiently.until(() -> BlipMQ.connect("127.0.0.1:" + port), _ -> true)) {
+        client.topic("sensors/cellar").publish("21.5");
+        patiently.until(
+            () -> client.topics().describe("sensors/cellar").subscriptions().getFirst().lag() == 0);
+      } finally {
+        program.cancel(true);
       }
     }
   }

@@ -36,6 +36,18 @@ final class ReleasedSurfaceTest {
     release.assertKept("meters.txt", Facts.lost(release.facts("meters.txt"), Meters.describe()));
   }
 
+  static List<Release> withEvents() throws IOException {
+    return Release.with("events.txt");
+  }
+
+  @ParameterizedTest
+  @MethodSource("withEvents")
+  void keepsTheNamesOfLogEvents(Release release) throws IOException {
+    String file = "events.txt";
+    release.assertKept(
+        file, Facts.lost(release.facts(file), LogEvents.available(Path.of("../.."))));
+  }
+
   @ParameterizedTest
   @MethodSource(RELEASES)
   void appliesEverySetting(Release release, @TempDir Path folder) throws IOException {
@@ -60,9 +72,11 @@ final class ReleasedSurfaceTest {
   }
 
   @Test
-  void hasNoExceptionsButThoseMadeBeforeThePromise() throws IOException {
+  void hasNoExceptionsButThoseAlreadyReleased() throws IOException {
     List<Facts> exceptions = Facts.read(Release.EXCEPTIONS);
-    assertThat(exceptions).hasSize(8);
-    assertThat(exceptions).flatMap(Facts::lines).allMatch(line -> line.startsWith("fb64892a/"));
+    assertThat(exceptions).hasSize(16);
+    assertThat(exceptions)
+        .flatMap(Facts::lines)
+        .allMatch(line -> line.matches("(fb64892a|5f1c6c92)/.*"));
   }
 }

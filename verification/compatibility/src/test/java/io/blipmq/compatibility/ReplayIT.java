@@ -1,6 +1,7 @@
 package io.blipmq.compatibility;
 
 import io.blipmq.server.BlipServer;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,18 @@ final class ReplayIT {
   void answersCommandsAndRequestsAndHasTheMetrics(Release release) throws Exception {
     try (Session session = Session.start(folder)) {
       release.assertKept("session.txt", session.replay(release.facts("session.txt")));
+    }
+  }
+
+  static List<Release> withRedis() throws IOException {
+    return Release.with("redis.txt");
+  }
+
+  @ParameterizedTest
+  @MethodSource("withRedis")
+  void answersRedisCommands(Release release) throws Exception {
+    try (Session session = Session.start(folder)) {
+      release.assertKept("redis.txt", session.replay(release.facts("redis.txt")));
     }
   }
 

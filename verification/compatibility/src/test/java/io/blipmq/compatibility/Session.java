@@ -25,8 +25,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Runs steps against a daemon: commands, HTTP requests and a little MQTT. scenario/session.txt
- * describes their syntax. One thread.
+ * Runs steps against a daemon: commands, HTTP requests, Redis commands and a little MQTT.
+ * scenario/session.txt describes their syntax. One thread.
  */
 final class Session implements AutoCloseable {
   private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
@@ -43,6 +43,7 @@ final class Session implements AutoCloseable {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final Map<String, List<String>> variables = new HashMap<>();
   private final List<Socket> sockets = new ArrayList<>();
+  private final Map<String, RedisClient> redisClients = new HashMap<>();
 
   /** Closing the session closes the server. */
   Session(BlipServer server, Path folder) {
@@ -67,6 +68,19 @@ final class Session implements AutoCloseable {
     return session;
   }
 
+  /** Restores a release's backup in the folder, and starts a daemon with it. */
+  static Session restore(Path archive, Path folder) throws Exception {
+    Path backup = Archives.unpack(archive, folder.resolve("backup"));
+    Path journal = folder.resolve("journal");
+    Commands.Result restored =
+        Commands.run(
+            List.of("restore", backup.toString(), "--wal", journal.toString()), "", Map.of());
+    if (restored.exitCode() != 0) {
+      throw new IllegalStateException("cannot restore " + archive + ": " + restored.err());
+    }
+    return new Session(Broker.start(journal, Map.of()), folder);
+  }
+
   void set(String variable, String value) {
     variables.put(variable, List.of(value));
   }
@@ -83,6 +97,9 @@ final class Session implements AutoCloseable {
           case "blipmq" -> command(rest);
           case "monitor" -> request("GET", server.httpPort().orElseThrow(), rest);
           case "mqtt" -> mqtt(rest.get(0), rest.get(1), rest.get(2));
+          case "redis" -> redis("first").run(rest, true);
+          case "redis-names" -> redis("first").run(rest, false);
+          case "redis-other" -> redis("other").run(rest, true);
           case "stop" -> {
             server.close();
             yield new Answer("done", "");
@@ -117,6 +134,15 @@ final class Session implements AutoCloseable {
         });
   }
 
+  private RedisClient redis(String name) throws IOException {
+    RedisClient client = redisClients.get(name);
+    if (client == null) {
+      client = RedisClient.connect(server.port());
+      redisClients.put(name, client);
+    }
+    return client;
+  }
+
   private Answer command(List<String> words) throws ReflectiveOperationException {
     int input = words.indexOf("<<<");
     Commands.Result result =
@@ -128,6 +154,10 @@ final class Session implements AutoCloseable {
         new Answer("exit " + result.exitCode(), result.out() + result.err())
             .withJson("", result.out())
             .withJson("error", result.err());
+    if (words.getFirst().equals("wal")) {
+      // The journal includes the warm-up of the load generator, whose size depends on timing.
+      answer.facts().removeIf(fact -> fact.startsWith(".messages = "));
+    }
     if (words.getFirst().equals("sub") && !result.out().startsWith("{")) {
       answer.facts().add("prints \"" + result.out().replace("\n", "\\n") + "\"");
     }
@@ -209,6 +239,9 @@ final class Session implements AutoCloseable {
   @Override
   public void close() throws IOException {
     http.shutdownNow();
+    for (RedisClient client : redisClients.values()) {
+      client.close();
+    }
     server.close();
     for (Socket socket : sockets) {
       socket.close();

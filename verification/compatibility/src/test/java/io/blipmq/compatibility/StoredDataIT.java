@@ -17,20 +17,15 @@ final class StoredDataIT {
 
   /** The first release had neither backups nor clusters. */
   static List<Release> releases() throws IOException {
-    return Release.all().stream().filter(release -> !release.name().equals("fb64892a")).toList();
+    return Release.with("backup.zip");
   }
 
   @ParameterizedTest
   @MethodSource("releases")
   void restoresABackup(Release release) throws Exception {
-    Path backup = Archives.unpack(release.file("backup.zip"), folder.resolve("backup"));
-    Path journal = folder.resolve("journal");
-    Commands.Result restored =
-        Commands.run(
-            List.of("restore", backup.toString(), "--wal", journal.toString()), "", Map.of());
-    assertThat(restored.exitCode()).as("%s", restored.err()).isZero();
-    try (var session = new Session(Broker.start(journal, Map.of()), folder)) {
+    try (Session session = Session.restore(release.file("backup.zip"), folder)) {
       assertHasEverything(session);
+      assertReadsBack(release, session);
       assertThat(values(session, "POST /api/v1/topics/orders/messages next"))
           .containsEntry("offset", List.of("5"));
     }
@@ -42,6 +37,7 @@ final class StoredDataIT {
     try (Cluster cluster = Cluster.start(Archives.unpack(release.file("cluster.zip"), folder))) {
       Session leader = cluster.leader();
       assertHasEverything(leader);
+      assertReadsBack(release, leader);
       for (Session node : cluster.nodes()) {
         assertThat(Cluster.metrics(node))
             .as("each node goes on from its own folder, and copies from no other")
@@ -51,6 +47,14 @@ final class StoredDataIT {
         assertThat(files).noneMatch(it -> String.valueOf(it.getFileName()).startsWith("damaged"));
       }
       release.assertKept("cluster.txt", leader.replay(release.facts("cluster.txt")));
+    }
+  }
+
+  /** Checks what only later releases could store, such as lists, streams and schedules. */
+  private static void assertReadsBack(Release release, Session session) throws Exception {
+    String file = "read-back.txt";
+    if (Files.exists(release.file(file))) {
+      release.assertKept(file, session.replay(release.facts(file)));
     }
   }
 
