@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerSettings;
+import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.FsyncPolicy;
@@ -144,6 +145,17 @@ final class EmbeddedServerIT {
         .isInstanceOf(BlipException.InvalidRequest.class)
         .hasMessageContainingAll("auth.api_kyes", "unknown key")
         .hasMessageNotContaining("secret");
+  }
+
+  @Test
+  void aKeyFromAMissingEnvironmentVariableIsExplained() {
+    String missing = System.getenv("NO_SUCH_VARIABLE");
+    assertThatThrownBy(() -> PORT.withServerSetting("auth.allowed_api_keys", missing))
+        .isInstanceOf(BlipException.InvalidRequest.class)
+        .hasMessageContainingAll("auth.allowed_api_keys", "environment variable");
+    assertThatThrownBy(() -> ConnectOptions.to("localhost").withApiKey(missing))
+        .isInstanceOf(BlipException.InvalidRequest.class)
+        .hasMessageContainingAll("API key", "environment variable");
   }
 
   @Test
