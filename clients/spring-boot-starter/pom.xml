@@ -18,6 +18,7 @@
   <properties>
     <publish.skip>false</publish.skip>
     <reactor.version>3.9.0</reactor.version>
+    <spring-cloud.version>5.1.0</spring-cloud.version>
   </properties>
 
   <dependencies>
@@ -49,6 +50,13 @@
       <version>${spring-boot.version}</version>
       <optional>true</optional>
     </dependency>
+    <!-- With @ServiceConnection. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-testcontainers</artifactId>
+      <version>${spring-boot.version}</version>
+      <optional>true</optional>
+    </dependency>
     <!-- With listeners that return a Mono or another Publisher. -->
     <dependency>
       <groupId>org.reactivestreams</groupId>
@@ -76,6 +84,12 @@
     <dependency>
       <groupId>io.blipmq</groupId>
       <artifactId>blipmq-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.cloud</groupId>
+      <artifactId>spring-cloud-context</artifactId>
+      <version>${spring-cloud.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

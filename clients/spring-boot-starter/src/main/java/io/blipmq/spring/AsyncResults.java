@@ -21,8 +21,9 @@ final class AsyncResults {
 
   private AsyncResults() {}
 
-  /** Returns when a future or a publisher has completed, and at once for any other value. */
-  static void await(@Nullable Object result) throws ExecutionException, InterruptedException {
+  /** Returns the value of a future, the last item of a publisher, or any other result as it is. */
+  static @Nullable Object await(@Nullable Object result)
+      throws ExecutionException, InterruptedException {
     Future<?> future =
         switch (result) {
           case null -> null;
@@ -31,18 +32,16 @@ final class AsyncResults {
           case Flow.Publisher<?> publisher -> completion(publisher);
           default -> HAS_REACTIVE_STREAMS ? Reactive.completion(result) : null;
         };
-    if (future != null) {
-      future.get();
-    }
+    return future == null ? result : future.get();
   }
 
   /** A stage need not support {@code toCompletableFuture}. */
   private static Future<?> completion(CompletionStage<?> stage) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
+    CompletableFuture<@Nullable Object> done = new CompletableFuture<>();
     var ignored =
         stage.whenComplete((value, failure) -> {
           if (failure == null) {
-            done.complete(null);
+            done.complete(value);
           } else {
             done.completeExceptionally(failure);
           }
@@ -51,20 +50,29 @@ final class AsyncResults {
   }
 
   private static Future<?> completion(Flow.Publisher<?> publisher) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    publisher.subscribe(new Draining(done));
+    CompletableFuture<@Nullable Object> done = new CompletableFuture<>();
+    publisher.subscribe(new LastItem(done));
     return done;
   }
 
-  /** Discards all items. */
-  private record Draining(CompletableFuture<Void> done) implements Flow.Subscriber<Object> {
+  /** Requests all items and keeps the last one. */
+  private static final class LastItem implements Flow.Subscriber<Object> {
+    private final CompletableFuture<@Nullable Object> done;
+    private @Nullable Object last;
+
+    LastItem(CompletableFuture<@Nullable Object> done) {
+      this.done = done;
+    }
+
     @Override
     public void onSubscribe(Flow.Subscription subscription) {
       subscription.request(Long.MAX_VALUE);
     }
 
     @Override
-    public void onNext(Object item) {}
+    public void onNext(Object item) {
+      last = item;
+    }
 
     @Override
     public void onError(Throwable failure) {
@@ -73,7 +81,7 @@ final class AsyncResults {
 
     @Override
     public void onComplete() {
-      done.complete(null);
+      done.complete(last);
     }
   }
 

@@ -3,9 +3,10 @@ package io.blipmq.spring;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerSettings;
 import io.blipmq.micrometer.BlipMetrics;
+import io.micrometer.observation.ObservationRegistry;
 import java.util.Optional;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -23,7 +24,8 @@ import org.springframework.core.env.Environment;
   BlipProperties.class,
   ServerProperties.class,
   SslProperties.class,
-  ListenerProperties.class
+  ListenerProperties.class,
+  ObservationProperties.class
 })
 public final class BlipAutoConfiguration {
   /** Creates the configuration. Called by Spring. */
@@ -41,6 +43,13 @@ public final class BlipAutoConfiguration {
     return new BrokerConnection();
   }
 
+  @Bean
+  Observations blipObservations(
+      ObservationProperties properties, ObjectProvider<ObservationRegistry> registries) {
+    return new Observations(
+        properties.enabled(), () -> registries.getIfUnique(() -> ObservationRegistry.NOOP));
+  }
+
   /** The broker of the connection details, unless the application has its own. */
   @Bean(destroyMethod = "close")
   @ConditionalOnMissingBean
@@ -48,20 +57,23 @@ public final class BlipAutoConfiguration {
       BrokerConnection connection,
       BlipConnectionDetails details,
       ServerProperties server,
-      Environment environment) {
+      Environment environment,
+      Observations observations) {
     Optional<BrokerSettings> port = server.settings();
     if (port.isEmpty()) {
-      return connection.open(details);
+      return observations.observe(connection.open(details));
     }
     boolean hasUrl =
         environment.containsProperty("blipmq.url")
             || !(details instanceof PropertiesConnectionDetails);
-    return BrokerConnection.listen(hasUrl ? details.url() : "mem:", port.get());
+    return observations.observe(
+        BrokerConnection.listen(hasUrl ? details.url() : "mem:", port.get()));
   }
 
   /** Static, so that it is there before the beans that it looks at. */
   @Bean
-  static BlipListeners blipListeners(BeanFactory beans, Environment environment) {
+  static BlipListeners blipListeners(
+      ConfigurableListableBeanFactory beans, Environment environment) {
     return new BlipListeners(beans, environment);
   }
 

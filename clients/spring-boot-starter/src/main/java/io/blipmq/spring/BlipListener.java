@@ -67,4 +67,12 @@ public @interface BlipListener {
 
   /** A filter that messages must match, such as {@code header.kind == 'order'}. */
   String filter() default "";
+
+  /**
+   * Whether to send the method's result as the {@linkplain io.blipmq.api.BlipMQ#reply reply} to a
+   * message that asks for one. A {@code Message}, {@code String} or {@code byte[]} is sent as it
+   * is, null as an empty message, and any other value as JSON. For a future or a publisher, the
+   * result is its last value. If the reply cannot be published, the message is retried.
+   */
+  boolean reply() default false;
 }

@@ -2,18 +2,22 @@ package io.blipmq.spring;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.codec.Codec;
-import io.blipmq.codecs.JacksonCodecs;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.BeansException;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.DestructionAwareBeanPostProcessor;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -23,23 +27,40 @@ import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Finds the methods with {@link BlipListener}, and lets them listen while the application runs. The
- * beans of one application are made by one thread at a time, or by several.
+ * Finds the methods with {@link BlipListener}, and runs each while its bean exists and the
+ * application is started. Thread-safe. The monitor is never held while waiting for a listener,
+ * because a listener needs it when it creates a bean.
  */
-final class BlipListeners implements BeanPostProcessor, SmartLifecycle {
-  /** Beans are looked up late, because those that a post-processor needs are not processed. */
-  private final BeanFactory beans;
+final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLifecycle {
+  private static final Log LOG = LogFactory.getLog(BlipListeners.class);
+
+  /** Beans are looked up late, because a post-processor's dependencies are not post-processed. */
+  private final ConfigurableListableBeanFactory beans;
 
   private final Environment environment;
-  private final ExecutorService threads =
-      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("blipmq-listener-", 0).factory());
-  private final List<ListenerMethod> methods = new ArrayList<>();
-  private final List<RunningListener> running = new ArrayList<>();
+  private final AtomicLong threadCount = new AtomicLong();
+  private final Executor threads = this::startThread;
+
+  /** Both maps are indexed by {@link ListenerBean#key}. */
+  private final Map<Object, ListenerBean> known = new LinkedHashMap<>();
+
+  private final Map<Object, List<RunningListener>> running = new HashMap<>();
   private boolean started;
 
-  BlipListeners(BeanFactory beans, Environment environment) {
+  BlipListeners(ConfigurableListableBeanFactory beans, Environment environment) {
     this.beans = beans;
     this.environment = environment;
+  }
+
+  /** An embedded broker calls this on the publisher's thread, whose context must not leak. */
+  private void startThread(Runnable task) {
+    Thread thread =
+        Thread.ofVirtual()
+            .name("blipmq-listener-" + threadCount.getAndIncrement())
+            .inheritInheritableThreadLocals(false)
+            .unstarted(task);
+    thread.setContextClassLoader(beans.getBeanClassLoader());
+    thread.start();
   }
 
   /** Returns the methods of a class that have the annotation. */
@@ -52,49 +73,104 @@ final class BlipListeners implements BeanPostProcessor, SmartLifecycle {
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
-    of(AopUtils.getTargetClass(bean))
+    Class<?> type = AopUtils.getTargetClass(bean);
+    List<ListenerMethod> methods = new ArrayList<>();
+    of(type)
         .forEach((method, settings) ->
-            add(
+            methods.add(
                 new ListenerMethod(
-                    bean,
-                    AopUtils.selectInvocableMethod(method, bean.getClass()),
-                    settings,
-                    environment::resolveRequiredPlaceholders)));
+                    type, method, settings, environment::resolveRequiredPlaceholders)));
+    if (!methods.isEmpty()) {
+      ListenerBean.of(beans, name, bean, methods).ifPresent(this::add);
+    }
     return bean;
   }
 
-  private void add(ListenerMethod method) {
+  private void add(ListenerBean bean) {
+    List<RunningListener> outdated;
     synchronized (this) {
-      methods.add(method);
+      ListenerBean before = known.get(bean.key());
+      if (before != null && before.subscribesLike(bean)) {
+        return;
+      }
+      known.put(bean.key(), bean);
+      outdated = running.remove(bean.key());
       if (!started) {
         return;
       }
     }
-    // Of a bean that is made when somebody needs it.
-    start(method);
-  }
-
-  private void start(ListenerMethod method) {
-    Codec<?> codec = method.codec(this::json);
-    RunningListener listener =
-        new RunningListener(
-            method,
-            beans.getBean(BlipMQ.class),
-            consumer -> method.listen(consumer, threads, codec));
-    synchronized (this) {
-      if (!started) {
-        return;
-      }
-      running.add(listener);
-    }
-    if (beans.getBean(BrokerConnection.class).outage().isPresent()) {
-      listener.startInBackground();
+    if (outdated == null) {
+      start(bean, false);
     } else {
-      listener.start();
+      outdated.forEach(RunningListener::startNoMoreJobs);
+      // This may be the thread of an outdated listener.
+      threads.execute(() -> {
+        close(outdated);
+        start(bean, true);
+      });
     }
   }
 
-  /** Returns a codec with the application's mapper, if it has one for JSON. */
+  @Override
+  public boolean requiresDestruction(Object bean) {
+    return !of(AopUtils.getTargetClass(bean)).isEmpty();
+  }
+
+  @Override
+  public void postProcessBeforeDestruction(Object bean, String name) {
+    Object key = ListenerBean.key(bean);
+    List<RunningListener> listeners;
+    synchronized (this) {
+      known.remove(key);
+      listeners = running.remove(key);
+    }
+    if (listeners != null) {
+      // On this thread, so that a listener can destroy its own bean without waiting for itself.
+      listeners.forEach(RunningListener::startNoMoreJobs);
+      listeners.forEach(RunningListener::close);
+    }
+    if (ListenerBean.isRefreshable(beans, name) && isRunning()) {
+      threads.execute(() -> recreate(name));
+    }
+  }
+
+  /** Creates the successor of a refreshed bean, because it may have to subscribe differently. */
+  private void recreate(String name) {
+    try {
+      if (isRunning()) {
+        beans.getBean(name);
+      }
+    } catch (BeansException e) {
+      LOG.error("event=listener_not_refreshed bean=" + name, e);
+    }
+  }
+
+  private void start(ListenerBean bean, boolean inBackground) {
+    BlipMQ broker = beans.getBean(BlipMQ.class);
+    Observations observations = beans.getBean(Observations.class);
+    List<RunningListener> listeners = new ArrayList<>();
+    for (ListenerMethod method : bean.methods()) {
+      var handler =
+          new ListenerHandler(method, bean.receiver(), broker, this::json, threads, observations);
+      listeners.add(new RunningListener(method, broker, handler));
+    }
+    synchronized (this) {
+      if (!started
+          || !bean.equals(known.get(bean.key()))
+          || running.putIfAbsent(bean.key(), listeners) != null) {
+        return;
+      }
+    }
+    for (RunningListener listener : listeners) {
+      if (inBackground || beans.getBean(BrokerConnection.class).outage().isPresent()) {
+        listener.startInBackground();
+      } else {
+        listener.start();
+      }
+    }
+  }
+
+  /** Returns a codec that uses the application's mapper, if it has one for JSON. */
   private Codec<Object> json(Type type) {
     if (!beans.getBean(ListenerProperties.class).useApplicationMapper()) {
       return Codec.json(type);
@@ -102,51 +178,66 @@ final class BlipListeners implements BeanPostProcessor, SmartLifecycle {
     ObjectMapper mapper = beans.getBeanProvider(JsonMapper.class).getIfUnique();
     mapper = mapper == null ? beans.getBeanProvider(ObjectMapper.class).getIfUnique() : mapper;
     return mapper != null && mapper.tokenStreamFactory() instanceof JsonFactory
-        ? JacksonCodecs.of(mapper, "application/json", type)
+        ? ApplicationJsonCodec.of(mapper, type)
         : Codec.json(type);
   }
 
-  /** Returns why listeners that waited for the broker were refused. */
+  /** Returns the reasons why the broker refused listeners that subscribed in the background. */
   synchronized List<String> failures() {
-    return running.stream().flatMap(listener -> listener.failure().stream()).toList();
+    return running.values().stream()
+        .flatMap(List::stream)
+        .flatMap(listener -> listener.failure().stream())
+        .toList();
+  }
+
+  @Override
+  public boolean isAutoStartup() {
+    return beans.getBean(ListenerProperties.class).autoStartup();
   }
 
   @Override
   public void start() {
-    List<ListenerMethod> known;
+    List<ListenerBean> all;
     synchronized (this) {
       started = true;
-      known = List.copyOf(methods);
+      all = List.copyOf(known.values());
     }
-    known.forEach(this::start);
+    all.forEach(bean -> start(bean, false));
   }
 
   @Override
   public void stop() {
-    CompletableFuture<?>[] ends;
-    synchronized (this) {
-      started = false;
-      // All at once: none is to take more while another one finishes its work.
-      ends =
-          running.stream()
-              .map(each -> CompletableFuture.runAsync(each::close, threads))
-              .toArray(CompletableFuture<?>[]::new);
-      running.clear();
-    }
-    // Without the lock, which a listener needs if it makes a bean.
-    CompletableFuture.allOf(ends).join();
+    close(takeRunning());
   }
 
   /** Does not wait itself, so that Spring's time limit holds for methods that hang. */
   @Override
   public void stop(Runnable stopped) {
+    List<RunningListener> listeners = takeRunning();
     threads.execute(() -> {
       try {
-        stop();
+        close(listeners);
       } finally {
         stopped.run();
       }
     });
+  }
+
+  private synchronized List<RunningListener> takeRunning() {
+    started = false;
+    List<RunningListener> all = running.values().stream().flatMap(List::stream).toList();
+    running.clear();
+    all.forEach(RunningListener::startNoMoreJobs);
+    return all;
+  }
+
+  /** Closes in parallel, so that no listener takes new messages while another one finishes. */
+  private void close(List<RunningListener> listeners) {
+    CompletableFuture.allOf(
+            listeners.stream()
+                .map(each -> CompletableFuture.runAsync(each::close, threads))
+                .toArray(CompletableFuture<?>[]::new))
+        .join();
   }
 
   @Override

@@ -1,45 +1,36 @@
 package io.blipmq.spring;
 
-import io.blipmq.api.BadPayloadPolicy;
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Consumer;
-import io.blipmq.api.Delivery;
 import io.blipmq.api.ListenOptions;
-import io.blipmq.api.Listening;
-import io.blipmq.api.Message;
-import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
-import io.blipmq.api.TypedConsumer;
 import io.blipmq.api.Units;
-import io.blipmq.api.codec.Codec;
-import io.blipmq.api.codec.Format;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ReflectionUtils;
 
-/**
- * A method that handles messages, with the settings of its annotation. Immutable.
- *
- * <p>It logs as Spring does, which has an output even in an application without SLF4J.
- */
+/** A listener method, with the settings of its annotation. Immutable. */
 final class ListenerMethod {
-  private static final Log LOG = LogFactory.getLog(ListenerMethod.class);
+  /** Ends the recursion for a bound such as {@code T extends Comparable<T>}. */
+  private static final int MAX_TYPE_DEPTH = 8;
 
-  private final Object bean;
+  private final Class<?> beanClass;
   private final Method method;
   private final String topic;
   private final SubscribeOptions subscription;
   private final ListenOptions options;
+  private final boolean replies;
+  private final List<String> resolvedSettings;
 
   /**
    * Reads the annotation.
@@ -47,14 +38,21 @@ final class ListenerMethod {
    * @throws IllegalStateException if the method or one of its settings is wrong
    */
   ListenerMethod(
-      Object bean, Method method, BlipListener settings, UnaryOperator<String> placeholders) {
+      Class<?> beanClass, Method method, BlipListener settings, UnaryOperator<String> resolver) {
     if (method.getParameterCount() != 1) {
       throw new IllegalStateException(
           method + " has " + method.getParameterCount() + " parameters; a @BlipListener has one");
     }
     method.setAccessible(true);
-    this.bean = bean;
+    this.beanClass = beanClass;
     this.method = method;
+    replies = settings.reply();
+    List<String> resolved = new ArrayList<>(List.of(method.toString()));
+    UnaryOperator<String> placeholders =
+        text -> {
+          resolved.add(resolver.apply(text));
+          return resolved.getLast();
+        };
     try {
       topic = TopicName.checkPattern(placeholders.apply(settings.topic()));
       subscription = subscription(settings, placeholders);
@@ -62,6 +60,7 @@ final class ListenerMethod {
     } catch (BlipException | IllegalArgumentException e) {
       throw new IllegalStateException("@BlipListener " + name() + ": " + e.getMessage(), e);
     }
+    resolvedSettings = List.copyOf(resolved);
   }
 
   String name() {
@@ -74,6 +73,19 @@ final class ListenerMethod {
 
   SubscribeOptions subscription() {
     return subscription;
+  }
+
+  ListenOptions options() {
+    return options;
+  }
+
+  boolean replies() {
+    return replies;
+  }
+
+  /** Returns the method's signature and its string attributes, with placeholders resolved. */
+  List<String> resolvedSettings() {
+    return resolvedSettings;
   }
 
   private static SubscribeOptions subscription(
@@ -105,59 +117,35 @@ final class ListenerMethod {
         .orElse(options);
   }
 
-  /**
-   * Returns the codec for the method's parameter.
-   *
-   * @param json gives the codec for a class of the application
-   */
-  Codec<?> codec(Function<Type, Codec<Object>> json) {
-    Class<?> payload = method.getParameterTypes()[0];
-    if (payload == String.class) {
-      return Codec.string();
+  /** Returns the parameter's type, with the type arguments that the bean's class declares. */
+  Type payloadType() {
+    return method.getDeclaringClass().getTypeParameters().length == 0
+        ? method.getGenericParameterTypes()[0]
+        : resolve(ResolvableType.forMethodParameter(method, 0, beanClass), MAX_TYPE_DEPTH);
+  }
+
+  private static Type resolve(ResolvableType type, int depth) {
+    if (depth == 0 || !type.hasGenerics()) {
+      return type.toClass();
     }
-    return payload == byte[].class || payload == Delivery.class || payload == Message.class
-        ? Codec.bytes()
-        : json.apply(method.getGenericParameterTypes()[0]);
+    ResolvableType[] arguments =
+        Arrays.stream(type.getGenerics())
+            .map(argument -> ResolvableType.forType(resolve(argument, depth - 1)))
+            .toArray(ResolvableType[]::new);
+    return ResolvableType.forClassWithGenerics(type.toClass(), arguments).getType();
   }
 
-  /** Calls the method for each delivery of a consumer. */
-  Listening listen(Consumer consumer, Executor threads, Codec<?> codec) {
-    Class<?> payload = method.getParameterTypes()[0];
-    ListenOptions logging = options.withFailures(this::failed);
-    if (payload == Delivery.class || payload == Message.class) {
-      return consumer.listen(
-          threads,
-          logging,
-          delivery -> call(payload == Delivery.class ? delivery : delivery.message()));
-    }
-    return TypedConsumer.of(consumer, Format.of(codec))
-        .onBadPayload(this::unreadable)
-        .listen(threads, logging, delivery -> call(delivery.value()));
+  /** Throws {@link IllegalStateException} if the bean is a proxy that hides the method. */
+  void checkCallableOn(Object bean) {
+    AopUtils.selectInvocableMethod(method, bean.getClass());
   }
 
-  // What the application throws is what the listener fails with, and what a dead letter shows.
-  private void call(Object argument) throws Exception {
-    try {
-      AsyncResults.await(method.invoke(bean, argument));
-    } catch (InvocationTargetException | ExecutionException e) {
-      switch (e.getCause()) {
-        case Exception thrown -> throw thrown;
-        case Error thrown -> throw thrown;
-        case null, default -> throw e;
-      }
-    }
-  }
-
-  private void failed(Delivery delivery, Throwable thrown) {
-    LOG.warn("event=listener_failed " + place(delivery) + " attempt=" + delivery.attempt(), thrown);
-  }
-
-  private Optional<Settlement> unreadable(BlipException.BadPayload bad, Delivery delivery) {
-    LOG.warn("event=payload_unreadable " + place(delivery), bad);
-    return BadPayloadPolicy.deadLetter().settlement(bad, delivery);
-  }
-
-  private String place(Delivery delivery) {
-    return "method=" + name() + " topic=" + delivery.topic() + " offset=" + delivery.offset();
+  /** Calls the method on the object that {@code receiver} returns for it. */
+  @Nullable Object invoke(Function<Method, Object> receiver, Object argument)
+      throws ReflectiveOperationException {
+    Object bean = receiver.apply(method);
+    Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
+    ReflectionUtils.makeAccessible(invocable);
+    return invocable.invoke(bean, argument);
   }
 }

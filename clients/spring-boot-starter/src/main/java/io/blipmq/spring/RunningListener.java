@@ -7,7 +7,6 @@ import io.blipmq.api.Listening;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +18,7 @@ final class RunningListener implements AutoCloseable {
 
   private final ListenerMethod method;
   private final BlipMQ broker;
-  private final Function<Consumer, Listening> listen;
+  private final ListenerHandler handler;
   private volatile Optional<String> failure = Optional.empty();
 
   /** The rest is guarded by this. */
@@ -30,10 +29,10 @@ final class RunningListener implements AutoCloseable {
 
   private record Subscribed(Consumer consumer, Listening listening) {}
 
-  RunningListener(ListenerMethod method, BlipMQ broker, Function<Consumer, Listening> listen) {
+  RunningListener(ListenerMethod method, BlipMQ broker, ListenerHandler handler) {
     this.method = method;
     this.broker = broker;
-    this.listen = listen;
+    this.handler = handler;
   }
 
   /**
@@ -109,7 +108,7 @@ final class RunningListener implements AutoCloseable {
     if (closed) {
       return false;
     }
-    Listening listening = listen.apply(consumer);
+    Listening listening = handler.listen(consumer);
     var ignored = listening.ended().whenComplete((end, reason) -> ended(reason));
     subscribed = new Subscribed(consumer, listening);
     return true;
@@ -124,6 +123,11 @@ final class RunningListener implements AutoCloseable {
 
   private synchronized boolean isClosed() {
     return closed;
+  }
+
+  /** Prepares for {@link #close} without waiting. */
+  void startNoMoreJobs() {
+    handler.startNoMoreJobs();
   }
 
   /** Waits for the messages that are being handled. */

@@ -4,12 +4,13 @@
  * <pre>
  *   BlipAutoConfiguration
  *     ├─ BlipProperties, SslProperties ─▶ BlipConnectionDetails ─▶ BrokerConnection ─▶ BlipMQ
- *     ├─ BlipListeners ─── methods with BlipListener
- *     │      └─ RunningListener ─▶ ListenerMethod ─▶ AsyncResults
+ *     ├─ BlipListeners ─── ListenerBean ─── ListenerMethod (a method with BlipListener)
+ *     │      └─ RunningListener ─▶ ListenerHandler ─▶ ApplicationJsonCodec, AsyncResults
+ *     ├─ Observations ─▶ ObservedBroker ─▶ ObservedTopic
  *     └─ BlipHealth
  * </pre>
  *
- * <p>Listeners start once the application has started, and stop before its beans are destroyed.
+ * <p>Listeners start once the application has started, and stop before their beans are destroyed.
  * They run on virtual threads.
  */
 @NullMarked

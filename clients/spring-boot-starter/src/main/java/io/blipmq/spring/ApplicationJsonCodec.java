@@ -1,0 +1,107 @@
+package io.blipmq.spring;
+
+import io.blipmq.api.codec.Codec;
+import io.blipmq.codecs.JacksonCodecs;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Reads JSON with the application's mapper, or with the standard mapping of {@link Codec#json} if
+ * that fits the payload better. Writes with the application's mapper. Thread-safe.
+ *
+ * <p>A message does not say which of the two wrote it, and both skip unknown members. So a
+ * snake_case mapper would turn a message from {@code Codec.json} into an object full of nulls. A
+ * payload whose members the application's mapper knows is parsed only once.
+ */
+final class ApplicationJsonCodec implements Codec<Object> {
+  private static final Log LOG = LogFactory.getLog(ApplicationJsonCodec.class);
+
+  private final Type type;
+  private final Codec<Object> application;
+  private final Codec<Object> standard;
+  private final MappingProbe applicationProbe;
+  private final MappingProbe standardProbe;
+  private final AtomicBoolean warned = new AtomicBoolean();
+
+  private ApplicationJsonCodec(Codec<Object> application, ObjectMapper mapper, Type type) {
+    this.type = type;
+    this.application = application;
+    standard = Codec.json(type);
+    applicationProbe = new MappingProbe(mapper, type);
+    standardProbe = new MappingProbe(JsonMapper.shared(), type);
+  }
+
+  static Codec<Object> of(ObjectMapper mapper, Type type) {
+    Codec<Object> application = JacksonCodecs.of(mapper, "application/json", type);
+    try {
+      return new ApplicationJsonCodec(application, mapper, type);
+    } catch (UnsupportedOperationException subclassWithoutRebuild) {
+      return application;
+    }
+  }
+
+  @Override
+  public String contentType() {
+    return application.contentType();
+  }
+
+  @Override
+  public byte[] encode(Object value) {
+    return application.encode(value);
+  }
+
+  @Override
+  public Object decode(byte[] array, int start, int length) {
+    Optional<MappingProbe.Result> own = applicationProbe.read(array, start, length);
+    if (own.isPresent() && own.get().skipped().isEmpty()) {
+      return own.get().value();
+    }
+    Optional<MappingProbe.Result> usual = standardProbe.read(array, start, length);
+    if (usual.isPresent() && fitsBetter(usual.get(), own)) {
+      warnOfLoss(applicationProbe.known(usual.get().skipped()));
+      return standard.decode(array, start, length);
+    }
+    if (usual.isEmpty() && own.isPresent() && usesOnlyStandardNames(array, start, length)) {
+      // Throws, where the application's mapper would skip the broken member.
+      return standard.decode(array, start, length);
+    }
+    own.ifPresent(result -> warnOfLoss(standardProbe.known(result.skipped())));
+    return application.decode(array, start, length);
+  }
+
+  /** A broken payload that is meant for the application's mapper must keep that mapper's error. */
+  private boolean fitsBetter(MappingProbe.Result usual, Optional<MappingProbe.Result> own) {
+    return own.isPresent()
+        ? usual.skipped().size() < own.get().skipped().size()
+        : applicationProbe.known(usual.skipped()).isEmpty();
+  }
+
+  private boolean usesOnlyStandardNames(byte[] array, int start, int length) {
+    List<String> members = applicationProbe.members(array, start, length);
+    List<String> own = applicationProbe.known(members);
+    List<String> usual = standardProbe.known(members);
+    return usual.size() > own.size() && usual.containsAll(own);
+  }
+
+  private void warnOfLoss(List<String> members) {
+    if (!members.isEmpty() && warned.compareAndSet(false, true)) {
+      LOG.warn(
+          "event=json_members_skipped type=%s members=%s the payload mixes the names of the"
+                  .formatted(type.getTypeName(), members)
+              + " application's mapper with the standard names; publish with one mapper");
+    }
+  }
+
+  @Override
+  public Optional<Codec<Object>> forContentType(String contentType) {
+    return contentType.equals(contentType())
+        ? Optional.of(this)
+        : standard.forContentType(contentType);
+  }
+}

@@ -1,0 +1,143 @@
+package io.blipmq.spring;
+
+import io.blipmq.api.BadPayloadPolicy;
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.ListenOptions;
+import io.blipmq.api.Listening;
+import io.blipmq.api.Message;
+import io.blipmq.api.Requester;
+import io.blipmq.api.Settlement;
+import io.blipmq.api.TypedConsumer;
+import io.blipmq.api.codec.Codec;
+import io.blipmq.api.codec.Format;
+import io.blipmq.api.internal.LeftUnsettledException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes deliveries, calls a listener method, and sends its replies. Thread-safe.
+ *
+ * <p>It logs through Commons Logging, as Spring does, which has an output even without SLF4J.
+ */
+final class ListenerHandler {
+  /** Applications configure the level of this logger by its name. */
+  private static final Log LOG = LogFactory.getLog(ListenerMethod.class);
+
+  private final ListenerMethod method;
+  private final Function<Method, Object> receiver;
+  private final BlipMQ broker;
+  private final Function<Type, Codec<Object>> json;
+  private final Executor threads;
+  private final Observations observations;
+  private final Type payload;
+  private final Codec<?> codec;
+  private final Map<Class<?>, Codec<Object>> replyCodecs = new ConcurrentHashMap<>();
+  private volatile boolean stopping;
+
+  ListenerHandler(
+      ListenerMethod method,
+      Function<Method, Object> receiver,
+      BlipMQ broker,
+      Function<Type, Codec<Object>> json,
+      Executor threads,
+      Observations observations) {
+    this.threads = threads;
+    this.observations = observations;
+    this.method = method;
+    this.receiver = receiver;
+    this.broker = broker;
+    this.json = json;
+    payload = method.payloadType();
+    if (payload == String.class) {
+      codec = Codec.string();
+    } else {
+      codec = payload == byte[].class || isRaw() ? Codec.bytes() : json.apply(payload);
+    }
+  }
+
+  /**
+   * Leaves the jobs that wait behind a running one to the rest of the group. Running them first
+   * could take longer than a shutdown may, and they would then meet destroyed beans.
+   */
+  void startNoMoreJobs() {
+    stopping = method.subscription().group().isPresent();
+  }
+
+  private boolean isRaw() {
+    return payload == Delivery.class || payload == Message.class;
+  }
+
+  /** Calls the method for each delivery of a consumer. */
+  Listening listen(Consumer consumer) {
+    ListenOptions options = method.options().withFailures(this::failed);
+    if (isRaw()) {
+      return consumer.listen(
+          threads,
+          options,
+          delivery -> handle(delivery, payload == Delivery.class ? delivery : delivery.message()));
+    }
+    return TypedConsumer.of(consumer, Format.of(codec))
+        .onBadPayload(this::unreadable)
+        .listen(threads, options, typed -> handle(typed.delivery(), typed.value()));
+  }
+
+  private void handle(Delivery delivery, Object argument) throws Exception {
+    if (stopping) {
+      throw new LeftUnsettledException();
+    }
+    observations.process(method, delivery, () -> call(delivery, argument));
+  }
+
+  /** Throws the application's own exception, because a dead letter shows it as the reason. */
+  private void call(Delivery delivery, Object argument) throws Exception {
+    try {
+      Object result = AsyncResults.await(method.invoke(receiver, argument));
+      if (method.replies() && delivery.headers().getOrNull(Requester.RESPONSE_TOPIC) != null) {
+        broker.reply(delivery, reply(result)).get();
+      }
+    } catch (InvocationTargetException | ExecutionException e) {
+      switch (e.getCause()) {
+        case Exception thrown -> throw thrown;
+        case Error thrown -> throw thrown;
+        case null, default -> throw e;
+      }
+    }
+  }
+
+  private Message reply(@Nullable Object result) {
+    return switch (result) {
+      case null -> Message.of("");
+      case Message message -> message;
+      case String text -> Message.of(text);
+      case byte[] bytes -> Message.of(bytes);
+      default -> Message.of(replyCodecs.computeIfAbsent(result.getClass(), json).encode(result));
+    };
+  }
+
+  private void failed(Delivery delivery, Throwable thrown) {
+    LOG.warn("event=listener_failed " + place(delivery) + " attempt=" + delivery.attempt(), thrown);
+  }
+
+  private Optional<Settlement> unreadable(BlipException.BadPayload bad, Delivery delivery) {
+    LOG.warn("event=payload_unreadable " + place(delivery), bad);
+    return BadPayloadPolicy.deadLetter().settlement(bad, delivery);
+  }
+
+  private String place(Delivery delivery) {
+    return "method=%s topic=%s offset=%s"
+        .formatted(method.name(), delivery.topic(), delivery.offset());
+  }
+}

@@ -1,0 +1,84 @@
+package io.blipmq.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.blipmq.api.codec.Codec;
+import io.blipmq.api.codec.MalformedPayloadException;
+import java.nio.charset.StandardCharsets;
+import java.time.LocalDate;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Payloads from the application's mapper and from the standard mapping both arrive whole. */
+final class ApplicationJsonCodecTest {
+  private static final JsonMapper SNAKE =
+      JsonMapper.builder()
+          .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+          .withConfigOverride(
+              LocalDate.class, date -> date.setFormat(JsonFormat.Value.forPattern("dd.MM.yyyy")))
+          .build();
+
+  record Order(@Nullable String customerName, @Nullable Integer totalCents) {}
+
+  record Strict(String customerName, int totalCents) {}
+
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record Tolerant(String customerName) {}
+
+  record Basket(String id, List<Tolerant> lines) {}
+
+  record Dated(LocalDate day) {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME)
+  sealed interface Event {}
+
+  record Paid(String customerName) implements Event {}
+
+  private static Object decode(Class<?> type, String json) {
+    byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
+    return ApplicationJsonCodec.of(SNAKE, type).decode(bytes, 0, bytes.length);
+  }
+
+  private static <T> void assertBothMappingsAreRead(Class<T> type, T value) {
+    String standard = new String(Codec.json(type).encode(value), StandardCharsets.UTF_8);
+    for (String json : List.of(standard, SNAKE.writerFor(type).writeValueAsString(value))) {
+      assertThat(decode(type, json)).as(json).isEqualTo(value);
+      String newer = json.substring(0, json.length() - 1) + ",\"added\":{\"later\":1}}";
+      assertThat(decode(type, newer)).as(newer).isEqualTo(value);
+    }
+  }
+
+  @Test
+  void readsWithTheMapperThatKnowsThePayload() {
+    assertBothMappingsAreRead(Order.class, new Order("ann", 4990));
+    assertBothMappingsAreRead(Strict.class, new Strict("ann", 4990));
+    assertBothMappingsAreRead(Tolerant.class, new Tolerant("ann"));
+    assertBothMappingsAreRead(Basket.class, new Basket("b", List.of(new Tolerant("ann"))));
+    assertBothMappingsAreRead(Dated.class, new Dated(LocalDate.of(2024, 2, 29)));
+    assertBothMappingsAreRead(Event.class, new Paid("ann"));
+  }
+
+  @Test
+  void aBrokenPayloadFailsInsteadOfBecomingNulls() {
+    assertThatThrownBy(() -> decode(Order.class, "{\"customer_name\":\"a\",\"total_cents\":\"x\"}"))
+        .isInstanceOf(MalformedPayloadException.class);
+    assertThatThrownBy(() -> decode(Order.class, "{\"customerName\":\"a\",\"totalCents\":\"x\"}"))
+        .isInstanceOf(MalformedPayloadException.class);
+  }
+
+  @Test
+  void aPayloadThatMixesBothNamingsIsLogged() {
+    try (CapturedLog log = new CapturedLog()) {
+      assertThat(decode(Order.class, "{\"customer_name\":\"ann\",\"totalCents\":1}"))
+          .isEqualTo(new Order("ann", null));
+      assertThat(log.lines()).singleElement().asString().contains("members=[totalCents]");
+    }
+  }
+}

@@ -1,0 +1,218 @@
+package io.blipmq.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Message;
+import io.blipmq.api.Requester;
+import io.blipmq.api.Topic;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import reactor.core.publisher.Mono;
+
+/** The argument, the thread and the result of a listener call. */
+final class ListenerCallTest {
+  private final ApplicationContextRunner application =
+      new ApplicationContextRunner()
+          .withConfiguration(AutoConfigurations.of(BlipAutoConfiguration.class))
+          .withPropertyValues("blipmq.url=mem:");
+
+  record Order(String item) {}
+
+  abstract static class Base<T> {
+    final BlockingQueue<Object> got = new LinkedBlockingQueue<>();
+
+    @BlipListener(topic = "one")
+    void one(T value) {
+      got.add(value);
+    }
+
+    @BlipListener(topic = "nested")
+    void nested(Map<String, List<T>> values) {
+      got.add(values);
+    }
+
+    @BlipListener(topic = "wildcard")
+    void wildcard(List<? extends T> values) {
+      got.add(values);
+    }
+
+    @BlipListener(topic = "array")
+    void array(T[] values) {
+      got.add(List.of(values));
+    }
+  }
+
+  abstract static class Middle<U> extends Base<U> {}
+
+  static class Orders extends Middle<Order> {}
+
+  static class Texts extends Base<String> {}
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          one      | {"item":"hat"}         | Order[item=hat]
+          nested   | {"a":[{"item":"hat"}]} | {a=[Order[item=hat]]}
+          wildcard | [{"item":"hat"}]       | [Order[item=hat]]
+          array    | [{"item":"hat"}]       | [Order[item=hat]]
+          """)
+  void anInheritedMethodTakesTheTypeThatItsClassDeclares(String topic, String json, String value) {
+    application
+        .withBean(Orders.class)
+        .run(context -> {
+          context.getBean(BlipMQ.class).topic(topic).publish(json);
+          assertThat(context.getBean(Orders.class).got.take()).hasToString(value);
+        });
+  }
+
+  @Test
+  void anInheritedMethodTakesPlainText() {
+    application
+        .withBean(Texts.class)
+        .run(context -> {
+          context.getBean(BlipMQ.class).topic("one").publish("not JSON");
+          assertThat(context.getBean(Texts.class).got.take()).isEqualTo("not JSON");
+        });
+  }
+
+  static class Watcher {
+    static final InheritableThreadLocal<String> USER = new InheritableThreadLocal<>();
+    final BlockingQueue<List<?>> seen = new LinkedBlockingQueue<>();
+
+    @BlipListener(topic = "t")
+    void watch(String text) {
+      seen.add(Arrays.asList(USER.get(), Thread.currentThread().getContextClassLoader()));
+    }
+  }
+
+  @Test
+  void aListenerInheritsNothingFromThePublisher() {
+    application
+        .withBean(Watcher.class)
+        .run(context -> {
+          Topic topic = context.getBean(BlipMQ.class).topic("t");
+          Thread publisher =
+              new Thread(() -> {
+                Watcher.USER.set("ann");
+                var ignored = topic.publishAsync(Message.of("x"));
+              });
+          publisher.setContextClassLoader(ClassLoader.getPlatformClassLoader());
+          publisher.start();
+          assertThat(context.getBean(Watcher.class).seen.take())
+              .isEqualTo(Arrays.asList(null, context.getClassLoader()));
+        });
+  }
+
+  static class Responder {
+    @BlipListener(topic = "text", reply = true)
+    String text(String request) {
+      return request + "!";
+    }
+
+    @BlipListener(topic = "json", reply = true)
+    Order json(String request) {
+      return new Order(request);
+    }
+
+    @BlipListener(topic = "future", reply = true)
+    CompletableFuture<Message> future(Delivery request) {
+      return CompletableFuture.completedFuture(Message.of(request.text()));
+    }
+
+    @BlipListener(topic = "mono", reply = true)
+    Mono<List<Order>> mono(String request) {
+      return Mono.just(List.of(new Order(request)));
+    }
+
+    @BlipListener(topic = "nothing", reply = true)
+    void nothing(String request) {}
+
+    @BlipListener(topic = "silent", group = "g")
+    String silent(String request) {
+      return request;
+    }
+
+    @BlipListener(topic = "jobs", group = "g", reply = true, maxRetries = 0)
+    String job(String request) {
+      return request;
+    }
+  }
+
+  @Test
+  void theResultIsTheReplyOfAListenerThatOptsIn() {
+    Map<String, String> replies =
+        Map.of(
+            "text", "hat!",
+            "json", "{\"item\":\"hat\"}",
+            "future", "hat",
+            "mono", "[{\"item\":\"hat\"}]",
+            "nothing", "");
+    application
+        .withBean(Responder.class)
+        .run(context -> {
+          try (Requester requester = context.getBean(BlipMQ.class).requester()) {
+            for (var each : replies.entrySet()) {
+              Delivery reply =
+                  requester.request(each.getKey(), Message.of("hat"), Duration.ofSeconds(30));
+              assertThat(reply.text()).as(each.getKey()).isEqualTo(each.getValue());
+            }
+          }
+        });
+  }
+
+  private static Message request(String responseTopic) {
+    return Message.builder("hat").header(Requester.RESPONSE_TOPIC, responseTopic).build();
+  }
+
+  private static void awaitSettled(BlipMQ broker, String topic) {
+    await().until(() -> broker.topics().describe(topic).subscriptions().getFirst().lag() == 0);
+  }
+
+  @Test
+  void aReplyNeedsBothTheOptionAndAResponseTopic() {
+    application
+        .withBean(Responder.class)
+        .run(context -> {
+          BlipMQ broker = context.getBean(BlipMQ.class);
+          try (Consumer replies = broker.topic("answers").subscribe()) {
+            broker.topic("silent").publish(request("answers"));
+            broker.topic("jobs").publish("no response topic");
+            awaitSettled(broker, "silent");
+            awaitSettled(broker, "jobs");
+            assertThat(replies.receive(Duration.ZERO)).isEmpty();
+            assertThat(broker.admin().deadLetters("", 10)).isEmpty();
+          }
+        });
+  }
+
+  @Test
+  void aReplyThatCannotBePublishedFailsTheMessage() {
+    application
+        .withBean(Responder.class)
+        .run(context -> {
+          BlipMQ broker = context.getBean(BlipMQ.class);
+          try (CapturedLog log = new CapturedLog();
+              Consumer dead = broker.topic("$dlq/jobs/g").subscribe("reader")) {
+            broker.topic("jobs").publish(request("not/#/valid"));
+            assertThat(dead.receive().text()).isEqualTo("hat");
+            await().until(() -> log.lines().toString().contains("not/#/valid"));
+          }
+        });
+  }
+}
