@@ -19,6 +19,7 @@ import io.blipmq.core.topic.PublishListener;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
@@ -26,6 +27,9 @@ import java.util.function.Predicate;
  * it changes or shows anything that the caller's permissions do not cover. Any thread.
  */
 public final class BrokerAccess {
+  /** The table of topics that were declared before they became streams: their ids, by name. */
+  public static final String DECLARED_STREAMS = "declared-streams";
+
   private final Registry registry;
   private final Administration admin;
   private final Caller caller;
@@ -95,6 +99,37 @@ public final class BrokerAccess {
         .map(topic -> new GroupAccess(registry, group, topic.partitions().getFirst()));
   }
 
+  // ---- receipts
+
+  /**
+   * Begins a request for the messages of a topic or pattern; creates the group if it is missing.
+   *
+   * @param ready run when a take may find something, or the group has ended; by any thread, and
+   *     must not block
+   * @throws BlipException.QueueFull if too many requests have unsettled messages
+   */
+  public Fetch fetch(Receipts receipts, String pattern, SubscribeOptions options, Runnable ready) {
+    caller.checkSubscribe(pattern);
+    if (options.group().isPresent()) {
+      receipts.refuseIfFull();
+      receipts.open(registry);
+    }
+    ConsumerState consumer =
+        registry.subscribe(TopicName.checkPattern(pattern), options.group(), options, () -> {});
+    return new Fetch(registry, receipts, consumer, options, ready);
+  }
+
+  /**
+   * Applies a verdict to deliveries from a topic or pattern. The future completes, on any thread,
+   * when the journal has the changes; it fails with a {@link BlipException} if the journal refuses.
+   */
+  public CompletableFuture<Verdict.Outcome> settle(
+      Receipts receipts, String pattern, List<Receipt> deliveries, Verdict verdict) {
+    caller.checkSubscribe(pattern);
+    receipts.open(registry);
+    return new ReceiptBatch(registry, receipts, pattern, verdict).run(deliveries);
+  }
+
   // ---- removing
 
   /**
@@ -108,26 +143,26 @@ public final class BrokerAccess {
     if (caller.mayManage()) {
       return true;
     }
-    if (!mayPublish(topic) || !caller.mayRead(topic)) {
+    if (!caller.mayPublish(topic) || !caller.mayRead(topic)) {
       return false;
     }
     List<Subscription> groups =
         registry.subscriptions().reading(topic).stream().filter(Subscription::named).toList();
     if (groups.isEmpty()) {
       BrokerTopic found = registry.topics().find(topic);
-      return found == null || found.origin() == TopicOrigin.IMPLICIT;
+      return found == null || !isDeclared(found);
     }
     return groups.stream()
         .allMatch(group -> group.pattern().equals(topic) && ownGroup.test(group.name()));
   }
 
-  private boolean mayPublish(String topic) {
-    try {
-      caller.checkPublish(topic);
-      return true;
-    } catch (BlipException.NotPermitted e) {
-      return false;
+  /** Stamping a topic declares it, so a stream counts only if it was declared before. */
+  private boolean isDeclared(BrokerTopic topic) {
+    if (topic.partitions().getFirst().stampedFrom() == Long.MAX_VALUE) {
+      return topic.origin() == TopicOrigin.DECLARED;
     }
+    Message id = registry.tables().table(DECLARED_STREAMS).get(topic.name());
+    return id != null && id.text().equals(Integer.toString(topic.id()));
   }
 
   /** Throws unless {@link #mayDestroy}. */

@@ -123,8 +123,13 @@ public final class GroupAccess {
 
   /** Returns the leases of the protocol that the terms name, which apply from now on. */
   public Leases leases(Leases.Terms terms) {
+    return leases(registry, group, terms);
+  }
+
+  static Leases leases(Registry registry, Subscription group, Leases.Terms terms) {
     return group.leases(
-        terms, () -> registry.topics().settings(topic(), registry.config().subscriptions()));
+        terms,
+        () -> registry.topics().settings(group.pattern(), registry.config().subscriptions()));
   }
 
   @Override

@@ -3,13 +3,14 @@
  *
  * <pre>
  *   a protocol ──▶ BrokerAccess ──▶ GroupAccess ──▶ subscription.Leases
- *                   │ checks the permission of its Caller, and audits deletions
- *                   └─▶ registry.Registry
+ *                   ├─▶ Fetch          one request for messages; Receipts signs a Receipt for each
+ *                   └─▶ ReceiptBatch   applies a worker's Verdict to its receipts
  * </pre>
  *
- * <p>A protocol keeps its bytes and its own state, and leaves delivery to the engine: wake-ups, key
- * order, deadlines and the memory limit apply to its clients as to any consumer. Any thread may
- * call these classes, and nothing here waits for the journal.
+ * <p>{@code BrokerAccess} checks the caller's permissions and audits deletions. A protocol keeps
+ * its bytes and its own state, and leaves delivery to the engine: wake-ups, key order, deadlines
+ * and the memory limit apply to its clients as to any consumer. Any thread may call these classes,
+ * and nothing here waits for the journal.
  */
 @NullMarked
 package io.blipmq.core.access;

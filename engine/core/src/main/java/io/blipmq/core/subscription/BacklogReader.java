@@ -129,6 +129,15 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     return false;
   }
 
+  boolean reads(String topic) {
+    return cursor.topic().equals(topic);
+  }
+
+  /** Whether the cursor has nothing to deliver until the page that is on its way has come. */
+  boolean awaitsPage() {
+    return asked > 0 && current == null && ahead == null && !failing;
+  }
+
   /** Wants a page, if it has none. */
   void want() {
     if (asked == 0 && ahead == null) {
@@ -177,6 +186,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   }
 
   private void refused(BlipException reason) {
+    subscription.pageSettled();
     charge(-asked);
     asked = 0;
     stale = false;
@@ -198,6 +208,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   }
 
   private void arrived(LogPage page) {
+    subscription.pageSettled();
     int charged = asked;
     asked = 0;
     failing = false;

@@ -1,5 +1,7 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.core.timer.Timeout;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -9,10 +11,15 @@ import java.util.Set;
  * Which cursors of a subscription read from the log, when more of them are behind than there may be
  * pages in memory: they take turns, and only while there is a consumer to read for. Guarded by the
  * subscription's lock.
+ *
+ * <p>A worker that takes leases is no consumer between two requests. So the pages stay for a while
+ * after such a worker, or each of its requests would find the topics on disk empty.
  */
-final class BacklogScheduler {
+final class BacklogScheduler extends Timeout {
   private static final int MOST = 4;
+  private static final long LINGER_NANOS = Duration.ofSeconds(30).toNanos();
 
+  private final Subscription subscription;
   private final ArrayDeque<BacklogReader> waiting = new ArrayDeque<>(1);
   private final Set<BacklogReader> reading = new LinkedHashSet<>();
 
@@ -20,6 +27,27 @@ final class BacklogScheduler {
   private final Set<BacklogReader> holding = new LinkedHashSet<>();
 
   private boolean consumers;
+  private boolean lingering;
+
+  BacklogScheduler(Subscription subscription) {
+    this.subscription = subscription;
+  }
+
+  /** Returns whether the next message of a topic is being read; gives its readers a turn now. */
+  boolean expedite(String topic) {
+    if (waiting.isEmpty() && reading.isEmpty()) {
+      return false;
+    }
+    for (BacklogReader reader : List.copyOf(waiting)) {
+      if (reader.queued && reader.reads(topic)) {
+        reader.queued = false;
+        waiting.remove(reader);
+        reading.add(reader);
+        reader.ask();
+      }
+    }
+    return reading.stream().anyMatch(reader -> reader.reads(topic) && reader.awaitsPage());
+  }
 
   /** Whether a reader has its turn. */
   boolean has(BacklogReader reader) {
@@ -68,15 +96,38 @@ final class BacklogScheduler {
     }
   }
 
-  /** There are consumers, or there are none any more; then pages are let go of. */
-  void consumers(boolean some) {
-    consumers = some;
-    if (some) {
-      giveOut();
+  /** A consumer has come. */
+  void attached() {
+    consumers = true;
+    if (lingering) {
+      lingering = false;
+      subscription.services().timers().cancel(this);
+    }
+    giveOut();
+  }
+
+  /** The last consumer has gone; the pages go now, or later if it is likely to come back. */
+  void abandoned(boolean comesBack) {
+    lingering = comesBack && readers() > 0;
+    if (lingering) {
+      subscription
+          .services()
+          .timers()
+          .schedule(this, subscription.services().nanos() + LINGER_NANOS);
     } else {
+      consumers = false;
       List.copyOf(reading).forEach(BacklogReader::rest);
       List.copyOf(holding).forEach(BacklogReader::rest);
     }
+  }
+
+  @Override
+  protected void fire() {
+    subscription.lock.run(() -> {
+      if (lingering) {
+        abandoned(false);
+      }
+    });
   }
 
   private void giveOut() {

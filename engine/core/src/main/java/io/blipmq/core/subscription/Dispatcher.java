@@ -31,6 +31,9 @@ final class Dispatcher extends Timeout {
   private final ArrayDeque<Cursor> ready = new ArrayDeque<>(1);
   private final Set<ConsumerState> waiting = new LinkedHashSet<>();
 
+  /** Consumers that take nothing until the next page of a more urgent topic has been read. */
+  private final Set<ConsumerState> awaitingPage = new LinkedHashSet<>();
+
   /** Stands in for {@code ready} where cursors deliver in the order of arrival. */
   private @Nullable ArrivalMerge merge;
 
@@ -79,13 +82,19 @@ final class Dispatcher extends Timeout {
     }
     ConsumerState holder = consumer.holder;
     waiting.remove(consumer);
-    consumer.refusedSuspect = false;
+    holder.refusedSuspect = false;
     int taken = 0;
     // A consumer has to empty its hands for an urgent suspect, so it takes nothing less urgent.
-    for (int i = 0; i < consumer.priority.size() && !consumer.refusedSuspect; i++) {
-      taken += pollReady(consumer, sink, max - taken, consumer.priority.get(i));
+    for (int i = 0; i < consumer.priority.size() && !holder.refusedSuspect; i++) {
+      String topic = consumer.priority.get(i);
+      taken += pollReady(consumer, sink, max - taken, topic);
+      if (taken < max && subscription.backlogs().expedite(topic)) {
+        awaitingPage.add(consumer);
+        tellNext();
+        return taken;
+      }
     }
-    if (!consumer.refusedSuspect) {
+    if (!holder.refusedSuspect) {
       taken += pollOwed(holder, sink, max - taken);
       taken += pollReady(consumer, sink, max - taken, null);
     }
@@ -217,8 +226,15 @@ final class Dispatcher extends Timeout {
     }
   }
 
+  /** A page has come, or could not be read. */
+  void pageSettled() {
+    awaitingPage.forEach(consumer -> lock.later(consumer::signal));
+    awaitingPage.clear();
+  }
+
   /** A consumer has no credit any more, or is gone. */
   void stopWaiting(ConsumerState consumer) {
+    awaitingPage.remove(consumer);
     waiting.remove(consumer);
     tellNext();
   }

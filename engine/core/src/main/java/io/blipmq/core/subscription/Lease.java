@@ -1,6 +1,7 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,8 @@ public final class Lease {
   private final int attempt;
   private final Message message;
 
+  private final boolean needsSettling;
+
   /** Null at QoS 0, where the group forgets a message as it delivers it. */
   @Nullable UnackedMessage unacked;
 
@@ -24,7 +27,8 @@ public final class Lease {
   volatile long deliveredNanos;
   private volatile @Nullable Object attachment;
 
-  Lease(LeaseOwner owner, Cursor cursor, long offset, int attempt, Message message) {
+  Lease(LeaseOwner owner, Cursor cursor, long offset, int attempt, QoS qos, Message message) {
+    this.needsSettling = qos == QoS.AT_LEAST_ONCE;
     this.owner = owner;
     this.cursor = cursor;
     this.offset = offset;
@@ -34,6 +38,11 @@ public final class Lease {
 
   public String topic() {
     return cursor.topic();
+  }
+
+  /** Returns the number that the journal knows its topic by. */
+  public int topicId() {
+    return cursor.brokerTopic().id();
   }
 
   public int partition() {
@@ -65,12 +74,17 @@ public final class Lease {
 
   /** Returns false for a delivery at QoS 0, which is settled already and cannot be given back. */
   public boolean needsSettling() {
-    return unacked != null;
+    return needsSettling;
   }
 
   /** Returns whether its owner still has it: it has been neither settled nor taken back. */
   public boolean isHeld() {
     return held;
+  }
+
+  /** Calls the listener when the journal has what its owner has settled, dead letters included. */
+  public void afterRecorded(ConsumerState.RecordedListener listener) {
+    owner.consumer.afterRecorded(listener);
   }
 
   /** Returns the protocol's own state for this lease, if it has attached any. */

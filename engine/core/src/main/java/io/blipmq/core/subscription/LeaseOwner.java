@@ -2,12 +2,14 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,8 @@ final class LeaseOwner {
 
   /** Whether it has been used since the last sweep. */
   boolean used = true;
+
+  Runnable whenEnded = () -> {};
 
   /** The lease for the message that goes into flight next. */
   private @Nullable Lease next;
@@ -45,21 +49,29 @@ final class LeaseOwner {
   }
 
   /** Polls through its own consumer or that of a waiter. */
-  List<Lease> take(ConsumerState poller, int max, Leases.Filter filter) {
+  List<Lease> take(ConsumerState poller, int max, Predicate<Lease> wanted) {
     List<Lease> taken = new ArrayList<>(Math.min(max, 8));
-    poller.poll(sink(filter, taken), max);
+    poller.poll(sink(wanted, taken), max);
     return taken;
   }
 
   /** Returns a sink that makes a lease of each delivery. */
   DeliverySink sink(Leases.Filter filter, List<Lease> taken) {
+    return sink(wanted(filter), taken);
+  }
+
+  static Predicate<Lease> wanted(Leases.Filter filter) {
+    return lease -> filter.accepts(lease.offset(), lease.message());
+  }
+
+  private DeliverySink sink(Predicate<Lease> wanted, List<Lease> taken) {
     used = true;
     return (Cursor cursor, long offset, int attempt, QoS qos, Message message) -> {
-      if (!filter.accepts(offset, message)) {
+      Lease lease = new Lease(this, cursor, offset, attempt, qos, message);
+      if (!wanted.test(lease)) {
         return false;
       }
-      Lease lease = new Lease(this, cursor, offset, attempt, message);
-      next = qos == QoS.AT_LEAST_ONCE ? lease : null;
+      next = lease.needsSettling() ? lease : null;
       return taken.add(lease);
     };
   }
@@ -93,6 +105,19 @@ final class LeaseOwner {
     }
     budget().release(Lease.BYTES);
     leases.removed(lease, byOwner);
+    endIfDone();
+  }
+
+  /** The owner that is one request does not come back. */
+  private void endIfDone() {
+    if (consumer.oneRequest && consumer.ended == null && isIdle()) {
+      consumer.subscription.lock.later(() ->
+          consumer.subscription.lock.run(() -> {
+            if (isIdle()) {
+              consumer.close();
+            }
+          }));
+    }
   }
 
   /** Returns its leases, in no particular order. */
@@ -110,13 +135,16 @@ final class LeaseOwner {
       consumer.subscription.lock.later(waiter::signal);
     }
     leases.ended(this);
+    whenEnded.run();
   }
 
-  void add(ConsumerState waiter) {
+  LeaseWaiter waiter(SubscribeOptions options, Runnable ready) {
+    var waiter = new ConsumerState(consumer.subscription, options, ready);
     waiter.holder = consumer;
     waiter.credit = Long.MAX_VALUE;
     waiters.add(waiter);
     budget().take(Subscription.CONSUMER_BYTES);
+    return new LeaseWaiter(this, waiter);
   }
 
   void remove(ConsumerState waiter) {
@@ -124,6 +152,7 @@ final class LeaseOwner {
       waiter.credit = 0;
       consumer.subscription.stopWaiting(waiter);
       budget().release(Subscription.CONSUMER_BYTES);
+      endIfDone();
     }
   }
 }

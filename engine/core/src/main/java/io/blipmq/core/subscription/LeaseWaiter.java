@@ -1,6 +1,7 @@
 package io.blipmq.core.subscription;
 
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * A client that waits to take leases. The {@link Dispatcher} wakes it like any consumer: one waiter
@@ -21,6 +22,11 @@ public final class LeaseWaiter implements AutoCloseable {
    * the waiter is signalled when there may be more.
    */
   public List<Lease> take(int max, Leases.Filter filter) {
+    return takeWhile(max, LeaseOwner.wanted(filter));
+  }
+
+  /** Like {@link #take}, with a filter that sees each lease as it would be. */
+  public List<Lease> takeWhile(int max, Predicate<Lease> filter) {
     return poller.subscription.lock.call(() -> {
       owner.consumer.throwIfEnded();
       return owner.waiters.contains(poller) ? owner.take(poller, max, filter) : List.of();
@@ -34,6 +40,17 @@ public final class LeaseWaiter implements AutoCloseable {
       take(1, (offset, message) -> false);
       if (poller.credit > 0) {
         poller.subscription.refilled(poller);
+      }
+    });
+  }
+
+  /** Runs an action when its owner has ended, under the subscription's lock; perhaps at once. */
+  public void whenOwnerEnds(Runnable action) {
+    poller.subscription.lock.run(() -> {
+      if (owner.consumer.ended == null) {
+        owner.whenEnded = action;
+      } else {
+        action.run();
       }
     });
   }

@@ -5,6 +5,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.subscription.ConsumerState.Disposition;
 import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.topic.Partition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -107,7 +108,7 @@ public final class Leases {
   public List<Lease> take(String owner, int max, Filter filter) {
     return subscription.lock.call(() -> {
       LeaseOwner taker = owner(owner);
-      return taker.take(taker.consumer, max, filter);
+      return taker.take(taker.consumer, max, LeaseOwner.wanted(filter));
     });
   }
 
@@ -124,9 +125,22 @@ public final class Leases {
       if (!taker.waiters.isEmpty()) {
         subscription.services().budget().checkConsumer(Subscription.CONSUMER_BYTES);
       }
-      var poller = new ConsumerState(subscription, SubscribeOptions.unnamed(), ready);
-      taker.add(poller);
-      return new LeaseWaiter(taker, poller);
+      return taker.waiter(SubscribeOptions.unnamed(), ready);
+    });
+  }
+
+  /**
+   * Makes a new consumer the owner of one request's leases, and returns that request's waiter. The
+   * consumer ends when the waiter is closed and no lease is left.
+   *
+   * @param options those that the consumer was attached with
+   */
+  public LeaseWaiter request(
+      String owner, ConsumerState consumer, SubscribeOptions options, Runnable ready) {
+    return subscription.lock.call(() -> {
+      consumer.throwIfEnded();
+      consumer.forOneRequest();
+      return add(owner, consumer).waiter(options, ready);
     });
   }
 
@@ -169,10 +183,14 @@ public final class Leases {
     var options = SubscribeOptions.unnamed().withFilter(subscription.identity().filter());
     ConsumerState consumer = subscription.attach(options, defaults.get(), () -> {});
     consumer.peer(terms::peer);
+    return add(name, consumer);
+  }
+
+  private LeaseOwner add(String name, ConsumerState consumer) {
     if (owners.isEmpty()) {
       sweep.schedule();
     }
-    owner = new LeaseOwner(this, name, consumer);
+    LeaseOwner owner = new LeaseOwner(this, name, consumer);
     owners.put(name, owner);
     return owner;
   }
@@ -193,6 +211,29 @@ public final class Leases {
                 && unacked.state != UnackedMessage.State.SETTLED
                 && unacked.attempt == lease.attempt();
         done += latest ? dispose(lease, Disposition.ACCEPT) : 0;
+      }
+      return done;
+    });
+  }
+
+  /**
+   * Acknowledges a message that has gone back to the group, unless somebody holds it again.
+   *
+   * @param expired whether the owner's lease is known to have ended without its doing
+   */
+  public boolean acknowledgeLate(Partition partition, long offset, String owner, boolean expired) {
+    return subscription.lock.call(() -> {
+      Cursor cursor = subscription.cursor(partition);
+      LeaseOwner last = owners.get(owner);
+      if (cursor == null) {
+        return false;
+      }
+      boolean done =
+          (last != null
+                  && cursor.taken.dispose(last.consumer, offset, offset, Disposition.ACCEPT) > 0)
+              || (expired && cursor.taken.acceptLate(offset));
+      if (expired && !done) {
+        subscription.failureLog().lateAcknowledgement(false);
       }
       return done;
     });
@@ -273,6 +314,16 @@ public final class Leases {
   /** Returns the lease on an offset, or null. */
   public @Nullable Lease find(long offset) {
     return subscription.lock.call(() -> index().get(offset));
+  }
+
+  /** Returns the lease that an owner holds on an offset of any partition, or null. */
+  public @Nullable Lease find(Partition partition, long offset, String owner) {
+    return subscription.lock.call(() -> {
+      Cursor cursor = subscription.cursor(partition);
+      UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(offset);
+      Lease lease = unacked == null ? null : unacked.lease;
+      return lease != null && lease.owner == owners.get(owner) ? lease : null;
+    });
   }
 
   /** Returns the lease with the highest offset, or null. */

@@ -48,7 +48,7 @@ public final class Subscription {
   private final DeadLetterPublisher deadLetters;
   final DeferringLock lock = new DeferringLock(this::flush);
   private final Dispatcher dispatcher = new Dispatcher(this, lock);
-  private final BacklogScheduler backlogs = new BacklogScheduler();
+  private final BacklogScheduler backlogs = new BacklogScheduler(this);
   private final Cursors cursors = new Cursors(this);
   private final List<ConsumerState> consumers = new ArrayList<>();
   private final Map<String, Leases> leases = new HashMap<>(0);
@@ -212,7 +212,7 @@ public final class Subscription {
         cursors.all().forEach(Cursor::limitChanged);
       }
       consumers.add(consumer);
-      backlogs.consumers(true);
+      backlogs.attached();
     });
     return consumer;
   }
@@ -233,6 +233,16 @@ public final class Subscription {
   /** The lock is held. */
   List<Cursor> cursors() {
     return cursors.all();
+  }
+
+  /** Returns its cursor in a partition, or null; the lock is held. */
+  @Nullable Cursor cursor(Partition partition) {
+    return cursors.of(partition);
+  }
+
+  /** A page has come or failed: signals the consumers that would take nothing less urgent. */
+  void pageSettled() {
+    dispatcher.pageSettled();
   }
 
   /** Returns whether an unsettled message has been delivered since the start. */
@@ -323,7 +333,9 @@ public final class Subscription {
       services.timers().cancel(consumer.inFlight);
       consumer.leave();
       consumer.owed.clear();
-      backlogs.consumers(!consumers.isEmpty());
+      if (consumers.isEmpty()) {
+        backlogs.abandoned(consumer.leaseOwner != null && named() && ended == null);
+      }
       lock.later(consumer::signal);
     });
   }
@@ -387,21 +399,6 @@ public final class Subscription {
       failureLog().lateAcknowledgement(false);
     }
     return missed;
-  }
-
-  /**
-   * Acknowledges a message for a consumer that is gone, if its ack deadline has passed and no other
-   * consumer has it. Returns whether it did.
-   */
-  public boolean acceptLate(String topic, int partition, long offset) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(topic, partition);
-      boolean settled = cursor != null && cursor.taken.acceptLate(offset);
-      if (!settled) {
-        failureLog().lateAcknowledgement(false);
-      }
-      return settled;
-    });
   }
 
   boolean isInFlight(ConsumerState consumer, Delivery delivery) {

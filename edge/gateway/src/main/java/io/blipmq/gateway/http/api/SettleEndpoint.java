@@ -1,25 +1,18 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.Broker;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.access.Receipt;
+import io.blipmq.core.access.Verdict;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.wire.JsonWriter;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -44,42 +37,11 @@ record SettleEndpoint(LeasedConsumers leased, Verb verb) implements Endpoint {
     exchange.request().query().allow(List.of());
     Order order = read(exchange.request().body(), verb);
     String pattern = exchange.request().path("topic");
-    Map<Long, ConsumerState> consumers = new LinkedHashMap<>();
-    Set<Subscription> changed = new LinkedHashSet<>();
-    Answer answer = new Answer(exchange, verb, order.receipts.size());
-    for (Receipt receipt : order.receipts) {
-      ConsumerState consumer = leased.find(receipt.consumer());
-      Subscription group = null;
-      if (consumer != null && consumer.subscription().pattern().equals(pattern)) {
-        consumers.put(receipt.consumer(), consumer);
-        group = order.settle(consumer, receipt) == 0 ? consumer.subscription() : null;
-        leased.noteOverdue(receipt.consumer(), consumer);
-      }
-      LeasedConsumers.Overdue overdue = leased.overdue(receipt);
-      if (overdue != null) {
-        answer.late.add(receipt.toString());
-        group = group == null && verb == Verb.ACK ? acceptLate(pattern, receipt, overdue) : group;
-      }
-      if (group == null) {
-        answer.unknown.add(receipt.toString());
-      } else if (verb != Verb.EXTEND) {
-        changed.add(group);
-      }
-    }
-    answer.afterRecorded(changed, verb == Verb.NACK ? consumers.values() : List.of());
-    Broker broker = exchange.services().broker();
-    consumers.forEach((id, consumer) -> leased.endIfSettled(id, consumer, broker));
-  }
-
-  /** Returns the group if the message was still waiting in it, and is now acknowledged. */
-  private static @Nullable Subscription acceptLate(
-      String pattern, Receipt receipt, LeasedConsumers.Overdue overdue) {
-    Subscription group = overdue.group().get();
-    return group != null
-            && group.pattern().equals(pattern)
-            && group.acceptLate(overdue.topic(), overdue.partition(), receipt.offset())
-        ? group
-        : null;
+    var ignored =
+        FetchEndpoint.access(exchange)
+            .settle(leased.receipts(), pattern, order.receipts, order.verdict())
+            .whenComplete(
+                (outcome, failure) -> exchange.post(new Answer(exchange, order, outcome, failure)));
   }
 
   /** Reads a body. */
@@ -148,88 +110,61 @@ record SettleEndpoint(LeasedConsumers leased, Verb verb) implements Endpoint {
       }
     }
 
-    /** How many deliveries it was not: 0 or 1. */
-    int settle(ConsumerState consumer, Receipt receipt) {
-      long at = receipt.offset();
-      int cursor = receipt.cursor();
+    Verdict verdict() {
       return switch (verb) {
-        case ACK -> consumer.accept(cursor, at, at);
+        case ACK -> new Verdict.Acknowledge();
         case NACK ->
-            deadLetter
-                ? consumer.reject(cursor, at, at, reason)
-                : consumer.retry(cursor, at, at, delayMillis, reason);
-        case EXTEND ->
-            consumer.extend(
-                cursor,
-                at,
-                at,
-                extension == null
-                    ? consumer.subscription().settingsInForce().ackDeadline().orElseThrow()
-                    : extension);
+            deadLetter ? new Verdict.Reject(reason) : new Verdict.Retry(delayMillis, reason);
+        case EXTEND -> new Verdict.Extend(Optional.ofNullable(extension));
       };
     }
   }
 
-  /** The answer, once the journal has what was settled in each group. */
-  private static final class Answer extends Mailbox.Letter
-      implements ConsumerState.RecordedListener {
+  /** Carries the engine's answer to the event loop. */
+  private static final class Answer extends Mailbox.Letter {
     private final Exchange exchange;
-    private final Verb verb;
-    private final int receipts;
-    private final List<String> unknown = new ArrayList<>();
-    private final List<String> late = new ArrayList<>();
-    private final AtomicInteger open = new AtomicInteger();
-    private volatile @Nullable BlipException failed;
+    private final Order order;
+    private final Verdict.@Nullable Outcome outcome;
+    private final @Nullable Throwable failure;
 
-    Answer(Exchange exchange, Verb verb, int receipts) {
+    Answer(
+        Exchange exchange,
+        Order order,
+        Verdict.@Nullable Outcome outcome,
+        @Nullable Throwable failure) {
       this.exchange = exchange;
-      this.verb = verb;
-      this.receipts = receipts;
-    }
-
-    /** The consumers know which dead letters are still on their way to the journal. */
-    void afterRecorded(Set<Subscription> groups, Collection<ConsumerState> consumers) {
-      open.set(groups.size() + consumers.size() + 1);
-      consumers.forEach(consumer -> consumer.afterRecorded(this));
-      groups.forEach(group -> group.afterRecorded(this));
-      recorded();
-    }
-
-    @Override
-    public void recorded() {
-      if (open.decrementAndGet() == 0) {
-        exchange.post(this);
-      }
-    }
-
-    @Override
-    public void failed(BlipException reason) {
-      failed = reason;
-      recorded();
+      this.order = order;
+      this.outcome = outcome;
+      this.failure = failure;
     }
 
     @Override
     protected void read() {
-      BlipException reason = failed;
-      if (reason == null) {
-        exchange.answer(Response.json(HttpResponseStatus.OK, Json.bytes(this::write)));
-      } else {
+      Verdict.Outcome done = outcome;
+      if (done != null) {
+        exchange.answer(Response.json(json -> write(json, done)));
+      } else if (failure instanceof BlipException reason) {
         exchange.refuse(reason);
+      } else {
+        throw new IllegalStateException("settling receipts has failed", failure);
       }
     }
 
-    private void write(JsonWriter json) {
+    private void write(JsonWriter json, Verdict.Outcome done) {
       json.beginObject();
-      json.name(verb == Verb.EXTEND ? "extended" : "settled").value(receipts - unknown.size());
-      json.name("unknown").beginArray();
-      unknown.forEach(json::value);
-      json.endArray();
-      if (!late.isEmpty()) {
-        json.name("late").beginArray();
-        late.forEach(json::value);
-        json.endArray();
+      json.name(order.verb == Verb.EXTEND ? "extended" : "settled")
+          .value(order.receipts.size() - done.unknown().size());
+      write(json, "unknown", done.unknown());
+      if (!done.late().isEmpty()) {
+        write(json, "late", done.late());
       }
       json.endObject();
+    }
+
+    private static void write(JsonWriter json, String name, List<Receipt> receipts) {
+      json.name(name).beginArray();
+      receipts.forEach(receipt -> json.value(receipt.toString()));
+      json.endArray();
     }
   }
 }

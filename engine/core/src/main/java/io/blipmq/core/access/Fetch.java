@@ -1,0 +1,99 @@
+package io.blipmq.core.access;
+
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.subscription.LeaseWaiter;
+import io.blipmq.core.subscription.Leases;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * One request for messages, by a client that is not connected while it works on them. The request
+ * owns its leases, which outlive it until they are settled or expire. So a client has nothing to
+ * open or close, and leaves nothing behind for longer than the ack deadline. One thread.
+ */
+public final class Fetch {
+  private final Registry registry;
+  private final Receipts receipts;
+  private final ConsumerState consumer;
+  private final Leases leases;
+  private final LeaseWaiter waiter;
+  private final List<Lease> unsettled = new ArrayList<>();
+
+  Fetch(
+      Registry registry,
+      Receipts receipts,
+      ConsumerState consumer,
+      SubscribeOptions options,
+      Runnable ready) {
+    this.registry = registry;
+    this.receipts = receipts;
+    this.consumer = consumer;
+    this.leases = receipts.leases(registry, consumer.subscription());
+    this.waiter = leases.request(receipts.newOwner(), consumer, options, ready);
+  }
+
+  /** Says who the client is, for reports. */
+  public void peer(String address) {
+    consumer.peer(() -> address);
+  }
+
+  /** Calls the listener when the journal has its group, which may be new. */
+  public void afterSubscribed(RecordedListener listener) {
+    registry.afterRecorded(consumer, listener);
+  }
+
+  /**
+   * Takes up to {@code max} messages; returns how many. If there are none, the request is signalled
+   * when there may be some.
+   *
+   * @param sink sees each under the group's lock, and returns false to leave it and end the take
+   * @throws io.blipmq.api.BlipException if the group has ended, with the reason
+   */
+  public int take(int max, Predicate<Lease> sink) {
+    List<Lease> taken = waiter.takeWhile(max, sink);
+    boolean first = unsettled.isEmpty();
+    taken.stream().filter(Lease::needsSettling).forEach(unsettled::add);
+    if (first && !unsettled.isEmpty()) {
+      receipts.countOwners(1);
+      waiter.whenOwnerEnds(ownerEnded(receipts));
+    }
+    return taken.size();
+  }
+
+  /** Static, so that the owner keeps neither this request nor its messages. */
+  private static Runnable ownerEnded(Receipts receipts) {
+    return () -> receipts.countOwners(-1);
+  }
+
+  /** Returns the receipt of a lease that {@link Lease#needsSettling}. */
+  public Receipt receipt(Lease lease) {
+    return receipts.issue(consumer.subscription().id(), lease);
+  }
+
+  /** Returns whether a message is on its way from the journal. */
+  public boolean awaitsJournal() {
+    return leases.stall() == Leases.Stall.JOURNAL;
+  }
+
+  /** Takes nothing more. Idempotent. */
+  public void stopWaiting() {
+    waiter.close();
+  }
+
+  /**
+   * Ends the request.
+   *
+   * @param received whether the client has its messages; if not, they go back at once
+   */
+  public void end(boolean received) {
+    waiter.close();
+    if (!received || unsettled.isEmpty()) {
+      registry.unsubscribe(consumer);
+    }
+  }
+}

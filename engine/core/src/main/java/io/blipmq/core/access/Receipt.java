@@ -1,0 +1,73 @@
+package io.blipmq.core.access;
+
+import io.blipmq.api.BlipException;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Names one delivery, for a client that settles it in a later request. As text it is {@code
+ * signature-number-offset}, which is the form that every release has had. The number packs these
+ * fields, from the most significant:
+ *
+ * <pre>
+ *   group (32 bits) │ topic (32) │ partition (16) │ created (16) │ owner (64)
+ * </pre>
+ *
+ * @param signature proves that the broker has issued it, see {@link Receipts}
+ * @param created the low bits of the message's creation time. A journal that has lost its end gives
+ *     an offset to another message, which this receipt must not settle.
+ * @param owner the request that holds the lease
+ */
+// style: the fields of one text
+public record Receipt(
+    long signature, int group, int topic, short partition, short created, long owner, long offset) {
+  private static final int NUMBER_BYTES = 20;
+  private static final Pattern FORM = Pattern.compile("([0-9a-f]{16})-([0-9]{1,48})-([0-9]{1,18})");
+
+  /**
+   * Reads one. The receipt of an older release is read too; it has no valid signature.
+   *
+   * @throws BlipException.InvalidRequest if the text is none
+   */
+  public static Receipt parse(String text) {
+    Matcher matcher = FORM.matcher(text);
+    if (!matcher.matches()) {
+      throw new BlipException.InvalidRequest(
+          "\"" + text + "\" is not a receipt; send the receipts that came with the messages");
+    }
+    BigInteger number = new BigInteger(matcher.group(2));
+    return new Receipt(
+        HexFormat.fromHexDigitsToLong(matcher.group(1)),
+        number.shiftRight(128).intValue(),
+        number.shiftRight(96).intValue(),
+        number.shiftRight(80).shortValue(),
+        number.shiftRight(64).shortValue(),
+        number.longValue(),
+        Long.parseLong(matcher.group(3)));
+  }
+
+  Receipt withSignature(long signed) {
+    return new Receipt(signed, group, topic, partition, created, owner, offset);
+  }
+
+  /** Returns the bytes that the signature covers: those of the number, then the offset. */
+  byte[] signedBytes() {
+    return ByteBuffer.allocate(NUMBER_BYTES + Long.BYTES)
+        .putInt(group)
+        .putInt(topic)
+        .putShort(partition)
+        .putShort(created)
+        .putLong(owner)
+        .putLong(offset)
+        .array();
+  }
+
+  @Override
+  public String toString() {
+    BigInteger number = new BigInteger(1, signedBytes(), 0, NUMBER_BYTES);
+    return HexFormat.of().toHexDigits(signature) + "-" + number + "-" + offset;
+  }
+}

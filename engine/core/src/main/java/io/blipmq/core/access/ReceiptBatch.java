@@ -1,0 +1,129 @@
+package io.blipmq.core.access;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.subscription.Leases;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Partition;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies a verdict to the receipts of one request, in their order, and waits for the journal. One
+ * thread at a time.
+ */
+final class ReceiptBatch implements RecordedListener {
+  private final Registry registry;
+  private final Receipts receipts;
+  private final String pattern;
+  private final Verdict verdict;
+  private final List<Receipt> unknown = new ArrayList<>();
+  private final List<Receipt> late = new ArrayList<>();
+  private final Set<Subscription> changed = new LinkedHashSet<>();
+
+  /** A lease of each owner that may have caused a dead letter. */
+  private final Map<Long, Lease> failed = new LinkedHashMap<>();
+
+  private final AtomicInteger unrecorded = new AtomicInteger(1);
+  private final CompletableFuture<Verdict.Outcome> outcome = new CompletableFuture<>();
+
+  /** Where a receipt's message is. */
+  private record Place(Subscription group, Leases leases, Partition partition) {}
+
+  ReceiptBatch(Registry registry, Receipts receipts, String pattern, Verdict verdict) {
+    this.registry = registry;
+    this.receipts = receipts;
+    this.pattern = pattern;
+    this.verdict = verdict;
+  }
+
+  CompletableFuture<Verdict.Outcome> run(List<Receipt> all) {
+    for (Receipt receipt : all) {
+      Place place = place(receipt);
+      if (place == null || !apply(receipt, place)) {
+        unknown.add(receipt);
+      }
+    }
+    unrecorded.addAndGet(changed.size() + failed.size());
+    failed.values().forEach(lease -> lease.afterRecorded(this));
+    changed.forEach(group -> group.afterRecorded(this));
+    recorded();
+    return outcome;
+  }
+
+  /**
+   * Returns null unless the broker has issued it for this pattern, and its group and topic exist.
+   */
+  private @Nullable Place place(Receipt receipt) {
+    if (!receipts.isGenuine(receipt)) {
+      return null;
+    }
+    Subscription group = registry.subscriptions().byId(receipt.group()).orElse(null);
+    if (group == null || !group.pattern().equals(pattern)) {
+      return null;
+    }
+    BrokerTopic topic = registry.topics().byId(receipt.topic()).orElse(null);
+    return topic == null || receipt.partition() >= topic.partitions().size()
+        ? null
+        : new Place(
+            group, receipts.leases(registry, group), topic.partitions().get(receipt.partition()));
+  }
+
+  private boolean apply(Receipt receipt, Place place) {
+    String owner = Receipts.name(receipt.owner());
+    Lease lease = place.leases().find(place.partition(), receipt.offset(), owner);
+    boolean done = lease != null && apply(lease, receipt, place);
+    if (receipts.hasReturned(receipt)) {
+      late.add(receipt);
+    }
+    if (!done && verdict instanceof Verdict.Acknowledge) {
+      done =
+          place
+              .leases()
+              .acknowledgeLate(
+                  place.partition(), receipt.offset(), owner, receipts.hasReturned(receipt));
+    }
+    if (done && !(verdict instanceof Verdict.Extend)) {
+      changed.add(place.group());
+    }
+    return done;
+  }
+
+  private boolean apply(Lease lease, Receipt receipt, Place place) {
+    Leases leases = place.leases();
+    if (verdict instanceof Verdict.Retry || verdict instanceof Verdict.Reject) {
+      failed.put(receipt.owner(), lease);
+    }
+    return switch (verdict) {
+      case Verdict.Acknowledge ignored -> leases.acknowledge(List.of(lease)) > 0;
+      case Verdict.Retry retry -> leases.retry(lease, retry.delayMillis(), retry.reason());
+      case Verdict.Reject reject -> leases.reject(lease, reject.reason());
+      case Verdict.Extend extend ->
+          leases.extend(
+              lease,
+              extend.time().or(() -> place.group().settingsInForce().ackDeadline()).orElseThrow());
+    };
+  }
+
+  @Override
+  public void recorded() {
+    if (unrecorded.decrementAndGet() == 0) {
+      outcome.complete(new Verdict.Outcome(unknown, late));
+    }
+  }
+
+  @Override
+  public void failed(BlipException reason) {
+    outcome.completeExceptionally(reason);
+  }
+}

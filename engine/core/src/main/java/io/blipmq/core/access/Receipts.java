@@ -1,0 +1,158 @@
+package io.blipmq.core.access;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.subscription.Leases;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.table.Table;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.SequencedSet;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Issues and checks the {@link Receipt}s of one run of a broker. Any thread.
+ *
+ * <p>A receipt is signed with a secret that the journal keeps. So nobody can guess one, and a later
+ * run or another leader accepts it without having stored it. Each request is an owner of leases;
+ * the high half of its number stands for the run.
+ */
+public final class Receipts {
+  private static final String TABLE = "receipts";
+  private static final String SECRET = "secret";
+  private static final int SECRET_BYTES = 32;
+  private static final String ALGORITHM = "HmacSHA256";
+
+  private record Delivery(long owner, int topic, int partition, long offset) {}
+
+  private final int maxOwners;
+  private final SecureRandom random = new SecureRandom();
+  private final int run = random.nextInt();
+  private final AtomicInteger requests = new AtomicInteger();
+  private final AtomicInteger owners = new AtomicInteger();
+  private final Leases.Terms terms = new Leases.Terms("HTTP workers", Duration.ZERO, this::revoked);
+
+  /** The latest deliveries that went back to their group, the oldest first. Guarded by itself. */
+  private final SequencedSet<Delivery> returned = new LinkedHashSet<>();
+
+  /** Null until the first receipt; guarded by this object. */
+  private @Nullable Mac mac;
+
+  /** Allows so many requests to have unsettled messages at a time. */
+  public Receipts(int maxOwners) {
+    this.maxOwners = maxOwners;
+  }
+
+  /** Reads the secret, or creates it. */
+  synchronized void open(Registry registry) {
+    if (mac != null) {
+      return;
+    }
+    Table table = registry.tables().table(TABLE);
+    Message secret = table.get(SECRET);
+    if (secret == null) {
+      byte[] bytes = new byte[SECRET_BYTES];
+      random.nextBytes(bytes);
+      secret = Message.of(bytes);
+      // Workers must be able to drain a broker whose memory or disk is full. If the journal loses
+      // the secret, the next run knows no receipt of this one and delivers the messages again.
+      table.putBack(SECRET, secret, Table.NOBODY);
+    }
+    try {
+      mac = Mac.getInstance(ALGORITHM);
+      mac.init(new SecretKeySpec(secret.payload(), ALGORITHM));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every Java runtime has " + ALGORITHM, e);
+    }
+  }
+
+  Leases leases(Registry registry, Subscription group) {
+    return GroupAccess.leases(registry, group, terms);
+  }
+
+  // ---- owners
+
+  /** Refuses a request that may become another owner. */
+  void refuseIfFull() {
+    if (owners.get() >= maxOwners) {
+      throw new BlipException.QueueFull(
+          "more than "
+              + maxOwners
+              + " requests have unsettled messages; acknowledge some, or raise http.max_consumers");
+    }
+  }
+
+  /** A request has taken leases, or has none any more. */
+  void countOwners(int change) {
+    owners.addAndGet(change);
+  }
+
+  String newOwner() {
+    return name(((long) run << Integer.SIZE) | Integer.toUnsignedLong(requests.incrementAndGet()));
+  }
+
+  static String name(long owner) {
+    return HexFormat.of().toHexDigits(owner);
+  }
+
+  private static long number(Lease lease) {
+    return HexFormat.fromHexDigitsToLong(lease.owner());
+  }
+
+  boolean isOfEarlierRun(Receipt receipt) {
+    return (int) (receipt.owner() >>> Integer.SIZE) != run;
+  }
+
+  // ---- signatures
+
+  Receipt issue(int group, Lease lease) {
+    var receipt =
+        new Receipt(
+            0,
+            group,
+            lease.topicId(),
+            (short) lease.partition(),
+            (short) lease.message().createdMillis(),
+            number(lease),
+            lease.offset());
+    return receipt.withSignature(sign(receipt));
+  }
+
+  boolean isGenuine(Receipt receipt) {
+    return sign(receipt) == receipt.signature();
+  }
+
+  private synchronized long sign(Receipt receipt) {
+    Mac opened = Objects.requireNonNull(mac);
+    return ByteBuffer.wrap(opened.doFinal(receipt.signedBytes())).getLong();
+  }
+
+  // ---- late receipts
+
+  private void revoked(Lease lease) {
+    synchronized (returned) {
+      returned.add(new Delivery(number(lease), lease.topicId(), lease.partition(), lease.offset()));
+      if (returned.size() > maxOwners) {
+        returned.removeFirst();
+      }
+    }
+  }
+
+  /** Returns whether its message has gone back to the group, as far as that is remembered. */
+  boolean hasReturned(Receipt receipt) {
+    synchronized (returned) {
+      return returned.contains(
+          new Delivery(receipt.owner(), receipt.topic(), receipt.partition(), receipt.offset()));
+    }
+  }
+}
