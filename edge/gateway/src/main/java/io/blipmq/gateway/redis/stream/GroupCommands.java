@@ -123,7 +123,7 @@ record GroupCommands(Streams streams) {
     // Refuses a name that is too long, before anything is created.
     var ignored = SubscribeOptions.group(name);
     streams.keys().services().refuseIfGoingDown();
-    Stream stream = streams.of(streams.create(key));
+    Stream stream = streams.of(streams.createForGroup(client, key));
     PendingReply reply = client.pending();
     return streams.answer(
         client,

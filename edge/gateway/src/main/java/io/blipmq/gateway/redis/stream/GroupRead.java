@@ -100,7 +100,11 @@ final class GroupRead extends Wait {
     if (!found.isEmpty()) {
       return Entry.byKey(found);
     }
-    return expired ? nothing(stalls) : null;
+    if (expired) {
+      return nothing(stalls);
+    }
+    reserve(streams.keys(), sources.stream().map(Source::key).toList());
+    return null;
   }
 
   /** The reply when time is up; null while an entry that is there may still come. */

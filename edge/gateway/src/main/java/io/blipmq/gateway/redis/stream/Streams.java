@@ -178,6 +178,21 @@ public final class Streams implements DataType {
     return stamped(broker.topic(key.topic()));
   }
 
+  /**
+   * Returns the topic for a new group. Only a client that may publish or manage makes it a stream,
+   * because a stream refuses pushes and stamps its messages for good.
+   */
+  BrokerTopic createForGroup(Client client, Key key) {
+    var permissions = client.access().principal().permissions();
+    if (holds(key) || permissions.mayPublish(key.topic()) || permissions.mayManage()) {
+      return create(key);
+    }
+    if (broker.hasGroup(key.topic(), LIST_GROUP)) {
+      client.access().publish(key.topic());
+    }
+    return checked(broker.topic(key.topic()));
+  }
+
   static BrokerTopic stamped(BrokerTopic topic) {
     return isStream(topic) ? topic : checked(topic).stampMessages();
   }

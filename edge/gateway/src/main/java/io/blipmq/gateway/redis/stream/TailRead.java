@@ -160,6 +160,7 @@ final class TailRead extends Wait {
   }
 
   private void watch() {
+    reserve(streams.keys(), sources.stream().map(source -> source.key).toList());
     ended();
     for (Source source : sources) {
       Stream stream = source.stream;
