@@ -1,7 +1,13 @@
 package io.blipmq.ratis;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.cluster.Member;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.function.Predicate;
@@ -27,6 +33,24 @@ final class NodePort {
   /** See {@link io.blipmq.cluster.Replicator#onRelay}. */
   void onRelay(Predicate<SocketChannel> taker) {
     relayed = taker;
+  }
+
+  /**
+   * Checks that this node can listen at its address. Ratis reports such a failure as the end of the
+   * process, with several stack traces.
+   *
+   * @throws BlipException.Disconnected if the name is unknown, or the address cannot be bound
+   */
+  static void checkAddress(Member self) {
+    try (ServerSocketChannel trial = ServerSocketChannel.open()) {
+      trial.bind(new InetSocketAddress(InetAddress.getByName(self.host()), self.port()));
+    } catch (IOException e) {
+      String reason =
+          e instanceof UnknownHostException ? "the name does not resolve yet" : e.getMessage();
+      throw new BlipException.Disconnected(
+          "cannot listen on %s, this node's address in cluster.nodes: %s"
+              .formatted(self.address(), reason));
+    }
   }
 
   /** Has Ratis serve the JDK's sockets: only those can be handed to another Netty. */

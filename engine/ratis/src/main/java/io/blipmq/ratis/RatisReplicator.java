@@ -113,6 +113,7 @@ final class RatisReplicator implements Replicator {
 
   @Override
   public void start(LogPosition stored, Applier applier) {
+    NodePort.checkAddress(Peers.member(self));
     OwnServer started;
     try {
       LogRepair.repair(config.folder(), config.node(), stored.index());
