@@ -13,6 +13,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
@@ -224,7 +225,14 @@ public final class ClusterNode implements AutoCloseable {
   /** Waits a little before the next attempt; another node may lead meanwhile. */
   private void failed(String reason, Throwable failure) {
     if (!reason.equals(problem)) {
-      LOG.warn("event=cluster_node_failed node={} retrying every second", config.node(), failure);
+      if (failure instanceof BlipException.Disconnected) {
+        LOG.warn(
+            "event=cluster_node_failed node={} reason=\"{}\" retrying every second",
+            config.node(),
+            reason);
+      } else {
+        LOG.warn("event=cluster_node_failed node={} retrying every second", config.node(), failure);
+      }
     }
     problem = reason;
     try {
@@ -420,6 +428,11 @@ public final class ClusterNode implements AutoCloseable {
   public Optional<String> leaderAddress() {
     Standing now = standing();
     return supervision.isAlone(now) ? Optional.empty() : now.leader().flatMap(supervision::address);
+  }
+
+  /** Returns where clients reach each node, by its name, as far as this node knows. */
+  public Map<String, String> clientAddresses() {
+    return supervision.addresses();
   }
 
   /** For metrics and health. Any thread, does not block. */

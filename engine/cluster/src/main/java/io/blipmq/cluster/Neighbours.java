@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /**
  * The other nodes, as they answered last, and how far the cluster's log has recently come.
@@ -33,8 +34,8 @@ final class Neighbours {
 
   private final Map<String, Seen> seen = new TreeMap<>();
 
-  /** The format level that each member reported last, even if it is silent now. */
-  private final Map<String, Integer> formats = new HashMap<>();
+  /** The last answer of each member, even if it is silent now. */
+  private final Map<String, Introduction> lastAnswers = new HashMap<>();
 
   private final ArrayDeque<Commit> recent = new ArrayDeque<>();
 
@@ -55,7 +56,7 @@ final class Neighbours {
     List<String> members = now.members().stream().map(Member::node).toList();
     synchronized (this) {
       seen.keySet().retainAll(members);
-      formats.keySet().retainAll(members);
+      lastAnswers.keySet().retainAll(members);
       if (now.role() == Role.LEADER) {
         committed(now.committed().index());
       }
@@ -96,7 +97,7 @@ final class Neighbours {
             Duration.ofMillis(answer.wallMillis() - nearest),
             answer.freeBytes(),
             answer.caughtUp() && required().map(index -> answer.applied() >= index).orElse(true));
-    formats.put(node, answer.format());
+    lastAnswers.put(node, answer);
     seen.put(node, new Seen(answer, stats, askedNanos, threads.nanos()));
   }
 
@@ -126,8 +127,11 @@ final class Neighbours {
         .orElse(Long.MAX_VALUE);
   }
 
-  synchronized Map<String, Integer> formats() {
-    return Map.copyOf(formats);
+  /** Returns one value from the last answer of each member that has ever answered. */
+  synchronized <T> Map<String, T> lastReported(Function<Introduction, T> value) {
+    Map<String, T> values = new TreeMap<>();
+    lastAnswers.forEach((node, answer) -> values.put(node, value.apply(answer)));
+    return values;
   }
 
   /** Where clients reach that node. */

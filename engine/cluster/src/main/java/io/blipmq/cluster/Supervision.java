@@ -81,7 +81,7 @@ final class Supervision {
             .map(Member::node)
             .filter(node -> !node.equals(config.node()))
             .toList();
-    format.membersAre(others, neighbours.formats());
+    format.membersAre(others, neighbours.lastReported(Introduction::format));
     healthLog.check(
         others.stream().collect(toMap(node -> node, node -> NodeStats.State.of(answers.get(node)))),
         neighbours.mismatch(keys));
@@ -173,6 +173,14 @@ final class Supervision {
     return node.equals(config.node())
         ? Optional.of(config.advertise()).filter(address -> !address.isEmpty())
         : neighbours.address(node);
+  }
+
+  /** Returns where clients reach this node and each member that has ever answered. */
+  Map<String, String> addresses() {
+    Map<String, String> addresses = neighbours.lastReported(Introduction::advertise);
+    addresses.put(config.node(), config.advertise());
+    addresses.values().removeIf(String::isEmpty);
+    return addresses;
   }
 
   ClusterFormat format() {

@@ -180,10 +180,16 @@ final class ConnectionCommands {
             ? Reply.OK
             : new RedisError("ERR Unrecognized option '" + args.shown(2) + "'");
       }
-      default ->
-          throw RedisError.subcommand(
-              args, "CLIENT ID, GETNAME, SETNAME and SETINFO, and no client-side caching");
+      // Libraries probe for these on every connection, so the error is not counted as a refusal.
+      case "maint_notifications", "capa", "no-evict", "no-touch" ->
+          out -> unknownSubcommand(args).write(out);
+      default -> throw unknownSubcommand(args);
     };
+  }
+
+  private static RedisError unknownSubcommand(Arguments args) {
+    return RedisError.subcommand(
+        args, "CLIENT ID, GETNAME, SETNAME and SETINFO, and no client-side caching");
   }
 
   private static void requireSize(Arguments args, int size) {

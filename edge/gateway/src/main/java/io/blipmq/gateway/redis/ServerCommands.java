@@ -2,32 +2,23 @@ package io.blipmq.gateway.redis;
 
 import static io.blipmq.gateway.redis.ConnectionCommands.command;
 
-import io.blipmq.gateway.connection.Origin;
+import io.blipmq.gateway.redis.Sentinel.Address;
 import io.blipmq.gateway.redis.command.Command;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
-import io.blipmq.gateway.redis.resp.RespWriter;
-import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** What clients ask about the server, and Sentinel's answers. Every node of a cluster has these. */
+/** The commands that ask about the server. Every node of a cluster has these. */
 final class ServerCommands {
   /** Clients choose their features by the version. Valkey says this one too. */
   static final String VERSION = "7.2.4";
 
-  /** The name that SENTINEL MASTERS shows, and most programs use. Any other name works too. */
-  private static final String MASTER = "mymaster";
-
   private static final Set<String> ALL_SECTIONS = Set.of("all", "default", "everything");
-
-  private record Address(String host, String port) {}
 
   private ServerCommands() {}
 
@@ -35,7 +26,10 @@ final class ServerCommands {
     return List.of(
         command("info", -1, ServerCommands::info),
         command("role", 1, ServerCommands::role),
-        command("sentinel", -2, ServerCommands::sentinel),
+        command(
+            "sentinel",
+            -2,
+            (connection, args) -> connection.table().sentinel.run(connection, args)),
         command("command", -1, ServerCommands::commands),
         command("config", -2, ServerCommands::config));
   }
@@ -68,7 +62,7 @@ final class ServerCommands {
     if (connection.table().leads()) {
       return out -> out.array(3).bulk("master").integer(0).array(0);
     }
-    Address leader = master(connection).orElse(new Address("?", "0"));
+    Address leader = connection.table().sentinel.master(connection).orElse(new Address("?", "0"));
     return out -> {
       out.array(5).bulk("slave").bulk(leader.host()).integer(Long.parseLong(leader.port()));
       out.bulk("connect").integer(-1);
@@ -93,58 +87,5 @@ final class ServerCommands {
       throw RedisError.arity("config|get");
     }
     return out -> out.map(0);
-  }
-
-  private static Reply sentinel(RedisConnection connection, Arguments args) {
-    Optional<Address> master = master(connection);
-    String subcommand = args.word(1);
-    if (subcommand.equals("masters")) {
-      return out -> {
-        out.array(master.isPresent() ? 1 : 0);
-        master.ifPresent(address -> describe(out, MASTER, address));
-      };
-    }
-    Reply reply =
-        switch (subcommand) {
-          case "get-master-addr-by-name" ->
-              master.isEmpty()
-                  ? Reply.NULL_ARRAY
-                  : out -> out.array(2).bulk(master.get().host()).bulk(master.get().port());
-          case "master" ->
-              master.isEmpty()
-                  ? new RedisError("ERR No such master with that name")
-                  : out -> describe(out, args.text(2), master.get());
-          case "sentinels", "replicas", "slaves" -> Reply.EMPTY_ARRAY;
-          default ->
-              throw RedisError.subcommand(
-                  args, "SENTINEL GET-MASTER-ADDR-BY-NAME, MASTER, MASTERS, REPLICAS, SENTINELS");
-        };
-    return args.size() == 3 ? reply : RedisError.arity("sentinel|" + subcommand);
-  }
-
-  private static void describe(RespWriter out, String name, Address address) {
-    List<String> fields = new ArrayList<>(List.of("name", name, "flags", "master"));
-    fields.addAll(List.of("ip", address.host(), "port", address.port(), "runid", ""));
-    fields.addAll(List.of("role-reported", "master", "quorum", "1"));
-    fields.addAll(List.of("num-slaves", "0", "num-other-sentinels", "0"));
-    out.map(fields.size() / 2);
-    fields.forEach(out::bulk);
-  }
-
-  /** Where the leader is; empty while there is none. */
-  private static Optional<Address> master(RedisConnection connection) {
-    Optional<String> known = connection.table().leader();
-    if (known.isEmpty()
-        && connection.table().leads()
-        && Origin.of(connection.context().channel()).listener()
-            instanceof InetSocketAddress local) {
-      return Optional.of(
-          new Address(local.getAddress().getHostAddress(), Integer.toString(local.getPort())));
-    }
-    return known.map(text -> {
-      int colon = text.lastIndexOf(':');
-      return new Address(
-          text.substring(0, colon).replaceAll("[\\[\\]]", ""), text.substring(colon + 1));
-    });
   }
 }

@@ -77,6 +77,10 @@ public final class Channels {
     }
   }
 
+  public Broker broker() {
+    return broker;
+  }
+
   /** The commands that need no subscriber. */
   public List<Command> commands() {
     return List.of(

@@ -60,6 +60,11 @@ public final class Subscriber {
     this.maxWaitingBytes = Math.min(MAX_WAITING_BYTES, services.limits().bufferBytes() / 2);
   }
 
+  /** Returns whether a channel or pattern is one that clients listen to on a Sentinel. */
+  public static boolean isSentinelChannel(String name) {
+    return SENTINEL.matcher(name).matches();
+  }
+
   /**
    * Subscribes to the arguments.
    *
@@ -79,7 +84,7 @@ public final class Subscriber {
     if (all != null && access.subscribes(Channels.TOPIC)) {
       all.add(this, kind, added);
       channels = all;
-    } else if (!added.stream().allMatch(SENTINEL.asMatchPredicate())) {
+    } else if (!added.stream().allMatch(Subscriber::isSentinelChannel)) {
       access.subscribe(Channels.TOPIC);
       throw RedisError.readOnly();
     }
