@@ -17,6 +17,7 @@ module io.blipmq.api {
       io.blipmq.gateway,
       io.blipmq.journal,
       io.blipmq.server,
+      io.blipmq.spring,
       io.blipmq.wire;
 
   uses io.blipmq.api.codec.CodecProvider;
