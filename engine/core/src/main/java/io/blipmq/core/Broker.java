@@ -31,6 +31,7 @@ import io.blipmq.core.schedule.Scheduler;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.Table;
+import io.blipmq.core.timer.EngineClock;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.timer.TimerThread;
 import io.blipmq.core.topic.ArrivalClock;
@@ -67,6 +68,7 @@ public final class Broker implements AutoCloseable {
   private final SubscriptionRegistry subscriptions;
   private final Administration admin;
   private final Maintenance maintenance;
+  private final ClockJumps jumps;
   private final ActivityHistory history = new ActivityHistory();
   private final EngineNeeds needs;
   private final Checkpoint checkpoint;
@@ -85,6 +87,7 @@ public final class Broker implements AutoCloseable {
     this.services =
         new EngineServices(
             environment,
+            new EngineClock(environment.nanos(), environment.wall(), environment.inStep()),
             timers.wheel(),
             state.map(one -> one),
             new MemoryBudget(config.memoryLimitBytes()),
@@ -112,7 +115,8 @@ public final class Broker implements AutoCloseable {
 
     this.scheduler = new Scheduler(services, registry.tables(), registry::topic);
     this.checkpoint = new Checkpoint(registry);
-    this.maintenance = new Maintenance(registry, checkpoint, needs, this::noteActivity);
+    this.jumps = new ClockJumps(registry);
+    this.maintenance = new Maintenance(registry, checkpoint, needs, jumps, this::noteActivity);
     this.admin = new Administration(registry, scheduler, explainer);
     this.recovered = recover();
     start();
@@ -149,7 +153,7 @@ public final class Broker implements AutoCloseable {
   private void start() {
     explainer.add(new ScheduleCheck(scheduler, services));
     registry.expiry().start();
-    if (recovered.records() > 0) {
+    if (recovered.records() > 0 || (journaled() && !services.environment().manual())) {
       maintenance.start();
     }
     scheduler.start();
@@ -171,7 +175,7 @@ public final class Broker implements AutoCloseable {
     }
     long before = services.nanos();
     Recovery recovery = new Recovery(registry, scheduler);
-    services.log().get().replay(recovery);
+    jumps.replay(services.log().get(), recovery);
     recovery.finish();
     checkpoint.recovered(recovery.lastCheckpoint());
     return new Recovered(
@@ -320,6 +324,11 @@ public final class Broker implements AutoCloseable {
   /** Returns the engine's clocks, so that protocols measure time as it does. */
   public Environment environment() {
     return services.environment();
+  }
+
+  /** Returns the clock for times that are stored, and for their ages. */
+  public EngineClock clock() {
+    return services.clock();
   }
 
   /** Deletes the messages before an offset of a topic with one partition. Does not wait. */
@@ -517,6 +526,7 @@ public final class Broker implements AutoCloseable {
   public void close() {
     if (registry.end(
         new BlipException.ShuttingDown("the broker is shutting down; connect again later"))) {
+      jumps.round();
       lastCheckpoint();
       timers.close();
       services.log().ifPresent(MessageLog::close);
@@ -542,7 +552,9 @@ public final class Broker implements AutoCloseable {
 
   /** So that the next start has little to read. */
   private void lastCheckpoint() {
-    if (services.environment().manual() || logStats().sinceCheckpointBytes() < WORTH_A_CHECKPOINT) {
+    boolean worthIt =
+        jumps.takeCheckpointRequest() || logStats().sinceCheckpointBytes() >= WORTH_A_CHECKPOINT;
+    if (services.environment().manual() || !worthIt) {
       return;
     }
     checkpoint.begin(true);

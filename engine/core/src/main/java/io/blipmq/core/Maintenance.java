@@ -25,6 +25,7 @@ final class Maintenance extends Timeout {
   private final Registry registry;
   private final Checkpoint checkpoint;
   private final EngineNeeds needs;
+  private final ClockJumps jumps;
   private final Runnable noteActivity;
   private final long historyAgeMillis;
   private final AtomicBoolean started = new AtomicBoolean();
@@ -38,10 +39,16 @@ final class Maintenance extends Timeout {
   private long failures;
   private long lastFailureLogNanos;
 
-  Maintenance(Registry registry, Checkpoint checkpoint, EngineNeeds needs, Runnable noteActivity) {
+  Maintenance(
+      Registry registry,
+      Checkpoint checkpoint,
+      EngineNeeds needs,
+      ClockJumps jumps,
+      Runnable noteActivity) {
     this.registry = registry;
     this.checkpoint = checkpoint;
     this.needs = needs;
+    this.jumps = jumps;
     this.noteActivity = noteActivity;
     this.historyAgeMillis = registry.config().historyAge().toMillis();
   }
@@ -60,6 +67,7 @@ final class Maintenance extends Timeout {
   @Override
   protected void fire() {
     try {
+      attempt(jumps::round);
       attempt(registry.dedup()::expire);
       MemoryPressure pressure = registry.services().budget().pressure();
       rounds.next(registry.topics(), topic -> attempt(() -> tend(topic, pressure)));
@@ -67,9 +75,16 @@ final class Maintenance extends Timeout {
       attempt(registry.deadLetters()::round);
       attempt(noteActivity);
       attempt(() -> registry.services().log().ifPresent(log -> log.reclaim(needs)));
-      attempt(() -> checkpoint.begin(registry.locked(registry.expiry()::isCheckpointDue)));
+      attempt(this::beginCheckpoint);
     } finally {
       schedule();
+    }
+  }
+
+  private void beginCheckpoint() {
+    if (!checkpoint.isUnderWay()) {
+      checkpoint.begin(
+          jumps.takeCheckpointRequest() || registry.locked(registry.expiry()::isCheckpointDue));
     }
   }
 

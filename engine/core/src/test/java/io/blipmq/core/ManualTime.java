@@ -18,7 +18,8 @@ final class ManualTime {
   }
 
   Environment environment() {
-    return new Environment(nanos::get, () -> Instant.ofEpochMilli(millis.get()), random, true);
+    return new Environment(
+        nanos::get, () -> Instant.ofEpochMilli(millis.get()), random, true, true);
   }
 
   Instant wall() {

@@ -21,6 +21,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BackupDownload;
+import io.blipmq.api.internal.MessageAges;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.core.explain.Explainer;
 import io.blipmq.core.explain.Report;
@@ -56,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  * and its audit event. The Java API, the native protocol and HTTP all call this class. Immutable;
  * any thread that may wait, unless it is {@linkplain #deferring deferring}.
  */
-public final class Administration implements Admin, RetainedSource<Message> {
+public final class Administration implements Admin, RetainedSource<Message>, MessageAges {
   /** No page of a list is longer. */
   private static final int MAX_PAGE = 2_000;
 
@@ -243,6 +244,11 @@ public final class Administration implements Admin, RetainedSource<Message> {
         .filter(entry -> TopicName.matches(pattern, entry.getKey()))
         .limit(pageSize(max))
         .toList();
+  }
+
+  @Override
+  public long ageMillis(long createdMillis) {
+    return registry.services().clock().ageMillis(createdMillis);
   }
 
   // ---- groups

@@ -299,8 +299,7 @@ final class MessageBrowser {
     }
 
     private boolean isExpired(Message message) {
-      return topic.expires(message)
-          && message.createdMillis() + topic.ttlMillis(message) <= registry.services().millis();
+      return topic.isExpired(message);
     }
 
     private void take(Entry one) {

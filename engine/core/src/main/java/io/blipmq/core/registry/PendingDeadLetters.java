@@ -125,11 +125,14 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
     String name = letters.topic().name();
     long now = registry.services().millis();
     Message last = resends.get(name);
-    if (registry.services().journaled()
-        && (last == null || now - last.createdMillis() >= RENEWAL_MILLIS)) {
+    if (registry.services().journaled() && (last == null || ageMillis(last) >= RENEWAL_MILLIS)) {
       // Unlike put, this is never refused: the entry is small and lasts for an hour.
       resends.putBack(name, Message.builder("").createdMillis(now).build(), Table.NOBODY);
     }
+  }
+
+  private long ageMillis(Message resend) {
+    return registry.services().clock().ageMillis(resend.createdMillis());
   }
 
   /** Whether the topic has pending letters that a recent resend keeps. */
@@ -161,11 +164,10 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
 
   /** Ends the holds that are over, and frees what the journal has asked for. The timer's thread. */
   public void round() {
-    long now = registry.services().millis();
     resends
         .entries()
         .forEach((name, resend) -> {
-          if (Math.abs(now - resend.createdMillis()) >= HOLD_MILLIS + RENEWAL_MILLIS) {
+          if (ageMillis(resend) >= HOLD_MILLIS + RENEWAL_MILLIS) {
             resends.remove(name, Table.NOBODY);
           }
         });

@@ -353,7 +353,7 @@ public final class TopicExpiry {
       return false;
     }
     long ageMillis = config.historyAge().toMillis();
-    if (ageMillis > 0 && next.newestMillis() < registry.services().millis() - ageMillis) {
+    if (ageMillis > 0 && registry.services().clock().ageMillis(next.newestMillis()) > ageMillis) {
       dropHistory(next, next.next());
     }
     return isCurrent(next) && dormant.add(next);

@@ -59,6 +59,19 @@ public final class TimerWheel {
     }
   }
 
+  /** Moves a timeout if it is scheduled; returns false if it is not. */
+  public boolean move(Timeout timeout, long atNanos) {
+    lock.lock();
+    try {
+      if (timeout.scheduled) {
+        schedule(timeout, atNanos);
+      }
+      return timeout.scheduled;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Takes a timeout out; false if it was not scheduled, for example because it is firing. */
   public boolean cancel(Timeout timeout) {
     lock.lock();

@@ -22,7 +22,6 @@ final class Backpressure {
   private final ChunkChain chain;
   private final History history;
   private final List<PartitionReader> readers;
-  private final EngineServices services;
   private boolean limited;
 
   /** Offsets below may be given out without asking the readers that hold publishers back. */
@@ -34,16 +33,11 @@ final class Backpressure {
   private long consumedBytes;
 
   Backpressure(
-      BrokerTopic topic,
-      ChunkChain chain,
-      History history,
-      List<PartitionReader> readers,
-      EngineServices services) {
+      BrokerTopic topic, ChunkChain chain, History history, List<PartitionReader> readers) {
     this.topic = topic;
     this.chain = chain;
     this.history = history;
     this.readers = readers;
-    this.services = services;
     this.limited = topicHoldsBack();
   }
 
@@ -79,7 +73,7 @@ final class Backpressure {
     if (fits(messages, bytes)) {
       return true;
     }
-    history.trim(visible, chain.bytes(), services.millis());
+    history.trim(visible, chain.bytes(), topic);
     return fits(messages, bytes);
   }
 

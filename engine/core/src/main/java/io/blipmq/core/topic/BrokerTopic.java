@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 // style: the one handle of a topic, for publishers, administration and recovery
@@ -366,8 +367,28 @@ public final class BrokerTopic implements TopicEntry {
     if (ttl == 0) {
       return 0;
     }
-    long age = Math.max(0, services.millis() - message.createdMillis());
+    long age = ageMillis(message.createdMillis(), services.millis());
     return services.nanos() + Math.min(Math.max(0, ttl - age), FAR_MILLIS) * 1_000_000;
+  }
+
+  /**
+   * Returns the age of a message of this topic. The broker's own timestamps stand still after the
+   * clock was set back, so such a jump says nothing about their age.
+   */
+  long ageMillis(long createdMillis, long nowMillis) {
+    long age = services.clock().ageMillis(createdMillis, nowMillis);
+    return partitions.getFirst().stamps() == null
+        ? age
+        : Math.min(age, Math.max(0, nowMillis - createdMillis));
+  }
+
+  /** Returns a test for creation times that are more than an age ago. */
+  LongPredicate olderThan(long ageMillis) {
+    if (services.clock().isReplaying()) {
+      return createdMillis -> false;
+    }
+    long now = services.millis();
+    return createdMillis -> ageMillis(createdMillis, now) > ageMillis;
   }
 
   private static final long FAR_MILLIS = Duration.ofDays(36_500).toMillis();

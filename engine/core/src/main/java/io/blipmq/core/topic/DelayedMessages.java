@@ -10,7 +10,7 @@ import io.blipmq.api.Units;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog.AppendListener;
-import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.timer.DueTimeout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -38,7 +38,7 @@ public final class DelayedMessages {
   private static final int DELAYED_BYTES = 112;
 
   private static final Comparator<Delayed> BY_TIME =
-      Comparator.<Delayed>comparingLong(delayed -> delayed.dueMillis)
+      Comparator.<Delayed>comparingLong(delayed -> delayed.dueMillis())
           .thenComparingLong(delayed -> delayed.id);
 
   private final EngineServices services;
@@ -77,8 +77,8 @@ public final class DelayedMessages {
     long delayMillis = Math.min(message.delayMillis(), FAR_MILLIS);
     int chosen =
         publication.routing() instanceof Routing.ByKey ? LogRecord.Delay.BY_KEY : partition.index();
-    Delayed delayed = new Delayed(lastId.incrementAndGet(), topic, chosen, message);
-    delayed.dueMillis = now + delayMillis;
+    Delayed delayed =
+        new Delayed(lastId.incrementAndGet(), topic, chosen, message, now + delayMillis);
     if (partition.droppable(message)) {
       delayed.scheduleIn(delayMillis);
       listener.confirmed(0, Confirmation.UNKNOWN_OFFSET, 1, Durability.MEMORY);
@@ -89,7 +89,7 @@ public final class DelayedMessages {
             topic.id(),
             chosen,
             delayed.id,
-            delayed.dueMillis,
+            delayed.dueMillis(),
             publication.producer(),
             publication.producer() == 0 ? 0 : publication.sequence(),
             message);
@@ -140,13 +140,13 @@ public final class DelayedMessages {
   /** A delayed message that the journal holds, perhaps not for the first time. */
   public void recover(BrokerTopic topic, LogRecord.Delay record) {
     lastId.accumulateAndGet(record.delayed(), Math::max);
-    Delayed delayed = new Delayed(record.delayed(), topic, record.partition(), record.message());
-    delayed.dueMillis = record.dueMillis();
+    Delayed delayed =
+        new Delayed(
+            record.delayed(), topic, record.partition(), record.message(), record.dueMillis());
+    delayed.recovered = true;
     if (!record.isAgain() && DedupId.isInAny(List.of(record.message()))) {
       topic.gotDedupId(receivedMillis(record));
     }
-    long ageMillis = Math.max(0, services.millis() - record.message().createdMillis());
-    delayed.sinceNanos -= ageMillis * 1_000_000;
     if (add(delayed)) {
       services.budget().take(record.message().memoryBytes());
     }
@@ -190,9 +190,36 @@ public final class DelayedMessages {
   /** Starts the timers of what has been recovered. */
   public void recovered() {
     long now = services.millis();
-    waiting.values().stream()
-        .sorted(BY_TIME)
-        .forEachOrdered(delayed -> delayed.scheduleIn(Math.max(0, delayed.dueMillis - now)));
+    for (Delayed delayed : byTime()) {
+      delayed.sinceNanos = services.nanos();
+      delayed.countDowntime(now);
+      // A clock that is behind must not make it wait for longer than its whole delay.
+      long wholeDelay = Math.min(delayed.message.delayMillis(), FAR_MILLIS);
+      delayed.scheduleIn(Math.clamp(delayed.dueMillis() - now, 0, wholeDelay));
+    }
+  }
+
+  private List<Delayed> byTime() {
+    return waiting.values().stream().sorted(BY_TIME).toList();
+  }
+
+  /**
+   * Makes each message due when its delay has passed or the wall clock reaches its time, whichever
+   * is first. One thread at a time.
+   *
+   * @return whether a due time differs from the one that the log has
+   */
+  public boolean clockJumped() {
+    long now = services.millis();
+    long nowNanos = services.nanos();
+    boolean changed = false;
+    for (Delayed delayed : byTime()) {
+      if (delayed.recovered) {
+        delayed.countDowntime(now);
+      }
+      changed |= delayed.clockJumped(services.timers(), now, nowNanos) && !delayed.isInMemoryOnly();
+    }
+    return changed;
   }
 
   /**
@@ -241,8 +268,8 @@ public final class DelayedMessages {
     var next = new PriorityQueue<>(BY_TIME.reversed());
     for (Delayed delayed : waiting.values()) {
       boolean behind =
-          delayed.dueMillis > afterMillis
-              || (delayed.dueMillis == afterMillis && delayed.id > afterId);
+          delayed.dueMillis() > afterMillis
+              || (delayed.dueMillis() == afterMillis && delayed.id > afterId);
       if (behind
           && (topic.isEmpty() || delayed.topic.name().equals(topic))
           && (key == null || key.equals(delayed.message.keyOrNull()))) {
@@ -282,15 +309,16 @@ public final class DelayedMessages {
   }
 
   /** One message and its timer. */
-  private final class Delayed extends Timeout implements PublishListener {
+  private final class Delayed extends DueTimeout implements PublishListener {
     private final long id;
     private final BrokerTopic topic;
     private final int chosen;
     private final Message message;
-    private long dueMillis;
 
     /** When the broker got it. */
-    private long sinceNanos = services.nanos();
+    private volatile long sinceNanos = services.nanos();
+
+    private boolean recovered;
 
     /** Whether its release, or its end, is on its way to the journal. Guarded by this. */
     private boolean releasing;
@@ -298,7 +326,8 @@ public final class DelayedMessages {
     /** Who wants to know how its release ends; null for nobody. Of who fires it. */
     private volatile @Nullable AppendListener released;
 
-    Delayed(long id, BrokerTopic topic, int chosen, Message message) {
+    Delayed(long id, BrokerTopic topic, int chosen, Message message, long dueMillis) {
+      super(dueMillis);
       this.id = id;
       this.topic = topic;
       this.chosen = chosen;
@@ -307,7 +336,14 @@ public final class DelayedMessages {
 
     void scheduleIn(long delayMillis) {
       add(this);
-      services.timers().schedule(this, services.nanos() + delayMillis * 1_000_000);
+      schedule(services.timers(), services.nanos() + delayMillis * 1_000_000);
+    }
+
+    /** The TTL of a recovered message counts from its creation. */
+    void countDowntime(long nowMillis) {
+      long ageMillis = services.clock().ageMillis(message.createdMillis(), nowMillis);
+      sinceNanos =
+          Math.min(sinceNanos, services.nanos() - Math.min(ageMillis, FAR_MILLIS) * 1_000_000);
     }
 
     void giveBack() {
@@ -325,7 +361,7 @@ public final class DelayedMessages {
     }
 
     Waiting shown() {
-      return new Waiting(id, topic.name(), dueMillis, message);
+      return new Waiting(id, topic.name(), dueMillis(), message);
     }
 
     /** Waits for its time, or a little if that has come. */
@@ -333,7 +369,7 @@ public final class DelayedMessages {
       synchronized (this) {
         releasing = false;
       }
-      long left = (dueMillis - services.millis()) * 1_000_000;
+      long left = dueNanos() - services.nanos();
       services.timers().schedule(this, services.nanos() + Math.max(RETRY_NANOS, left));
     }
 
@@ -385,7 +421,7 @@ public final class DelayedMessages {
         return true;
       }
       if (!releasing) {
-        log.accept(LogRecord.Delay.again(topic.id(), chosen, id, dueMillis, message));
+        log.accept(LogRecord.Delay.again(topic.id(), chosen, id, dueMillis(), message));
       }
       return !releasing;
     }

@@ -3,6 +3,7 @@ package io.blipmq.core.topic;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.timer.EngineClock;
 import io.blipmq.core.timer.TimerWheel;
 import java.util.List;
 import java.util.Optional;
@@ -11,6 +12,7 @@ import java.util.concurrent.atomic.AtomicReference;
 /**
  * What topics and subscriptions of one broker share.
  *
+ * @param clock the wall clock, and the ages of stored times
  * @param log where QoS 1 messages go first, if anywhere
  * @param pages memory for what is read back from the log, which is part of the budget
  * @param pins what holds back space in the log
@@ -20,6 +22,7 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public record EngineServices(
     Environment environment,
+    EngineClock clock,
     TimerWheel timers,
     Optional<MessageLog> log,
     MemoryBudget budget,
@@ -36,7 +39,7 @@ public record EngineServices(
 
   /** The wall clock, in milliseconds since 1970. */
   public long millis() {
-    return environment.wall().millis();
+    return clock.millis();
   }
 
   /** Whether QoS 1 messages are journaled. */

@@ -5,6 +5,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,7 +140,7 @@ final class History {
   }
 
   /** Lets go of what the retention does not keep. */
-  void trim(long visible, long bytesAppended, long nowMillis) {
+  void trim(long visible, long bytesAppended, BrokerTopic topic) {
     if (logged && !exact) {
       trimMemory(visible, bytesAppended);
       return;
@@ -151,7 +152,7 @@ final class History {
       trimBytes(visible, bytesAppended);
     }
     if (!retention.age().isZero()) {
-      trimAge(visible, nowMillis - retention.age().toMillis());
+      trimAge(visible, topic.olderThan(retention.age().toMillis()));
     }
   }
 
@@ -229,30 +230,30 @@ final class History {
   }
 
   /**
-   * The offset before which everything that the log keeps was created before a time, as far as
+   * The offset before which everything that the log keeps is old by its creation time, as far as
    * landmarks say; of the default only.
    */
-  long createdBefore(long millis, long visible) {
+  long oldBefore(LongPredicate old, long visible) {
     int last = 0;
-    while (last + 1 < sparseIndex.size() && sparseIndex.createdMillis(last + 1) < millis) {
+    while (last + 1 < sparseIndex.size() && old.test(sparseIndex.createdMillis(last + 1))) {
       last++;
     }
     Chunk chunk = withMessages(head);
-    if (last + 1 < sparseIndex.size() || !isOlder(chunk, visible, millis)) {
-      if (last + 1 == sparseIndex.size() && logEndMillis < millis) {
+    if (last + 1 < sparseIndex.size() || !isOlder(chunk, visible, old)) {
+      if (last + 1 == sparseIndex.size() && old.test(logEndMillis)) {
         return Math.max(evicted, logEnd);
       }
       return last == 0 ? evicted : Math.max(evicted, sparseIndex.offset(last));
     }
     Chunk following = chunk.next;
     boolean found = isLogged(chunk);
-    while (following != null && isOlder(withMessages(following), visible, millis)) {
+    while (following != null && isOlder(withMessages(following), visible, old)) {
       chunk = withMessages(following);
       following = chunk.next;
       found |= isLogged(chunk);
     }
     long at = chunk.base;
-    while (at < Math.min(chunk.end, visible) && olderThan(chunk, at, millis)) {
+    while (at < Math.min(chunk.end, visible) && olderThan(chunk, at, old)) {
       at++;
     }
     return found || !sparseIndex.isEmpty() ? Math.max(evicted, at) : evicted;
@@ -298,9 +299,9 @@ final class History {
     return kept ? TopicContents.HISTORY : TopicContents.NOTHING;
   }
 
-  private static boolean isOlder(Chunk chunk, long visible, long millis) {
+  private static boolean isOlder(Chunk chunk, long visible, LongPredicate old) {
     Message first = chunk.first(visible);
-    return first != null && first.createdMillis() < millis;
+    return first != null && old.test(first.createdMillis());
   }
 
   /** Lets go of everything before that offset. */
@@ -433,26 +434,24 @@ final class History {
     }
   }
 
-  private void trimAge(long visible, long oldestMillis) {
+  private void trimAge(long visible, LongPredicate old) {
     while (firstKept < head.base && sparseIndex.size() > 1) {
-      if (sparseIndex.createdMillis(1) >= oldestMillis) {
+      if (!old.test(sparseIndex.createdMillis(1))) {
         return;
       }
       moveTo(sparseIndex.offset(1));
     }
-    if (firstKept < head.base && head.base < visible && olderThan(head, head.base, oldestMillis)) {
+    if (firstKept < head.base && head.base < visible && olderThan(head, head.base, old)) {
       moveTo(head.base);
     }
-    while (firstKept >= head.base
-        && firstKept < visible
-        && olderThan(head, firstKept, oldestMillis)) {
+    while (firstKept >= head.base && firstKept < visible && olderThan(head, firstKept, old)) {
       moveTo(firstKept + 1);
     }
   }
 
-  private static boolean olderThan(Chunk chunk, long offset, long oldestMillis) {
+  private static boolean olderThan(Chunk chunk, long offset, LongPredicate old) {
     Message message = offset < chunk.end ? chunk.message(offset) : null;
-    return message == null || message.createdMillis() < oldestMillis;
+    return message == null || old.test(message.createdMillis());
   }
 
   private static long bytesOf(Chunk chunk, long offset) {

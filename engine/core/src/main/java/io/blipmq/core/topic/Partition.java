@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.LongBinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 // style: the one way in for writers, readers and the log; its parts live in files of their own
@@ -79,6 +80,9 @@ public final class Partition {
   /** Whether a checkpoint has said where it stands. Of recovery. */
   private boolean placed;
 
+  /** The TTLs of the messages before this offset were derived from the wall clock. */
+  private long recoveredEnd;
+
   private boolean deleted;
 
   /** Whether its topic is going by itself, and takes no more messages. */
@@ -110,7 +114,7 @@ public final class Partition {
             topic.retention(),
             topic.retentionConfigured(),
             engineServices.journaled());
-    this.backpressure = new Backpressure(topic, chain, history, followers, engineServices);
+    this.backpressure = new Backpressure(topic, chain, history, followers);
     this.memory = new PartitionMemory(chain, history, followers, engineServices);
     this.partitionAppender =
         new PartitionAppender(this, engineServices, lock, chain, history, backpressure);
@@ -161,7 +165,7 @@ public final class Partition {
   public long firstKept() {
     lock.lock();
     try {
-      history.trim(visible, chain.bytes(), engineServices.millis());
+      history.trim(visible, chain.bytes(), topic);
       return history.firstKept();
     } finally {
       lock.unlock();
@@ -374,7 +378,7 @@ public final class Partition {
   public ReadPosition placeAt(long createdMillis) {
     lock.lock();
     try {
-      history.trim(visible, chain.bytes(), engineServices.millis());
+      history.trim(visible, chain.bytes(), topic);
       long at = history.offsetAt(createdMillis, visible);
       return place(at, createdMillis);
     } finally {
@@ -437,7 +441,7 @@ public final class Partition {
     lock.lock();
     try {
       chain.tended();
-      history.trim(visible, chain.bytes(), engineServices.millis());
+      history.trim(visible, chain.bytes(), topic);
       memory.leave(memoryPressure, visible);
       countDeadLetters();
       all = List.copyOf(followers);
@@ -681,15 +685,14 @@ public final class Partition {
     long before;
     lock.lock();
     try {
-      long oldest = engineServices.millis() - ageMillis;
       boolean due =
           !history.exact()
-              && history.createdBefore(oldest - ageMillis / AGE_STEPS, visible)
+              && history.oldBefore(topic.olderThan(ageMillis + ageMillis / AGE_STEPS), visible)
                   > history.firstLogged();
       if (!due) {
         return;
       }
-      before = history.createdBefore(oldest, visible);
+      before = history.oldBefore(topic.olderThan(ageMillis), visible);
     } finally {
       lock.unlock();
     }
@@ -818,7 +821,7 @@ public final class Partition {
   public void checkpoint(Consumer<LogRecord> log) {
     lock.lock();
     try {
-      history.trim(visible, chain.bytes(), engineServices.millis());
+      history.trim(visible, chain.bytes(), topic);
       if (!deleted) {
         checkpointed = chain.next();
         log.accept(
@@ -1003,6 +1006,7 @@ public final class Partition {
       }
       chain.counted(messages.size(), false);
       visible = chain.next();
+      recoveredEnd = visible;
     } finally {
       lock.unlock();
     }
@@ -1034,6 +1038,33 @@ public final class Partition {
         }
       }
       placed = true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Derives the TTLs of recovered messages again, now that the clock's jumps are known. */
+  public void restartTtls() {
+    changeTtls((before, derived) -> derived);
+  }
+
+  /** Counts the downtime that a clock which was behind at the start has hidden. */
+  public void shortenTtls() {
+    changeTtls(Math::min);
+  }
+
+  private void changeTtls(LongBinaryOperator choose) {
+    lock.lock();
+    try {
+      for (Chunk chunk = memory.first(); chunk != null; chunk = chunk.next()) {
+        for (long at = chunk.base; at < Math.min(chunk.end, recoveredEnd); at++) {
+          Message message = chunk.message(at);
+          if (message != null && chunk.deadline(at) != 0 && topic.expires(message)) {
+            long derived = topic.recoveredDeadlineNanos(message);
+            chunk.put(at, message, choose.applyAsLong(chunk.deadline(at), derived));
+          }
+        }
+      }
     } finally {
       lock.unlock();
     }

@@ -32,6 +32,11 @@ final class PartitionMemory {
     this.first = history.head();
   }
 
+  /** Returns the oldest chunk that anybody can still read. */
+  Chunk first() {
+    return first;
+  }
+
   /** What messages take now. */
   long bytes() {
     return chain.bytes() - released;

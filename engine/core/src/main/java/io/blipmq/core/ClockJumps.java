@@ -1,0 +1,87 @@
+package io.blipmq.core;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.timer.EngineClock;
+import io.blipmq.core.topic.Partition;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Stores the jumps that the {@link EngineClock} has noticed, and corrects the deadlines that were
+ * derived from the wall clock before them. Any thread.
+ */
+final class ClockJumps {
+  private static final String TABLE = "clock";
+  private static final String KEY = "periods";
+
+  private final Registry registry;
+  private final EngineClock clock;
+  private final Table table;
+  private final AtomicBoolean dueTimesChanged = new AtomicBoolean();
+  private long handled;
+
+  ClockJumps(Registry registry) {
+    this.registry = registry;
+    this.clock = registry.services().clock();
+    this.table = registry.tables().table(TABLE);
+  }
+
+  /** Replays the log, which brings the jumps only after the messages that they concern. */
+  void replay(MessageLog log, MessageLog.Reader recovery) {
+    clock.replaying(true);
+    log.replay(
+        new MessageLog.Reader() {
+          @Override
+          public void read(LogRecord record, long bytes) {
+            recovery.read(record, bytes);
+          }
+
+          @Override
+          public void lost(int topic, int partition, long from, long to) {
+            recovery.lost(topic, partition, from, to);
+          }
+
+          @Override
+          public LogNeeds pause() {
+            load();
+            return recovery.pause();
+          }
+        });
+    load();
+    var ignored = clock.check();
+    if (clock.hasJumped()) {
+      registry.topics().all().forEach(topic -> topic.partitions().forEach(Partition::restartTtls));
+    }
+  }
+
+  private void load() {
+    Message stored = table.get(KEY);
+    if (stored != null) {
+      clock.recover(stored.buffer());
+    }
+    clock.replaying(false);
+  }
+
+  /** Handles the jumps since the last call. */
+  synchronized void round() {
+    long jumps = clock.check();
+    if (jumps == handled) {
+      return;
+    }
+    handled = jumps;
+    table.putBack(KEY, Message.of(clock.encode()), Table.NOBODY);
+    if (registry.delayed().clockJumped()) {
+      dueTimesChanged.set(true);
+    }
+    registry.topics().all().forEach(topic -> topic.partitions().forEach(Partition::shortenTtls));
+  }
+
+  /** Returns true once after delayed messages got due times that only a checkpoint stores. */
+  boolean takeCheckpointRequest() {
+    return dueTimesChanged.getAndSet(false);
+  }
+}

@@ -1,0 +1,195 @@
+package io.blipmq.core.timer;
+
+import io.blipmq.api.spi.Logger;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * The engine's wall clock, and its one rule for time: a jump of the system clock makes nothing
+ * older. Any thread.
+ *
+ * <p>Stored times are wall-clock times, because only those mean something after a restart. Every
+ * reading compares the wall clock with the monotonic one, so nobody sees a jump before this class
+ * does. A jump closes a <em>period</em>: the times that the wall clock has shown since the start or
+ * the previous jump. {@link #ageMillis} shifts a time from such a period by the jumps that followed
+ * it in the same run. Periods are stored, so the shift outlasts a restart. Downtime is no jump, and
+ * counts towards every age.
+ *
+ * <p>A clock that goes back shows some times twice. Of the possible readings of a time, the latest
+ * one that is not in the future counts, so an age is never too high.
+ */
+public final class EngineClock {
+  private static final Logger LOG = Logger.of(EngineClock.class);
+
+  /** A smaller difference between the two clocks is drift. */
+  private static final long JUMP_MILLIS = 2_000;
+
+  /** How far a time may be in the future and still count as now. */
+  private static final long SLACK_MILLIS = 1_000;
+
+  /** The clocks are compared again if this thread stood still for longer between them. */
+  private static final long READING_MILLIS = 100;
+
+  private static final int MAX_PERIODS = 64;
+
+  /** Times from one to another, both included, were shown by a clock that was so far behind. */
+  private record Period(long fromMillis, long toMillis, long shiftMillis) {
+    static final int BYTES = 3 * Long.BYTES;
+
+    boolean contains(long millis) {
+      return fromMillis <= millis && millis <= toMillis;
+    }
+  }
+
+  private final LongSupplier nanos;
+  private final InstantSource wall;
+  private final boolean watching;
+
+  /** The wall clock minus the monotonic clock. Written after the periods. */
+  private volatile long offsetMillis;
+
+  /** The oldest first. */
+  private volatile List<Period> periods = List.of();
+
+  private volatile boolean replaying;
+
+  // Guarded by this.
+  private int periodsOfThisRun;
+  private long periodStartMillis;
+  private long lastCheckMillis;
+  private long jumps;
+
+  /**
+   * Creates a clock.
+   *
+   * @param watching whether to look for jumps
+   */
+  public EngineClock(LongSupplier nanos, InstantSource wall, boolean watching) {
+    this.nanos = nanos;
+    this.wall = wall;
+    this.watching = watching;
+    offsetMillis = watching ? measureOffset() : 0;
+    lastCheckMillis = watching ? monotonicMillis() : 0;
+    periodStartMillis = lastCheckMillis + offsetMillis;
+  }
+
+  /** Returns the system's time in milliseconds since 1970. Use it for times that are stored. */
+  public long millis() {
+    long now = wall.millis();
+    if (watching && Math.abs(now - monotonicMillis() - offsetMillis) >= JUMP_MILLIS) {
+      var ignored = check();
+      return wall.millis();
+    }
+    return now;
+  }
+
+  /** Returns the time that has passed since a stored time, without jumps; never negative. */
+  public long ageMillis(long sinceMillis) {
+    return ageMillis(sinceMillis, millis());
+  }
+
+  /** Does the same for callers that have just read {@link #millis}. */
+  public long ageMillis(long sinceMillis, long nowMillis) {
+    long limit = nowMillis + SLACK_MILLIS;
+    long latest = sinceMillis <= limit ? sinceMillis : Long.MIN_VALUE;
+    List<Period> all = periods;
+    for (int i = 0; i < all.size(); i++) {
+      Period period = all.get(i);
+      if (period.contains(sinceMillis) && sinceMillis + period.shiftMillis <= limit) {
+        latest = Math.max(latest, sinceMillis + period.shiftMillis);
+      }
+    }
+    return latest == Long.MIN_VALUE ? 0 : Math.max(0, nowMillis - latest);
+  }
+
+  /** Looks for a jump, follows drift, and returns the number of jumps since the start. */
+  public synchronized long check() {
+    if (!watching) {
+      return 0;
+    }
+    long offset = measureOffset();
+    long monotonic = monotonicMillis();
+    long jumpMillis = offset - offsetMillis;
+    if (Math.abs(jumpMillis) >= JUMP_MILLIS) {
+      closePeriod(monotonic + offsetMillis, jumpMillis);
+      // The jump happened at some time since the last check.
+      periodStartMillis = lastCheckMillis + offset;
+      jumps++;
+      LOG.warn(
+          "event=clock_jumped seconds={} from={} to={} the system clock was set, or the machine"
+              + " slept; ages ignore the jump",
+          jumpMillis / 1_000,
+          Instant.ofEpochMilli(monotonic + offsetMillis),
+          Instant.ofEpochMilli(monotonic + offset));
+    }
+    lastCheckMillis = monotonic;
+    offsetMillis = offset;
+    return jumps;
+  }
+
+  private void closePeriod(long endMillis, long jumpMillis) {
+    List<Period> all = new ArrayList<>(periods);
+    all.add(new Period(periodStartMillis - SLACK_MILLIS, endMillis + SLACK_MILLIS, 0));
+    periodsOfThisRun++;
+    for (int i = all.size() - periodsOfThisRun; i < all.size(); i++) {
+      Period period = all.get(i);
+      all.set(i, new Period(period.fromMillis, period.toMillis, period.shiftMillis + jumpMillis));
+    }
+    keep(all);
+  }
+
+  private void keep(List<Period> all) {
+    periodsOfThisRun = Math.min(periodsOfThisRun, MAX_PERIODS);
+    periods = List.copyOf(all.subList(Math.max(0, all.size() - MAX_PERIODS), all.size()));
+  }
+
+  private long measureOffset() {
+    while (true) {
+      long before = monotonicMillis();
+      long now = wall.millis();
+      if (monotonicMillis() - before <= READING_MILLIS) {
+        return now - before;
+      }
+    }
+  }
+
+  private long monotonicMillis() {
+    return Math.floorDiv(nanos.getAsLong(), 1_000_000);
+  }
+
+  /** Whether any jump is known, from this run or an earlier one. */
+  public boolean hasJumped() {
+    return !periods.isEmpty();
+  }
+
+  /** Whether the log may still bring jumps; nothing may be deleted for its age meanwhile. */
+  public boolean isReplaying() {
+    return replaying;
+  }
+
+  public void replaying(boolean now) {
+    replaying = now;
+  }
+
+  /** Returns the periods to store: from, to and shift of each, as big-endian i64. */
+  public byte[] encode() {
+    List<Period> all = periods;
+    ByteBuffer out = ByteBuffer.allocate(all.size() * Period.BYTES);
+    all.forEach(one -> out.putLong(one.fromMillis).putLong(one.toMillis).putLong(one.shiftMillis));
+    return out.array();
+  }
+
+  /** Replaces the periods of earlier runs with stored ones. */
+  public synchronized void recover(ByteBuffer stored) {
+    List<Period> all = new ArrayList<>();
+    while (stored.remaining() >= Period.BYTES) {
+      all.add(new Period(stored.getLong(), stored.getLong(), stored.getLong()));
+    }
+    all.addAll(periods.subList(periods.size() - periodsOfThisRun, periods.size()));
+    keep(all);
+  }
+}
