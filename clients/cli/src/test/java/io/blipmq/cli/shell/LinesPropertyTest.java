@@ -21,8 +21,8 @@ final class LinesPropertyTest {
 
   @Test
   void linesAreWhatStandsBetweenLineFeedsByteForByte() throws IOException {
-    long seed = System.nanoTime();
-    System.out.println("LinesPropertyTest seed " + seed);
+    long seed =
+        Long.getLong("blipmq.seed", Boolean.getBoolean("blipmq.campaign") ? System.nanoTime() : 1);
     var random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
       byte[] bytes = randomBytes(random);

@@ -300,7 +300,8 @@ final class ConfigErrorsTest {
 
   @Test
   void survivesAnyBytes() throws Exception {
-    long seed = new Random().nextLong();
+    long seed =
+        Long.getLong("blipmq.seed", Boolean.getBoolean("blipmq.campaign") ? System.nanoTime() : 1);
     Random random = new Random(seed);
     String alphabet = "abport=:[]{}\"'\\#\n\n \t.,-&*!|>%@1230\u00e9\uFEFF\u2028";
     for (int i = 0; i < 400; i++) {
