@@ -76,6 +76,11 @@ final class CommandLines {
 
   /** The whole {@code blipmq} command. */
   static CommandLine of(Shell shell, Function<ConnectOptions, BlipMQ> connector, Daemon daemon) {
+    return of(shell, connector, daemon, new ArgumentFiles());
+  }
+
+  private static CommandLine of(
+      Shell shell, Function<ConnectOptions, BlipMQ> connector, Daemon daemon, ArgumentFiles files) {
     var blipmq = new Blipmq(shell, connector);
     var start = new CommandLine(new StartCommand(daemon));
     CommandLine command = new CommandLine(blipmq).addSubcommand(start);
@@ -117,6 +122,20 @@ final class CommandLines {
         .addSubcommand(new HelpCommand())
         .setExpandAtFiles(false)
         .setOut(new PrintWriter(shell.out(), true, StandardCharsets.UTF_8))
+        .setColorScheme(CommandLine.Help.defaultColorScheme(Ansi.OFF))
+        .setParameterExceptionHandler((error, arguments) ->
+            files
+                .expand(error, arguments)
+                .map(expanded -> of(shell, connector, daemon, files).execute(expanded))
+                .orElseGet(() -> usage(error, arguments, blipmq)))
+        .setExecutionExceptionHandler((error, _, _) -> failure(error, blipmq));
+    registerConverters(command);
+    HelpPages.layOut(command);
+    return command;
+  }
+
+  private static void registerConverters(CommandLine command) {
+    command
         .registerConverter(DeliveryFormat.class, text -> word(text, DeliveryFormat.values()))
         .registerConverter(PayloadFormat.class, text -> word(text, PayloadFormat.values()))
         .registerConverter(WhenFull.class, text -> word(text, WhenFull.values(), WhenFull::text))
@@ -125,13 +144,8 @@ final class CommandLines {
         .registerConverter(
             RecordDescription.Type.class, text -> word(text, RecordDescription.Type.values()))
         .registerConverter(
-            CompletionCommand.Target.class, text -> word(text, CompletionCommand.Target.values()))
-        .setColorScheme(CommandLine.Help.defaultColorScheme(Ansi.OFF))
-        .setParameterExceptionHandler((error, arguments) -> usage(error, arguments, blipmq))
-        .setExecutionExceptionHandler((error, _, _) -> failure(error, blipmq));
+            CompletionCommand.Target.class, text -> word(text, CompletionCommand.Target.values()));
     Converters.register(command);
-    HelpPages.layOut(command);
-    return command;
   }
 
   private static CommandLine topics(Blipmq blipmq) {
