@@ -91,6 +91,28 @@ tests:
             exp_annotations:
               summary: The offline MQTT client tablet holds 2kiB of the journal of a
               description: Delete its session, or set mqtt.max_session_expiry_ms or mqtt.max_queued_messages.
+  - interval: 1m
+    input_series:
+      - {series: 'blipmq_wal_healthy{job="pending",instance="old"}', values: '1x3 stale'}
+      - {series: 'blipmq_wal_healthy{job="crashing",instance="old"}', values: '1x3 stale'}
+      - {series: 'up{job="crashing",instance="new"}', values: '_x5 0x15'}
+      - {series: 'blipmq_wal_healthy{job="replaced",instance="old"}', values: '1x3 stale'}
+      - {series: 'blipmq_wal_healthy{job="replaced",instance="new"}', values: '_x6 1x14'}
+      - {series: 'blipmq_wal_healthy{job="down",instance="same"}', values: '1x3 stale'}
+      - {series: 'up{job="down",instance="same"}', values: '1x3 0x17'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: BlipMQMissing}
+      - eval_time: 20m
+        alertname: BlipMQMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pending}
+            exp_annotations:
+              summary: No broker of the job pending is running
+              description: &missing Check why its pod is pending or does not start. If you removed the broker, silence this alert for a day.
+          - exp_labels: {severity: critical, job: crashing}
+            exp_annotations:
+              summary: No broker of the job crashing is running
+              description: *missing
   - interval: 5s
     input_series:
       - {series: 'blipmq_cluster_node_up{job="b",instance="n1",node="n2"}', values: '1x30'}

@@ -87,6 +87,18 @@ groups:
           summary: "{{ $labels.instance }} is not responding"
           description: "The broker has stopped, or Prometheus cannot reach it."
 
+      # In Kubernetes, a replaced pod is a new target and a pending pod is none, so BlipMQDown sees neither.
+      - alert: BlipMQMissing
+        expr: >-
+          group by (job, namespace) (last_over_time(blipmq_wal_healthy[1d]))
+          unless on (job, namespace) blipmq_wal_healthy
+          unless on (job, namespace) (up == 0 and on (job, instance) last_over_time(blipmq_wal_healthy[1d]))
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No broker of the job {{ $labels.job }} is running"
+          description: "Check why its pod is pending or does not start. If you removed the broker, silence this alert for a day."
+
       - alert: BlipMQConnectorDown
         expr: blipmq_connector_up == 0
         for: 5m

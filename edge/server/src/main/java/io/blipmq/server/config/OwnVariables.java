@@ -34,13 +34,13 @@ final class OwnVariables {
           "BLIPMQ_(SERVER|METRICS|WAL|QUEUES|DELIVERY|AUTH|LOG|HTTP|TLS|JSONLINES|MQTT)_.*");
 
   /**
-   * What Kubernetes sets in every container for a service called blipmq, or blipmq-something:
-   * {@code BLIPMQ_SERVICE_HOST=10.0.0.1}, {@code BLIPMQ_PORT=tcp://10.0.0.1:7878}, {@code
+   * What Kubernetes sets in every container for each Service of the namespace, such as {@code
+   * BLIPMQ_SERVICE_HOST=10.0.0.1}, {@code METRICS_PORT=tcp://10.0.0.1:80} and {@code
    * BLIPMQ_PORT_7878_TCP_ADDR=10.0.0.1}.
    */
   private static final Pattern SERVICE =
       Pattern.compile(
-          "BLIPMQ_(\\w+_)?(SERVICE_HOST=.*|SERVICE_PORT(_\\w+)?=\\d+"
+          "\\w+_(SERVICE_HOST=.*|SERVICE_PORT(_\\w+)?=\\d+"
               + "|PORT(_\\d+_(TCP|UDP|SCTP))?=(tcp|udp|sctp)://.*"
               + "|PORT_\\d+_(TCP|UDP|SCTP)_(PROTO|PORT|ADDR)=.*)");
 

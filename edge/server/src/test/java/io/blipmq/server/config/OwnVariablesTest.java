@@ -85,6 +85,8 @@ final class OwnVariablesTest {
         "BLIPMQ_PORT_7878_TCP_PORT=7878",
         "BLIPMQ_PORT_7878_TCP_ADDR=10.0.0.1",
         "BLIPMQ_SERVER_PORT=tcp://10.0.0.1:7878",
+        "METRICS_PORT=tcp://10.0.0.1:80",
+        "METRICS_PORT=udp://[fd00::1]:8125",
         "BLIPMQ_METRICS_SERVICE_HOST=10.0.0.1",
       })
   void thoseOfOthersAreLeftAlone(String variable) throws Exception {
