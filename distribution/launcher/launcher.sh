@@ -73,7 +73,8 @@ search_java() {
 quiet='-Xlog:disable -Xlog:all=error:stderr -Xlog:aot*=off:stderr -Xlog:cds*=off:stderr'
 # Memory that the JVM's compilers have used and freed goes back to the system after ten seconds.
 daemon_flags="-XX:+UseCompactObjectHeaders -XX:+ExitOnOutOfMemoryError -XX:TrimNativeHeapInterval=10000"
-# A node that returns at another address is found within seconds; the JVM would remember it for 30.
+# Finds a node at its new address within seconds. By default, the JVM caches an address for 30 seconds,
+# and a failed lookup for 10. io.blipmq.cli.host.Host makes the second setting take effect.
 daemon_flags="$daemon_flags -Dsun.net.inetaddr.ttl=2 -Dsun.net.inetaddr.negative.ttl=1"
 # An array for a large payload is not cleared before it is filled: a tenth of what such a message costs.
 daemon_flags="$daemon_flags -Dio.netty.uninitializedArrayAllocationThreshold=4096"
@@ -133,13 +134,28 @@ choose_memory() {
   read_memory
   read_heap
   memory_flags="$g1_flags $heap_flag"
-  case ${BLIPMQ_JAVA_OPTS:-} in
+  case "${BLIPMQ_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}" in
     *-Xm[nsx]* | *HeapSize=* | *NewSize=* | *RAM*) ;;
     *) [ "$kib" -lt 65536 ] || memory_flags="$memory_flags -Xms56m" ;;
   esac
-  case ${BLIPMQ_JAVA_OPTS:-} in
-    *Use*GC*) ;;
-    *) [ "$memory_kib" -ge 262144 ] || memory_flags="$small_flags $heap_flag" ;;
+  case $collector in
+    '' | Serial) [ "$memory_kib" -ge 262144 ] || memory_flags="$small_flags $heap_flag" ;;
+  esac
+}
+
+# Sets collector to the garbage collector that the user has chosen, if any, and drops the flags of the
+# others: the JVM refuses to start with two.
+read_collector() {
+  collector=''
+  for name in Serial Parallel G1 Z Shenandoah Epsilon; do
+    case "${BLIPMQ_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" in
+      *"-XX:+Use${name}GC"*) collector=$name ;;
+    esac
+  done
+  [ -z "$collector" ] || command_flags=$quiet
+  case $collector in
+    '' | G1) ;;
+    *) g1_flags='' ;;
   esac
 }
 
@@ -208,6 +224,7 @@ run() {
       export LC_ALL
       ;;
   esac
+  read_collector
   role=command
   case ${1:-} in
     start)

@@ -10,6 +10,8 @@ home=$1
 # shellcheck source=distribution/launcher/launcher.sh
 . "${0%/*}/launcher.sh"
 find_java
+# The caches are for the launcher's own flags.
+unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
 rm -f "$home"/*.aot
 
 work=$(mktemp -d)

@@ -188,6 +188,26 @@ final class LauncherSystemTest {
         .doesNotContain(absent);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "BLIPMQ_JAVA_OPTS, Z, start, 8000000",
+    "BLIPMQ_JAVA_OPTS, Z, stats, 8000000",
+    "JAVA_TOOL_OPTIONS, Serial, start, 8000000",
+    "JAVA_TOOL_OPTIONS, G1, start, 200000",
+    "JDK_JAVA_OPTIONS, G1, pub, 8000000",
+    "_JAVA_OPTIONS, Parallel, start, 200000",
+  })
+  void aChosenCollectorIsTheOnlyOne(String variable, String name, String command, int memoryKib)
+      throws Exception {
+    built(false);
+    file("proc/meminfo", "MemTotal: " + memoryKib + " kB\n");
+    String flag = "-XX:+Use" + name + "GC";
+
+    assertThat(run("env", variable + "=" + flag, "./blipmq", command).replace(flag, ""))
+        .startsWith("java: ")
+        .doesNotContainPattern("-XX:\\+Use\\w+GC");
+  }
+
   @Test
   void aStartBuildsWhatHasChangedAndShowsWhereItIs() throws Exception {
     built(true);
