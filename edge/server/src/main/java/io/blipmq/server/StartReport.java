@@ -11,6 +11,7 @@ import io.blipmq.server.operations.Keys;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.zone.ZoneRulesProvider;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +37,9 @@ record StartReport(
     long topics = broker.stats().topics();
     journal().ifPresentOrElse(folder -> writeJournal(folder, topics), StartReport::writeNoJournal);
     writeEvent(tookMillis);
+    if (!hasOnlyUsers()) {
+      writeConsole(config, gateway.address());
+    }
     if (topics == 0 && !hasOnlyUsers()) {
       writeFirstSteps();
     }
@@ -55,7 +59,7 @@ record StartReport(
     Broker.Recovered recovered = broker.recovered();
     LOG.info(
         "event=started version={} listen={} http={} journal={} fsync={} recovered_records={}"
-            + " recovered_messages={} recovered_ms={} took_ms={} keys={} more={}",
+            + " recovered_messages={} recovered_ms={} took_ms={} keys={} tzdb={} more={}",
         ServerConfig.version(),
         text(gateway.address()),
         httpPort.isPresent() ? text(metrics(config, httpPort.getAsInt())) : "off",
@@ -66,6 +70,7 @@ record StartReport(
         recovered.took().toMillis(),
         tookMillis,
         keys.required() ? keys.count() : "open",
+        zoneRulesVersion(),
         "[" + String.join(",", furtherListeners()) + "]");
     writeNoMetrics(config, httpPort);
     if (!keys.required()) {
@@ -74,8 +79,8 @@ record StartReport(
     }
     if (hasOnlyUsers()) {
       LOG.info(
-          "There are users but no API keys: only MQTT clients can log in. For the command line and"
-              + " the console, set auth.allowed_api_keys.");
+          "There are users but no API keys: only MQTT and Redis clients can log in. For the command"
+              + " line and the console, set auth.allowed_api_keys.");
     }
   }
 
@@ -84,7 +89,7 @@ record StartReport(
       ServerConfig config, ClusterConfig cluster, OptionalInt statusPort, long tookMillis) {
     LOG.info(
         "event=started version={} listen={} http={} journal={} node={} advertise={} nodes=[{}]"
-            + " took_ms={}",
+            + " took_ms={} tzdb={}",
         ServerConfig.version(),
         text(config.gateway().address()),
         statusPort.isPresent() ? text(metrics(config, statusPort.getAsInt())) : "off",
@@ -94,8 +99,33 @@ record StartReport(
         cluster.members().stream()
             .map(each -> each.node() + "=" + each.address())
             .collect(Collectors.joining(",")),
-        tookMillis);
+        tookMillis,
+        zoneRulesVersion());
     writeNoMetrics(config, statusPort);
+    writeConsole(config, config.gateway().address());
+  }
+
+  private static String zoneRulesVersion() {
+    return ZoneRulesProvider.getVersions("UTC").lastKey();
+  }
+
+  private static void writeConsole(ServerConfig config, InetSocketAddress address) {
+    if (config.console().enabled()) {
+      Listener.Encryption encryption = config.gateway().listeners().getFirst().encryption();
+      LOG.info("The console is at {}", consoleUrl(address, encryption == Listener.Encryption.TLS));
+    }
+  }
+
+  /** Returns the address of the console for a browser on this machine. */
+  static String consoleUrl(InetSocketAddress address, boolean encrypted) {
+    return (encrypted ? "https://" : "http://")
+        + (isLocalhost(address) ? "localhost:" + address.getPort() : text(address))
+        + "/console/";
+  }
+
+  private static boolean isLocalhost(InetSocketAddress address) {
+    InetAddress host = address.getAddress();
+    return host.isAnyLocalAddress() || host.equals(InetAddress.getLoopbackAddress());
   }
 
   private static void writeNoMetrics(ServerConfig config, OptionalInt httpPort) {
@@ -142,8 +172,7 @@ record StartReport(
 
   /** What a command on this machine needs to find the broker; empty if it looks there anyway. */
   static String addressOption(InetSocketAddress address) {
-    InetAddress host = address.getAddress();
-    if (!host.isAnyLocalAddress() && !host.equals(InetAddress.getLoopbackAddress())) {
+    if (!isLocalhost(address)) {
       return " --addr " + text(address);
     }
     return address.getPort() == DEFAULT_PORT ? "" : " --addr localhost:" + address.getPort();

@@ -108,7 +108,10 @@ final class ServerProcessIT {
     String journal = folder.toRealPath().resolve("blipmq.wal").toString();
     try (ServerProcess server = ServerProcess.start(folder, ANY_PORTS)) {
       assertThat(server.line("journal")).contains("Created a new journal in " + journal);
-      int port = port(server.event("started"), "listen=");
+      String started = server.event("started");
+      assertThat(started).containsPattern(" tzdb=20\\d\\d[a-z] ");
+      int port = port(started, "listen=");
+      assertThat(server.line("console")).endsWith(" http://localhost:" + port + "/console/");
       assertThat(server.line(" sub ")).endsWith("blipmq sub demo --addr localhost:" + port);
       try (RawClient client = RawClient.greeted(port)) {
         client.publish("demo", 1, new byte[1]);
