@@ -50,9 +50,42 @@ pack "blipmq-$version.tar.gz" "$stage" "blipmq-$version"
 # shellcheck source=distribution/launcher/launcher.sh
 source "$root/distribution/launcher/launcher.sh"
 find_java
-# What the broker and its libraries use; jlink adds what these need. java.logging is for clusters alone.
-# Jackson needs java.xml to write JSON, as commands do that send a request body.
-"$java_home/bin/jlink" --add-modules java.base,java.logging,java.management,java.xml,jdk.net,jdk.unsupported \
+
+# Prints the modules of the JDK that the jars refer to. jdeps gets plain classes, because it cannot resolve
+# a mix of modules and other jars. The libraries shaded into Ratis would take it half a minute more.
+used_modules() {
+  local jar
+  for jar in "$home"/{.,lib,cluster}/*.jar; do
+    # 11 means that a pattern matched no file.
+    unzip -q -o "$jar" '*.class' -x '*module-info.class' 'META-INF/*' 'org/apache/ratis/thirdparty/*' \
+      -d "$stage/classes" 2>/dev/null || (($? == 11))
+  done
+  "$java_home/bin/jdeps" -J-XX:TieredStopAtLevel=1 --ignore-missing-deps --list-deps "$stage/classes" |
+    grep -oE '\b(java|jdk)\.[a-z.]+'
+  rm -rf "$stage/classes"
+}
+
+# Prints Mozilla's certificate authorities in PEM. A JDK's trust store often links to that of the build
+# machine, with its private authorities, so Debian's package comes first.
+public_authorities() {
+  local folder=$stage/ca-certificates
+  mkdir "$folder"
+  if (cd "$folder" && apt-get -q -o APT::Sandbox::User=root download ca-certificates) >/dev/null 2>&1; then
+    dpkg-deb --extract "$folder"/*.deb "$folder"
+    find "$folder/usr/share/ca-certificates/mozilla" -name '*.crt' -print0 | LC_ALL=C sort -z | xargs -0 cat
+  elif [[ ! -L $java_home/lib/security/cacerts ]]; then
+    echo "archives.sh: cannot download ca-certificates; packing the trust store of $java_home" >&2
+    "$java_home/bin/keytool" -list -rfc -cacerts -storepass changeit | tr -d '\r' | sed -n '/^-----BEGIN/,/^-----END/p'
+  else
+    echo "archives.sh: cannot download ca-certificates, and the trust store of $java_home is this machine's;" \
+      "run apt-get update, or set JAVA_HOME to a JDK that was unpacked from an archive" >&2
+    return 1
+  fi
+}
+
+# Jackson and Netty use java.desktop, java.sql and jdk.jfr only if they are present.
+modules=$(used_modules | grep -vxE 'java\.desktop|java\.sql|jdk\.jfr' | sort -u | paste -sd ,)
+"$java_home/bin/jlink" --add-modules "$modules" \
   --strip-debug --no-header-files --no-man-pages --dedup-legal-notices error-if-not-same-content \
   --compress zip-0 --output "$home/runtime"
 links=$(ldd "$home"/runtime/lib/{libjli.so,server/libjvm.so} |
@@ -63,6 +96,9 @@ if [[ -n $links ]]; then
   exit 3
 fi
 rm "$home/runtime/bin/keytool" "$home/runtime/lib/jrt-fs.jar"
+# Without cacerts, the broker trusts the system's authorities, or else these: see io.blipmq.cli.host.Host.
+rm "$home/runtime/lib/security/cacerts"
+public_authorities >"$home/runtime/lib/security/cacerts.pem"
 if command -v strip >/dev/null; then
   find "$home/runtime" -name '*.so' -exec strip --strip-unneeded {} +
 fi

@@ -10,20 +10,20 @@ source "$root/distribution/release.sh"
 source=$root/distribution/image
 context=$stage/image
 
-# --- the base: the C library, a shell, and a description that scanners for known flaws can read ----------
+# --- the base: the C library, a shell, time zones, and a package list for vulnerability scanners --------
 
 base=$stage/image-base
 rm -rf "$base" "$context" "$stage/packages"
 mkdir -p "$base"/{dev,proc,sys,tmp,usr/bin,var/lib/blipmq,var/lib/dpkg/status.d} "$context" "$stage/packages"
 (cd "$stage/packages" && apt-get -q -o APT::Sandbox::User=root download \
-  base-files libc6 libc-bin busybox-static >/dev/null)
-for package in "$stage"/packages/{base-files,libc6,busybox-static}_*.deb; do
+  base-files libc6 libc-bin busybox-static tzdata >/dev/null)
+for package in "$stage"/packages/{base-files,libc6,busybox-static,tzdata}_*.deb; do
   dpkg-deb --extract "$package" "$base"
   name=$(dpkg-deb --field "$package" Package)
   dpkg-deb --field "$package" >"$base/var/lib/dpkg/status.d/$name"
 done
 dpkg-deb --fsys-tarfile "$stage"/packages/libc-bin_*.deb | tar --extract --directory "$base" ./usr/lib/locale/C.utf8
-rm -rf "$base"/usr/share/{man,info,lintian} "$base"/usr/lib/*/gconv
+rm -rf "$base"/usr/share/{man,info,lintian,zoneinfo/posix,zoneinfo/right} "$base"/usr/lib/*/gconv
 find "$base/usr/share/doc" -type f ! -name copyright -delete
 busybox=$(cd "$base" && find bin usr/bin -name busybox | head -1)
 for tool in $("$base/$busybox" --list); do

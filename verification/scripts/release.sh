@@ -51,6 +51,24 @@ expect "billing after a restart" "$(seq 61 100)" "$(blip sub orders --group bill
 blip seek orders --group billing --to earliest --dry-run >/dev/null
 stop second
 
+# The runtime trusts the authorities of the system that it runs on, and none of the build machine's.
+if [[ -d $work/root ]]; then
+  security=$work/root/opt/$home/runtime/lib/security
+  [[ ! -e $security/cacerts ]] || fail "the runtime has the build machine's trust store"
+  (($(grep -c BEGIN "$security/cacerts.pem") > 100)) || fail "the runtime lacks the public authorities"
+  mkdir -p "$work/root/etc/ssl/certs" "$work/root/usr/share/zoneinfo"
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=broker \
+    -addext subjectAltName=IP:127.0.0.1 -keyout "$work/root/key.pem" -out "$work/root/cert.pem" 2>/dev/null
+  # It also follows the system's time zones if they are newer than its own.
+  echo '# version 2999a' >"$work/root/usr/share/zoneinfo/tzdata.zi"
+  BLIPMQ_TLS_CERTIFICATES=/cert.pem BLIPMQ_TLS_KEYS=/key.pem start third
+  expect "the time-zone rules" tzdb=2999a "$(grep -o 'tzdb=[^ ]*' "$work/third.out")"
+  ! "$blipmq" stats --tls --addr "127.0.0.1:$port" &>/dev/null || fail "an unknown authority is trusted"
+  cp "$work/root/cert.pem" "$work/root/etc/ssl/certs/ca-certificates.crt"
+  blip stats --tls >/dev/null
+  stop third
+fi
+
 # The other archive, with this machine's Java.
 plain=${home%-linux-*}
 tar --extract --file "$release/$plain.tar.gz" --directory "$work"

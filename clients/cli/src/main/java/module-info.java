@@ -14,6 +14,10 @@ module io.blipmq.cli {
   requires org.slf4j;
   requires tools.jackson.databind;
 
+  // Java instantiates the provider of time-zone rules.
+  exports io.blipmq.cli.host to
+      java.base;
+
   opens io.blipmq.cli to
       info.picocli;
   opens io.blipmq.cli.admin to

@@ -1,6 +1,7 @@
 package io.blipmq.cli;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.cli.host.Host;
 import io.blipmq.cli.shell.ExitCode;
 import io.blipmq.cli.shell.Failure;
 import io.blipmq.cli.shell.Shell;
@@ -22,6 +23,7 @@ public final class Main {
   public static void main(String... arguments) {
     // Numbers in output, files and protocols have the same digits and separators in every locale.
     Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
+    Host.configure();
     Shell shell = Shell.ofProcess();
     if (isGarbled(arguments)) {
       Failure.usage(

@@ -2,11 +2,11 @@
  * The {@code blipmq} command: the daemon's start, and a shell's way to publish, receive and look.
  *
  * <pre>
- *   Main ─┬─▶ CommandLines ──▶ every command
+ *   Main ─┬─▶ CommandLines ──▶ ArgumentFiles, every command
  *         └─▶ DirectStart, StartCommand ──▶ Daemon
  *
  *   imports run: this package ──▶ admin, messages, top, storage, cluster ──▶ command ──▶ shell
- *                admin ──▶ messages
+ *                admin ──▶ messages, this package ──▶ host
  * </pre>
  *
  * <p>A package of one assembler, {@link io.blipmq.cli.Main}, which makes the {@link
