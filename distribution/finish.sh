@@ -10,7 +10,6 @@ cd "$release"
 
 changes >"blipmq-$version.changes.md"
 cp "$root"/distribution/monitoring/{alerts.yaml,grafana.json} "$root"/distribution/examples/*.yaml .
-sed -i "s/blipmq:0\.1\.0/blipmq:$version/" compose.yaml kubernetes*.yaml
 
 # A Maven repository of what has a POM to publish.
 libraries=$stage/libraries

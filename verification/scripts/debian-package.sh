@@ -49,6 +49,8 @@ inside sh -c "$(sed 's/^sudo //; s/blipmq_.*\.deb/first.deb/' <<<"$install")"
 unit=$root/usr/lib/systemd/system/blipmq.service
 inside systemd-analyze verify /usr/lib/systemd/system/blipmq.service
 expect "systemd-analyze verify" "" "$(<"$work/dpkg.err")"
+expect "the unit's rules for restarts" $'StartLimitIntervalSec=0\nRestart=on-failure\nRestartSec=2' \
+  "$(grep -E '^(StartLimit|Restart)' "$unit")"
 expect "the data folder" "blipmq 750" "$(chroot "$root" stat --format '%U %a' /var/lib/blipmq)"
 expect "the configuration" "root blipmq 640" "$(chroot "$root" stat --format '%U %G %a' /etc/blipmq/blipmq.toml)"
 

@@ -88,7 +88,7 @@ cd "$work"
 name=$(basename "$archive" .tar.gz)
 ln -s "$archive" .
 snippet docs/install.md 'tar xzf' >install.sh
-sed -i "s/blipmq-[0-9.]*-linux-x64/$name/; s/^sudo //" install.sh
+sed -i "s/linux-x64/linux-${name##*-}/; s/^sudo //" install.sh
 sh -e <(head -n -1 install.sh)
 
 for guide in "${guides[@]}"; do

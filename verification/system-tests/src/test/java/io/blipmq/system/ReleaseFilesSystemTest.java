@@ -73,6 +73,31 @@ final class ReleaseFilesSystemTest {
   }
 
   @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "../docs/install.md",
+        "examples/compose.yaml",
+        "examples/kubernetes.yaml",
+        "examples/kubernetes-cluster.yaml"
+      })
+  void filesAndImagesAreNamedAsTheBuildNamesThem(String file) throws Exception {
+    Matcher version =
+        Pattern.compile("<version>(.*)</version>")
+            .matcher(Files.readString(FILES.resolve("pom.xml")));
+    assertThat(version.find()).isTrue();
+    Pattern name = Pattern.compile("blipmq[-_:](\\d+\\.\\d+\\.\\d+([-~]SNAPSHOT)?)");
+
+    assertThat(name.matcher(Files.readString(FILES.resolve(file))).results())
+        .isNotEmpty()
+        .allSatisfy(found ->
+            assertThat(found.group(1))
+                .isEqualTo(
+                    found.group().contains("_")
+                        ? version.group(1).replace('-', '~')
+                        : version.group(1)));
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"compose.yaml", "kubernetes.yaml", "kubernetes-cluster.yaml"})
   void examplesForContainersAreYaml(String name) throws Exception {
     YAMLMapper yaml = new YAMLMapper();
