@@ -168,11 +168,6 @@ public final class NodeGateway implements AutoCloseable {
     return gateway != null;
   }
 
-  /** Takes a relayed connection, and believes that it comes from a node. */
-  public boolean relayed(SocketChannel socket) {
-    return relayed(socket, List.of(socket.socket().getInetAddress().getHostAddress()));
-  }
-
   private boolean isNode(InetAddress peer, List<String> hosts) {
     if (!nodeAddresses.contains(peer) && hosts.stream().anyMatch(host -> resolves(host, peer))) {
       nodeAddresses.add(peer);

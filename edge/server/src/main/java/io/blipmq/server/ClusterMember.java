@@ -157,7 +157,9 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
 
   @Override
   public boolean relayed(SocketChannel socket) {
-    return ports.relayed(socket);
+    ClusterNode current = node;
+    List<Member> members = current == null ? config.members() : current.standing().members();
+    return ports.relayed(socket, members.stream().map(Member::host).toList());
   }
 
   /** A broker that serves. */

@@ -36,7 +36,10 @@ public final class StartFailedException extends Exception {
               + "; use that one, or give this one its own port and journal: --port, WAL_PATH",
           e);
     }
-    String reason = String.valueOf(e.getMessage());
+    String reason =
+        e instanceof CannotListenException listen
+            ? listen.reason()
+            : String.valueOf(e.getMessage());
     if (table.equals("cluster")) {
       return new StartFailedException(
           "cannot listen on "

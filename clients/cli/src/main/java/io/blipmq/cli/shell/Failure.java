@@ -118,7 +118,7 @@ public record Failure(int exitCode, String name, int code, String text) {
       }
       case UNAUTHENTICATED ->
           "; set BLIPMQ_API_KEY to one of the broker's allowed_api_keys (users with passwords"
-              + " log in over MQTT only)";
+              + " log in only over MQTT and Redis)";
       case TOO_LARGE ->
           text.contains("max_message_size_bytes")
               ? ""

@@ -89,7 +89,10 @@ final class ConfigLoader {
         users,
         new ServerConfig.Console(
             get(CONSOLE_ENABLED), get(CONSOLE_READ_ONLY), get(CONSOLE_PAYLOADS)),
-        new ServerConfig.Connectors(get(CONNECTORS_WEBHOOKS), get(CONNECTORS_BRIDGES)),
+        new ServerConfig.Connectors(
+            WebhookEntry.followingBroker(
+                get(CONNECTORS_WEBHOOKS), origin(RETRY_BACKOFF_MAX_MS).isPresent()),
+            get(CONNECTORS_BRIDGES)),
         millis(SHUTDOWN_TIMEOUT_MS),
         new ServerConfig.Log(get(LOG_LEVEL), get(LOG_FORMAT)),
         ConfigKeys.all().stream().map(this::inForce).toList(),
