@@ -2,6 +2,7 @@ package io.blipmq.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.testkit.Seeds;
 import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -9,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class OffsetSetPropertyTest {
   @Test
   void behavesAsATreeSetDoes() {
-    long seed = Long.getLong("seed", new Random().nextLong());
+    long seed = Seeds.choose();
     Random random = new Random(seed);
     for (int round = 0; round < 50; round++) {
       OffsetSet set = new OffsetSet();

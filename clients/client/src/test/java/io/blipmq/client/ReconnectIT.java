@@ -12,6 +12,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
+import io.blipmq.testkit.Seeds;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,7 +22,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
@@ -162,7 +162,9 @@ final class ReconnectIT {
 
   @Test
   void losesAndDoublesNothingWhenConnectionsAreCut() {
-    Random random = new Random(ThreadLocalRandom.current().nextLong());
+    long seed = Seeds.choose();
+    System.out.println("ReconnectIT seed " + seed);
+    Random random = new Random(seed);
     try (RunningBroker broker = RunningBroker.inMemory();
         CuttingProxy proxy = new CuttingProxy(broker.port());
         BlipMQ client = BlipMQ.connect(ConnectOptions.to(proxy.address()))) {

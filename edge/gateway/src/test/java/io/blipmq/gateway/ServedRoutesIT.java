@@ -9,6 +9,7 @@ import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.gateway.http.Routes;
 import io.blipmq.gateway.http.Routes.Route;
+import io.blipmq.testkit.Seeds;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -121,7 +122,7 @@ final class ServedRoutesIT {
 
   @Test
   void goesOnAfterAnyBytes() throws Exception {
-    long seed = new Random().nextLong();
+    long seed = Seeds.choose();
     Random random = new Random(seed);
     for (int i = 0; i < 200; i++) {
       byte[] bytes = new byte[random.nextInt(3_000)];

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.Durability;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.journal.recovery.RecoveryPolicy;
+import io.blipmq.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -23,7 +24,7 @@ final class CrashPropertyTest {
   private static final int HISTORIES = Boolean.getBoolean("blipmq.campaign") ? 10_000 : 300;
   private static final String[] POLICIES = {"always", "every_n:5", "interval_ms:1", "none"};
 
-  private final long seed = Long.getLong("blipmq.seed", System.nanoTime());
+  private final long seed = Seeds.choose();
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)

@@ -7,6 +7,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.journal.disk.DiskFullException;
 import io.blipmq.journal.recovery.RecoveryPolicy;
+import io.blipmq.testkit.Seeds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ final class FaultPropertyTest {
   private static final String[] POLICIES = {"always", "every_n:5", "interval_ms:1", "none"};
   private static final int RECORDS = 80;
 
-  private final long seed = Long.getLong("blipmq.seed", System.nanoTime());
+  private final long seed = Seeds.choose();
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)

@@ -8,6 +8,7 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.journal.disk.DiskFullException;
 import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.recovery.RecoveryPolicy;
+import io.blipmq.testkit.Seeds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ final class ReadBackPropertyTest {
   private static final int HISTORIES = Boolean.getBoolean("blipmq.campaign") ? 5_000 : 150;
   private static final int PARTITIONS = 5;
 
-  private final long seed = Long.getLong("blipmq.seed", System.nanoTime());
+  private final long seed = Seeds.choose();
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)

@@ -10,6 +10,7 @@ import io.blipmq.journal.format.NewerRecordException;
 import io.blipmq.journal.format.RecordCodec;
 import io.blipmq.journal.format.RecordDecoder;
 import io.blipmq.journal.format.RecordTail;
+import io.blipmq.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 final class RecordCodecPropertyTest {
   private static final int RECORDS = Boolean.getBoolean("blipmq.campaign") ? 1_000_000 : 3_000;
 
-  private final long seed = Long.getLong("blipmq.seed", System.nanoTime());
+  private final long seed = Seeds.choose();
   private final Random random = new Random(seed);
 
   private static ByteBuffer buffer(byte[] bytes) {
