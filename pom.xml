@@ -113,6 +113,7 @@
     <lincheck.version>3.7</lincheck.version>
     <paho.version>1.2.5</paho.version>
     <reactive-streams.version>1.0.4</reactive-streams.version>
+    <redisson.version>4.8.0</redisson.version>
     <spring-data-redis.version>4.2.0</spring-data-redis.version>
     <testng.version>7.11.0</testng.version>
 
@@ -388,6 +389,11 @@
         <groupId>io.lettuce</groupId>
         <artifactId>lettuce-core</artifactId>
         <version>${lettuce.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.redisson</groupId>
+        <artifactId>redisson</artifactId>
+        <version>${redisson.version}</version>
       </dependency>
       <dependency>
         <groupId>org.springframework.data</groupId>

@@ -21,7 +21,8 @@ final class BackoffTest {
 
   @Test
   void staysShortForSomeSeconds() {
-    Backoff backoff = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(2), new Random(Seeds.choose()));
+    Backoff backoff =
+        new Backoff(Duration.ofMillis(50), Duration.ofSeconds(2), new Random(Seeds.choose()));
     for (int i = 0; i < 20; i++) {
       assertThat(backoff.nextNanos(9_000_000_000L)).isLessThanOrEqualTo(250_000_000);
     }

@@ -4,6 +4,7 @@ import io.blipmq.gateway.connection.config.AddressRange;
 import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.connection.config.Limits;
 import io.blipmq.gateway.connection.config.MqttConfig;
+import io.blipmq.gateway.connection.config.RedisConfig;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +25,7 @@ import java.util.stream.Stream;
  * @param tls certificates; empty where TLS is not spoken
  * @param trustedProxies peers that may name the clients for whom they connect
  * @param relay whether a node that does not lead its cluster relays clients, or redirects them
- * @param redisAckDeadline how long a Redis client may hold a message without acknowledging it
+ * @param redis the settings of the Redis protocol
  */
 public record GatewayConfig(
     List<Listener> listeners,
@@ -38,7 +39,7 @@ public record GatewayConfig(
     Optional<TlsConfig> tls,
     List<AddressRange> trustedProxies,
     boolean relay,
-    Duration redisAckDeadline) {
+    RedisConfig redis) {
   public GatewayConfig {
     listeners = List.copyOf(listeners);
     trustedProxies = List.copyOf(trustedProxies);
@@ -68,7 +69,7 @@ public record GatewayConfig(
         tls,
         List.of(),
         true,
-        Duration.ofHours(1));
+        RedisConfig.defaults());
   }
 
   /** The defaults of the documentation, on that address. */
@@ -132,8 +133,8 @@ public record GatewayConfig(
     return changed(copy -> copy.relay = relay);
   }
 
-  public GatewayConfig withRedisAckDeadline(Duration redisAckDeadline) {
-    return changed(copy -> copy.redisAckDeadline = redisAckDeadline);
+  public GatewayConfig withRedis(RedisConfig redis) {
+    return changed(copy -> copy.redis = redis);
   }
 
   private GatewayConfig changed(Consumer<Copy> change) {
@@ -151,7 +152,7 @@ public record GatewayConfig(
         copy.tls,
         copy.trustedProxies,
         copy.relay,
-        copy.redisAckDeadline);
+        copy.redis);
   }
 
   /** The components that can be changed. */
@@ -166,6 +167,6 @@ public record GatewayConfig(
     Optional<TlsConfig> tls = tls();
     List<AddressRange> trustedProxies = trustedProxies();
     boolean relay = relay();
-    Duration redisAckDeadline = redisAckDeadline();
+    RedisConfig redis = redis();
   }
 }

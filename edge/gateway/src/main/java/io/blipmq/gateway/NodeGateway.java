@@ -5,6 +5,8 @@ import io.blipmq.core.Broker;
 import io.blipmq.gateway.connection.Protocol;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.http.Routes.Route;
+import io.blipmq.gateway.redis.FailoverAnnouncer;
+import io.blipmq.gateway.redis.Sentinel;
 import io.blipmq.gateway.relay.RelayTls;
 import io.blipmq.gateway.relay.Relays;
 import io.netty.channel.Channel;
@@ -15,6 +17,7 @@ import java.net.UnknownHostException;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -43,7 +46,7 @@ public final class NodeGateway implements AutoCloseable {
   private final NodeTls tls;
   private final Relays relays;
   private final Gateway following;
-  private final Supplier<Optional<String>> leader;
+  private final Sentinel sentinel;
 
   /** The addresses that have been found to belong to nodes since this node took the lead. */
   private final Set<InetAddress> nodeAddresses = ConcurrentHashMap.newKeySet();
@@ -58,25 +61,33 @@ public final class NodeGateway implements AutoCloseable {
    * @param leaderNode the leader's port between nodes, likewise
    * @param hold how long connections wait while nobody leads
    * @param tls this node's certificate, and the authority for nodes; empty if there is none
+   * @param nodes where clients reach each node, by its name
    */
   public record Cluster(
       String node,
       Supplier<Optional<String>> leader,
       Supplier<Optional<String>> leaderNode,
       Duration hold,
-      Optional<TlsConfig> tls) {}
+      Optional<TlsConfig> tls,
+      Supplier<Map<String, String>> nodes) {
+    /** Describes a cluster whose other nodes are not known. */
+    public Cluster(
+        String node,
+        Supplier<Optional<String>> leader,
+        Supplier<Optional<String>> leaderNode,
+        Duration hold,
+        Optional<TlsConfig> tls) {
+      this(node, leader, leaderNode, hold, tls, Map::of);
+    }
+  }
 
   private NodeGateway(
-      GatewayConfig config,
-      NodeTls tls,
-      Relays relays,
-      Gateway following,
-      Supplier<Optional<String>> leader) {
+      GatewayConfig config, NodeTls tls, Relays relays, Gateway following, Sentinel sentinel) {
     this.config = config;
     this.tls = tls;
     this.relays = relays;
     this.following = following;
-    this.leader = leader;
+    this.sentinel = sentinel;
   }
 
   /**
@@ -90,7 +101,8 @@ public final class NodeGateway implements AutoCloseable {
       throws IOException {
     Transport transport = Transport.best();
     NodeTls tls = NodeTls.open(config, cluster.tls());
-    Protocols protocols = Protocols.elsewhere(config.http(), own, cluster.leader());
+    var sentinel = new Sentinel(config.redis().masterName(), cluster.leader(), cluster.nodes());
+    Protocols protocols = Protocols.elsewhere(config.http(), own, sentinel);
     Supplier<Broker> none =
         () -> {
           throw new IllegalStateException("only the leader runs a broker");
@@ -107,8 +119,9 @@ public final class NodeGateway implements AutoCloseable {
             protocols.of(listener).stream()
                 .map(each ->
                     config.relay() ? new FollowerProtocol(each, listener, relays, paths) : each)
+                .map(each -> FailoverAnnouncer.around(each, sentinel))
                 .toList();
-    NodeGateway node = new NodeGateway(config, tls, relays, following, cluster.leader());
+    NodeGateway node = new NodeGateway(config, tls, relays, following, sentinel);
     try {
       following.listen(spoken, node::divert);
     } catch (IOException | RuntimeException e) {
@@ -129,7 +142,7 @@ public final class NodeGateway implements AutoCloseable {
    */
   public Gateway lead(Broker broker, Authenticator authenticator, List<Route> more)
       throws IOException {
-    Protocols protocols = Protocols.all(config, more, leader);
+    Protocols protocols = Protocols.all(config, more, sentinel);
     Gateway gateway = Gateway.behind(following, config, broker, authenticator, protocols);
     nodeAddresses.clear();
     leading = gateway;

@@ -15,6 +15,7 @@ import io.blipmq.gateway.http.websocket.WebSockets;
 import io.blipmq.gateway.jsonlines.JsonLinesProtocol;
 import io.blipmq.gateway.mqtt.MqttProtocol;
 import io.blipmq.gateway.redis.RedisProtocol;
+import io.blipmq.gateway.redis.Sentinel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -50,18 +51,22 @@ final class Protocols {
    * @param more routes beside the API's own
    */
   static Protocols all(GatewayConfig config, List<Route> more) {
-    return all(config, more, Optional::empty);
+    return all(config, more, Sentinel.alone(config.redis().masterName()));
   }
 
   /** The same for the leader of a cluster, whose address it tells Redis clients that ask. */
-  static Protocols all(GatewayConfig config, List<Route> more, Supplier<Optional<String>> leader) {
-    var redis = new RedisProtocol(config.redisAckDeadline(), leader);
+  static Protocols all(GatewayConfig config, List<Route> more, Sentinel sentinel) {
+    var redis = new RedisProtocol(config.redis().ackDeadline(), config.redis().exact(), sentinel);
     return all(config.http(), config.mqtt(), redis, more);
   }
 
   /** The same with the default for Redis. */
   static Protocols all(HttpConfig http, MqttConfig kept, List<Route> more) {
-    return all(http, kept, new RedisProtocol(Duration.ofHours(1), Optional::empty), more);
+    return all(
+        http,
+        kept,
+        new RedisProtocol(Duration.ofHours(1), Sentinel.alone(Sentinel.DEFAULT_MASTER_NAME)),
+        more);
   }
 
   private static Protocols all(
@@ -89,9 +94,10 @@ final class Protocols {
    * All, as a node of a cluster speaks them that does not lead.
    *
    * @param own routes that it answers itself
-   * @param leader where clients reach the leader
+   * @param sentinel knows where clients reach the leader
    */
-  static Protocols elsewhere(HttpConfig http, List<Route> own, Supplier<Optional<String>> leader) {
+  static Protocols elsewhere(HttpConfig http, List<Route> own, Sentinel sentinel) {
+    Supplier<Optional<String>> leader = sentinel.leader();
     Routes routes = new Routes(own, new LeaderRedirect(leader));
     return new Protocols(
         all(http, MqttConfig.defaults(), List.of()).all.stream()
@@ -99,7 +105,7 @@ final class Protocols {
                 switch (protocol) {
                   case HttpProtocol ignored ->
                       new HttpProtocol(http, routes, new WebSockets(List.of()));
-                  case RedisProtocol ignored -> new RedisProtocol(leader);
+                  case RedisProtocol ignored -> new RedisProtocol(sentinel);
                   default -> new Elsewhere(protocol, leader);
                 })
             .toList());

@@ -19,6 +19,7 @@ import io.blipmq.server.operations.PasswordUsers;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -74,7 +75,12 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
           new Keys(server.keys(), users),
           List.of(new ClusterRequests(Optional.of(this)).show()),
           new NodeGateway.Cluster(
-              config.node(), this::leaderAddress, this::leaderNode, NodeGateway.HOLD, tls));
+              config.node(),
+              this::leaderAddress,
+              this::leaderNode,
+              NodeGateway.HOLD,
+              tls,
+              this::clientAddresses));
     } catch (IOException | IllegalArgumentException e) {
       throw StartFailedException.cannotOpen(server.gateway(), e);
     }
@@ -189,6 +195,11 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   private Optional<String> leaderAddress() {
     ClusterNode current = node;
     return current == null ? Optional.empty() : current.leaderAddress();
+  }
+
+  private Map<String, String> clientAddresses() {
+    ClusterNode current = node;
+    return current == null ? Map.of() : current.clientAddresses();
   }
 
   /** The leader's port between nodes. */

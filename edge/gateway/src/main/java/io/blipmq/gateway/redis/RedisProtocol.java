@@ -10,15 +10,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** RESP2 and RESP3. One for all connections of a gateway; any thread. */
 public final class RedisProtocol implements Protocol {
   private final Duration ackDeadline;
   private final boolean exact;
-  private final Supplier<Optional<String>> leader;
+  private final Sentinel sentinel;
   private volatile @Nullable PendingPushes pendingPushes;
   private volatile @Nullable CommandTable table;
   private volatile @Nullable Keyspace keyspace;
@@ -28,27 +26,22 @@ public final class RedisProtocol implements Protocol {
    *
    * @param ackDeadline for the groups that Redis clients create
    * @param exact whether every move stores its value in a list, so that none is retried
-   * @param leader where clients reach the leader, as host:port; empty without a cluster
    */
-  public RedisProtocol(Duration ackDeadline, boolean exact, Supplier<Optional<String>> leader) {
+  public RedisProtocol(Duration ackDeadline, boolean exact, Sentinel sentinel) {
     this.exact = exact;
-    this.leader = leader;
+    this.sentinel = sentinel;
     this.ackDeadline = ackDeadline;
   }
 
   /** The same, with retries for moved values. */
-  public RedisProtocol(Duration ackDeadline, Supplier<Optional<String>> leader) {
-    this(ackDeadline, false, leader);
+  public RedisProtocol(Duration ackDeadline, Sentinel sentinel) {
+    this(ackDeadline, false, sentinel);
   }
 
-  /**
-   * For a node that does not lead, and redirects: it answers as a replica and as a Sentinel.
-   *
-   * @param leader where clients reach the leader, as host:port
-   */
-  public RedisProtocol(Supplier<Optional<String>> leader) {
-    this(Duration.ZERO, leader);
-    this.table = new CommandTable(null, leader);
+  /** For a node that does not lead, and redirects: it answers as a replica and as a Sentinel. */
+  public RedisProtocol(Sentinel sentinel) {
+    this(Duration.ZERO, sentinel);
+    this.table = new CommandTable(null, sentinel);
   }
 
   @Override
@@ -88,7 +81,7 @@ public final class RedisProtocol implements Protocol {
     keys.add(lists);
     keys.add(new Streams(keys));
     Channels channels = new Channels(services.broker());
-    CommandTable commands = new CommandTable(channels, leader);
+    CommandTable commands = new CommandTable(channels, sentinel);
     keys.types().forEach(type -> commands.add(type.commands()));
     commands.add(channels.commands());
     commands.add(new KeyCommands(keys, lists).all());
@@ -108,6 +101,7 @@ public final class RedisProtocol implements Protocol {
     Keyspace keys = keyspace;
     if (keys != null) {
       keys.close();
+      Objects.requireNonNull(table).close();
     }
   }
 

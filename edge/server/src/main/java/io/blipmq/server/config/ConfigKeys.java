@@ -515,6 +515,19 @@ final class ConfigKeys {
           HOUR_MS,
           "How long a stream entry, or a value moved by `BLMOVE`, may stay unacknowledged before it"
               + " is redelivered.");
+  static final ConfigKey<Boolean> REDIS_EXACT =
+      key(
+          "redis.exact",
+          truth(),
+          false,
+          "Makes `LMOVE` and its variants behave exactly as in Redis: every destination is a stored"
+              + " list, and moved values are never retried.");
+  static final ConfigKey<String> REDIS_MASTER_NAME =
+      key(
+          "redis.master_name",
+          KeyType.word(),
+          "mymaster",
+          "The name under which Sentinel clients find the leader.");
 
   static final ConfigKey<String> CLUSTER_NODE =
       key(

@@ -12,6 +12,7 @@ import io.blipmq.gateway.connection.config.AllowedHosts;
 import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.connection.config.Limits;
 import io.blipmq.gateway.connection.config.MqttConfig;
+import io.blipmq.gateway.connection.config.RedisConfig;
 import io.blipmq.journal.JournalConfig;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -132,7 +133,11 @@ final class ConfigLoader {
             tls())
         .withTrustedProxies(get(ConfigKeys.TRUSTED_PROXIES))
         .withRelay(get(ConfigKeys.CLUSTER_RELAY))
-        .withRedisAckDeadline(millis(ConfigKeys.REDIS_ACK_DEADLINE_MS));
+        .withRedis(
+            new RedisConfig(
+                millis(ConfigKeys.REDIS_ACK_DEADLINE_MS),
+                get(ConfigKeys.REDIS_EXACT),
+                get(ConfigKeys.REDIS_MASTER_NAME)));
   }
 
   /** As many connections as are configured, or fewer where the heap has no room for them. */

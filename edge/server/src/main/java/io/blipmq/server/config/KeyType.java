@@ -155,6 +155,10 @@ record KeyType<T>(
   }
 
   /** Nodes of the cluster. */
+  static KeyType<String> word() {
+    return text("a name without spaces", name -> matching(name, "[!-~]{1,200}"), String::valueOf);
+  }
+
   static KeyType<List<NodeText>> nodes() {
     return list("a list of nodes like \"n1=10.0.0.1:7900\"", NodeText::parse);
   }
