@@ -45,4 +45,11 @@ expect "billing after a restart" "$(seq 11 20)" \
   "$(blip sub orders --api-key "$key" --group billing --count 10)"
 stop second
 
+# The Debian package's configuration names another folder, and must find the same journal.
+sed -i 's#"/var/lib/blipmq/journal"#"/var/lib/blipmq"#' "$root/etc/blipmq/blipmq.toml"
+start third
+grep -q 'Opened the existing journal in /var/lib/blipmq/journal' "$work/third.out" ||
+  fail "the package's configuration did not find the image's journal"
+stop third
+
 echo "image: passed ($(basename "$image"))"

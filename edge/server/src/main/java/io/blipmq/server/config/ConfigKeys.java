@@ -334,7 +334,7 @@ final class ConfigKeys {
           "auth.users",
           EntryFields.list(User.EXPECTED, User::of),
           List.of(),
-          "MQTT [users](#users) with passwords.",
+          "MQTT and Redis [users](#users) with passwords.",
           "auth.user");
   static final ConfigKey<Path> AUTH_PASSWORD_FILE =
       key(

@@ -76,14 +76,18 @@ final class ConfigLoader {
             get(METRICS_MAX_TOPICS));
     ApiKeys keys = keys();
     UserList users = userSources().read(problems);
-    Optional<ClusterConfig> cluster = cluster(gateway);
+    Path folder =
+        get(WAL_ENABLED)
+            ? PackagedJournal.find(get(WAL_DIRECTORY), warnings::add)
+            : get(WAL_DIRECTORY);
+    Optional<ClusterConfig> cluster = cluster(gateway, folder);
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);
     }
     return new ServerConfig(
         gateway,
         metrics,
-        get(WAL_ENABLED) ? Optional.of(journal()) : Optional.empty(),
+        get(WAL_ENABLED) ? Optional.of(journal(folder)) : Optional.empty(),
         cluster,
         broker(),
         keys,
@@ -219,18 +223,18 @@ final class ConfigLoader {
                         : List.of("*")));
   }
 
-  private JournalConfig journal() {
-    return JournalConfig.of(get(WAL_DIRECTORY), get(FSYNC_POLICY))
+  private JournalConfig journal(Path folder) {
+    return JournalConfig.of(folder, get(FSYNC_POLICY))
         .withSegmentBytes(get(SEGMENT_SIZE_BYTES))
         .withMaxBytes(
             origin(WAL_MAX_BYTES).isPresent()
                 ? get(WAL_MAX_BYTES)
-                : JournalConfig.defaultMaxBytes(get(WAL_DIRECTORY), get(SEGMENT_SIZE_BYTES)))
+                : JournalConfig.defaultMaxBytes(folder, get(SEGMENT_SIZE_BYTES)))
         .withHistoryPercent(get(HISTORY_PERCENT))
         .withRecovery(get(RECOVERY));
   }
 
-  private Optional<ClusterConfig> cluster(GatewayConfig gateway) {
+  private Optional<ClusterConfig> cluster(GatewayConfig gateway, Path folder) {
     String name = get(CLUSTER_NODE);
     List<NodeText> nodes = get(CLUSTER_NODES);
     if (name.isEmpty()) {
@@ -253,7 +257,7 @@ final class ConfigLoader {
             name,
             nodes.stream().map(NodeText::member).toList(),
             advertised(own.get(), gateway).toString(),
-            get(WAL_DIRECTORY).resolve("raft"),
+            folder.resolve("raft"),
             millis(CLUSTER_ELECTION_TIMEOUT_MS),
             get(CLUSTER_CATCH_UP_BYTES),
             get(CLUSTER_MIN_FREE_BYTES),

@@ -60,6 +60,8 @@ final class ConfigKeysTest {
           Map.entry("cluster.nodes", "[\"n2=127.0.0.1:7900\"]"),
           Map.entry("cluster.advertise", "\"broker.example:7878\""),
           Map.entry("cluster.relay", "false"),
+          Map.entry("redis.exact", "true"),
+          Map.entry("redis.master_name", "\"other\""),
           Map.entry("server.trusted_proxies", "[\"10.0.0.0/8\"]"),
           Map.entry("cluster.tls_ca", "\"nodes.pem\""),
           Map.entry("connectors.bridges", "[\"name=b;url=mqtt://a.example;out=up\"]"),

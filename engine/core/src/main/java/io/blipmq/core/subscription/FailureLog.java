@@ -59,7 +59,7 @@ final class FailureLog {
       pairs.put("not_logged_before", leftOut);
       nextNanos = now + INTERVAL_NANOS;
       leftOut = 0;
-      subscription.lock.later(() -> LOG.infoPairs(name, pairs));
+      subscription.lock.later(() -> LOG.infoPairs("event=" + name, pairs));
     }
   }
 }
