@@ -1,5 +1,9 @@
 package io.blipmq.core;
 
+import org.jspecify.annotations.Nullable;
+import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.admin.Caller;
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -234,7 +238,7 @@ final class MessageExplanationTest {
   }
 
   private static Finding explain(Engine engine, long offset) {
-    List<Finding> found = engine.broker.explainer().message("t", 0, offset, "g").findings();
+    List<Finding> found = engine.broker.explainer().message("t", 0, offset, Optional.of("g"), true).findings();
     assertThat(found).hasSize(1);
     return found.getFirst();
   }
@@ -246,6 +250,69 @@ final class MessageExplanationTest {
     engine.publish("t", "m");
     reader.ackAll(reader.poll());
     assertThat(explain(engine.restart(), 0).code()).isEqualTo("message-settled");
+  }
+
+  @Test
+  void aCallerWhoMayOnlyWatchSeesNoKey() {
+    Engine engine = Engine.inMemory();
+    engine.publish("t", Engine.keyed("customer-4711", "a"));
+    engine.publish("t", Engine.keyed("customer-4711", "b"));
+    engine.reader("t", GROUP.withPrefetch(1)).poll();
+    engine.reader("t", GROUP).poll();
+
+    assertThat(whyFor(engine, new Watcher(false)))
+        .startsWith("Messages with the same key are delivered in order")
+        .doesNotContain("4711");
+    assertThat(whyFor(engine, new Watcher(true))).contains("the key customer-4711");
+  }
+
+  private static String whyFor(Engine engine, Caller caller) {
+    return engine.broker.admin(caller).explainMessage("t", 0, 1).findings().getFirst().why();
+  }
+
+  private record Watcher(boolean reads) implements Caller {
+    @Override
+    public void checkManage() {
+      throw new BlipException.NotPermitted("manage");
+    }
+
+    @Override
+    public void checkWatch() {}
+
+    @Override
+    public void checkSubscribe(String pattern) {
+      if (!reads) {
+        throw new BlipException.NotPermitted("subscribe");
+      }
+    }
+
+    @Override
+    public void checkPublish(String topic) {
+      throw new BlipException.NotPermitted("publish");
+    }
+
+    @Override
+    public boolean mayManage() {
+      return false;
+    }
+
+    @Override
+    public boolean mayWatch() {
+      return true;
+    }
+
+    @Override
+    public boolean mayRead(String topic) {
+      return reads;
+    }
+
+    @Override
+    public boolean seesPayloads() {
+      return true;
+    }
+
+    @Override
+    public void audit(AuditEvent event, @Nullable BlipException failure) {}
   }
 
   @Test
@@ -269,12 +336,12 @@ final class MessageExplanationTest {
   void withoutAGroupEveryReaderIsExplained() {
     Engine engine = Engine.inMemory();
     engine.publish("t", "m");
-    assertThat(engine.broker.explainer().message("t", 0, 0).findings())
+    assertThat(engine.broker.explainer().message("t", 0, 0, Optional.empty(), true).findings())
         .extracting(Finding::code)
         .containsExactly("message-without-group");
     engine.reader("t", SubscribeOptions.group("b")).poll();
     engine.reader("t", SubscribeOptions.group("a").from(new StartPosition.Latest()));
-    assertThat(engine.broker.explainer().message("t", 0, 0).findings())
+    assertThat(engine.broker.explainer().message("t", 0, 0, Optional.empty(), true).findings())
         .extracting(Finding::group, Finding::code)
         .containsExactly(
             org.assertj.core.groups.Tuple.tuple("a", "message-before-group"),
@@ -285,12 +352,12 @@ final class MessageExplanationTest {
   void whatDoesNotExistIsNoExplanation() {
     Engine engine = Engine.inMemory();
     var explainer = engine.broker.explainer();
-    assertThatThrownBy(() -> explainer.message("t", 0, 0))
+    assertThatThrownBy(() -> explainer.message("t", 0, 0, Optional.empty(), true))
         .isInstanceOf(BlipException.TopicNotFound.class);
     engine.publish("t", "m");
-    assertThatThrownBy(() -> explainer.message("t", 1, 0))
+    assertThatThrownBy(() -> explainer.message("t", 1, 0, Optional.empty(), true))
         .isInstanceOf(BlipException.InvalidRequest.class);
-    assertThatThrownBy(() -> explainer.message("t", 0, 0, "g"))
+    assertThatThrownBy(() -> explainer.message("t", 0, 0, Optional.of("g"), true))
         .isInstanceOf(BlipException.SubscriptionNotFound.class);
   }
 }

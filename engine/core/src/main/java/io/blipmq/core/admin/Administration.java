@@ -418,7 +418,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     Message message = waiting.message();
     boolean reads = caller.mayRead(waiting.topic());
     if (!reads || !caller.seesPayloads()) {
-      message = MessageBrowser.withoutPayload(message, reads || caller.mayManage());
+      message = MessageBrowser.withoutPayload(message, seesKeys(waiting.topic()));
     }
     Instant due = Instant.ofEpochMilli(waiting.dueMillis());
     return DelayedMessage.of(waiting.id(), waiting.topic(), due, waiting.message().size(), message);
@@ -492,7 +492,17 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
   @Override
   public Explanation explainMessage(String topic, int partition, long offset) {
     return explained(explainer ->
-        explainer.message(topic, partition, new StartPosition.Offset(offset).offset()));
+        explainer.message(
+            topic,
+            partition,
+            new StartPosition.Offset(offset).offset(),
+            Optional.empty(),
+            seesKeys(topic)));
+  }
+
+  /** Whether the caller may see the keys of a topic's messages; watching is not enough. */
+  public boolean seesKeys(String topic) {
+    return caller.mayRead(topic) || caller.mayManage();
   }
 
   @Override

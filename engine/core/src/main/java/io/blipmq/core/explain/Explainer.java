@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import java.util.Optional;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
@@ -87,29 +88,23 @@ public final class Explainer {
   }
 
   /**
-   * What has become of a message, for every group that reads its topic.
+   * What has become of a message.
    *
+   * @param group empty for every group that reads its topic
+   * @param showsKeys whether the asker may see the keys of the topic's messages
    * @throws BlipException.TopicNotFound if there is no such topic
    * @throws BlipException.InvalidRequest if it has no such partition
-   */
-  public Report message(String topic, int partition, long offset) {
-    return message(topic, partition, offset, readers(engine.topic().apply(topic)));
-  }
-
-  /**
-   * The same for one of them.
-   *
    * @throws BlipException.SubscriptionNotFound if there is no such group
    */
-  public Report message(String topic, int partition, long offset, String group) {
-    return message(topic, partition, offset, List.of(find(topic, group)));
-  }
-
-  private Report message(String name, int partition, long offset, List<Subscription> readers) {
+  public Report message(
+      String name, int partition, long offset, Optional<String> group, boolean showsKeys) {
+    Optional<Subscription> named = group.map(one -> find(name, one));
     BrokerTopic topic = engine.topic().apply(name);
     var message =
-        new MessageExplainer(engine, MessageExplainer.partition(topic, partition), offset);
-    return Report.of("message", message.explain(readers));
+        new MessageExplainer(
+            engine, MessageExplainer.partition(topic, partition), offset, showsKeys);
+    return Report.of(
+        "message", message.explain(named.map(List::of).orElseGet(() -> readers(topic))));
   }
 
   /** Has somebody explain segments who knows the log's files. */

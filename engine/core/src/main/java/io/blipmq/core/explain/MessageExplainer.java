@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Says what has become of one message, for each group by itself. */
-record MessageExplainer(EngineView engine, Partition partition, long offset) {
+record MessageExplainer(EngineView engine, Partition partition, long offset, boolean showsKeys) {
 
   /** What these subscriptions have done with it. */
   List<Finding> explain(List<Subscription> subscriptions) {
@@ -99,9 +99,9 @@ record MessageExplainer(EngineView engine, Partition partition, long offset) {
               finding(
                   "message-behind-its-key",
                   who + " is waiting for an earlier message with the same key",
-                  "Messages with the key %s are delivered in order, and %s."
+                  "Messages with %s are delivered in order, and %s."
                       .formatted(
-                          one.key(),
+                          showsKeys ? "the key " + one.key() : "the same key",
                           one.consumer().isEmpty()
                               ? "offset " + one.offset() + " is waiting to be redelivered"
                               : one.consumer() + " has not acknowledged offset " + one.offset()),

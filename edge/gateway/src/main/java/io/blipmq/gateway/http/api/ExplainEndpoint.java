@@ -20,7 +20,7 @@ final class ExplainEndpoint {
   private ExplainEndpoint() {}
 
   static void handle(Exchange exchange) {
-    Function<Explainer, Report> question = question(exchange.request().query());
+    Function<Explainer, Report> question = question(exchange);
     Explainer explainer = exchange.services().broker().explainer();
     exchange.answerSlowly(() ->
         Response.json(
@@ -28,7 +28,8 @@ final class ExplainEndpoint {
             Json.bytes(json -> FindingJson.write(json, question.apply(explainer)))));
   }
 
-  private static Function<Explainer, Report> question(Query query) {
+  private static Function<Explainer, Report> question(Exchange exchange) {
+    Query query = exchange.request().query();
     Optional<String> topic = query.text("topic");
     Optional<String> group = query.text("group");
     if (query.text("memory").filter("true"::equals).isPresent()) {
@@ -55,9 +56,7 @@ final class ExplainEndpoint {
     query.allow(List.of("topic", "group", "partition", "offset"));
     long at = Values.number("offset", offset.get(), 0, Long.MAX_VALUE);
     int partition = (int) query.number("partition", 0, Integer.MAX_VALUE, 0);
-    return explain ->
-        group.isPresent()
-            ? explain.message(name, partition, at, group.get())
-            : explain.message(name, partition, at);
+    boolean showsKeys = Api.admin(exchange).seesKeys(name);
+    return explain -> explain.message(name, partition, at, group, showsKeys);
   }
 }
