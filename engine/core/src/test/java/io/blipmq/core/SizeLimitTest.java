@@ -1,5 +1,6 @@
 package io.blipmq.core;
 
+import io.blipmq.core.topic.SizeLimit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,14 +26,26 @@ class SizeLimitTest {
   }
 
   @Test
-  void keyAndHeadersCountInUtf8BeyondTheirFirstKibibyte() {
-    assertThat(engine.publish("t", withHeader(LIMIT, "x".repeat(1_023))).refusal).isNull();
-    assertThat(engine.publish("t", withHeader(LIMIT, "x".repeat(1_024))).refusal)
+  void keyAndHeadersHaveTheirOwnLimitInUtf8() {
+    int most = LIMIT + 262_144;
+    assertThat(engine.publish("t", withHeader(LIMIT, "x".repeat(1_500))).refusal).isNull();
+    assertThat(engine.publish("t", withHeader(LIMIT, "x".repeat(most - 1))).refusal).isNull();
+    assertThat(engine.publish("t", withHeader(0, "x".repeat(most))).refusal)
         .isEqualTo(ErrorCode.TOO_LARGE);
-    assertThat(engine.publish("t", withHeader(0, "€".repeat(4_000))).text)
-        .contains("12001 of them in its key and headers", "at most 10000");
-    assertThat(engine.publish("t", Engine.keyed("ü".repeat(6_000), "")).refusal)
+    assertThat(engine.publish("t", withHeader(LIMIT + 1, "")).text)
+        .contains("message of 10001 bytes", "at most 10000");
+    assertThat(engine.publish("t", withHeader(0, "€".repeat(100_000))).text)
+        .contains("300001 bytes in its key and headers", "at most " + most);
+    assertThat(engine.publish("t", Engine.keyed("ü".repeat(140_000), "")).refusal)
         .isEqualTo(ErrorCode.TOO_LARGE);
+  }
+
+  @Test
+  void theLargestLimitOfADaemonLeavesEveryMessageRoomInAFrame() {
+    int largest = (16 << 20) - 65_536;
+    SizeLimit limit = new SizeLimit(largest);
+    assertThat(limit.allows(withHeader(largest, "x".repeat(32_767)))).isTrue();
+    assertThat(limit.allows(withHeader(largest, "x".repeat(32_768)))).isFalse();
   }
 
   @Test

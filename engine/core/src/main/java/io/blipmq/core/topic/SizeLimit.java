@@ -4,31 +4,41 @@ import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 
 /**
- * The limit for a message's size: its payload, and its key and headers in UTF-8. The first {@value
- * #FREE_BYTES} bytes of key and headers do not count, so that a payload of the largest size still
- * fits beside what protocols and libraries add by themselves, such as a content type.
+ * The limits for a message's size. The payload may have the configured size. The key and headers,
+ * in UTF-8, have a limit of their own, so a payload of the largest size fits beside them.
  *
  * @param maxBytes the configured limit
  */
 public record SizeLimit(int maxBytes) {
-  private static final int FREE_BYTES = 1_024;
+  /** What the key and headers may take beyond the configured limit. */
+  private static final int EXTRA_HEADER_BYTES = 256 << 10;
 
-  /** Returns whether the message is within the limit. */
+  /** A whole message of this size fits into a frame of the native protocol. */
+  private static final int FRAMED_BYTES = (16 << 20) - (32 << 10);
+
+  /** Returns whether the message is within the limits. */
   public boolean allows(Message message) {
     // A text takes at most twice as many bytes in UTF-8 as in memory.
     return 2L * message.memoryBytes() <= maxBytes
-        || message.size() + Math.max(0, keyAndHeaderBytes(message) - FREE_BYTES) <= maxBytes;
+        || (message.size() <= maxBytes && keyAndHeaderBytes(message) <= maxHeaderBytes(message));
+  }
+
+  private long maxHeaderBytes(Message message) {
+    long most = (long) maxBytes + EXTRA_HEADER_BYTES;
+    // Only a broker without listeners can have a limit above that of a frame.
+    return maxBytes > FRAMED_BYTES ? most : Math.min(most, FRAMED_BYTES - message.size());
   }
 
   /** Returns the error text for a message that is not. */
   public String refusal(Message message) {
-    long beside = keyAndHeaderBytes(message);
-    return "message of "
-        + (message.size() + (beside > FREE_BYTES ? beside : 0))
-        + (beside > FREE_BYTES ? " bytes, " + beside + " of them in its key and headers" : " bytes")
-        + "; this broker takes at most "
-        + maxBytes
-        + ", raise max_message_size_bytes or split it";
+    if (message.size() > maxBytes) {
+      return "message of %d bytes; this broker takes at most %d, raise max_message_size_bytes or"
+              .formatted(message.size(), maxBytes)
+          + " split it";
+    }
+    return "message with %d bytes in its key and headers; this broker takes at most %d beside its"
+            .formatted(keyAndHeaderBytes(message), maxHeaderBytes(message))
+        + " payload, so shorten them";
   }
 
   private static long keyAndHeaderBytes(Message message) {
