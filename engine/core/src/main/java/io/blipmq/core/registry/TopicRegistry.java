@@ -221,7 +221,8 @@ public final class TopicRegistry {
         .checkState(
             bytes(name, options.partitions()) + cursors * Subscription.CURSOR_BYTES,
             "topic " + name);
-    var created = new LogRecord.TopicCreated(++lastId, name, options, origin, floors.of(name), 0);
+    long firstOffset = floors.of(name, origin == TopicOrigin.DECLARED);
+    var created = new LogRecord.TopicCreated(++lastId, name, options, origin, firstOffset, 0);
     BrokerTopic topic = new BrokerTopic(created, rules);
     record(topic, created);
     readers.forEach(reader -> reader.addTopic(topic, new StartPosition.Earliest()));
