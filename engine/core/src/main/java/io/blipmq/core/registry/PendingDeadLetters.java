@@ -1,5 +1,7 @@
 package io.blipmq.core.registry;
 
+import java.util.function.ToLongFunction;
+import java.util.ArrayList;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
@@ -50,6 +52,38 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
     this.resends = registry.tables().table(RESENDS);
   }
 
+  /**
+   * The pending letters of one group from one topic. Where both names together are too long for a
+   * topic's, they are the hashes that {@link DeadLetters#topic} has put in their place.
+   */
+  public record Count(String topic, String group, long letters) {}
+
+  /** Returns a count for every dead-letter topic, even if it is 0. Does not read the journal. */
+  public List<Count> counts() {
+    List<Count> counts = new ArrayList<>();
+    registry.topics().entries(DeadLetters.PREFIX, "").forEach(entry -> {
+      String name = entry.name().substring(DeadLetters.PREFIX.length());
+      if (entry instanceof BrokerTopic letters && name.contains("/")) {
+        String group = groupOf(name);
+        String topic = name.substring(0, name.length() - group.length() - 1);
+        counts.add(new Count(topic, group, count(letters.partitions().getFirst())));
+      }
+    });
+    return counts;
+  }
+
+  /** Finds where the topic ends in "topic/group"; both can contain slashes. */
+  private String groupOf(String name) {
+    for (int end = name.lastIndexOf('/'); end > 0; end = name.lastIndexOf('/', end - 1)) {
+      String topic = name.substring(0, end);
+      String group = name.substring(end + 1);
+      if (registry.subscriptions().named(topic, group).isPresent()) {
+        return group;
+      }
+    }
+    return name.substring(name.lastIndexOf('/') + 1);
+  }
+
   /** Returns the number of a group's pending letters from one topic. Does not read the journal. */
   public long count(String topic, String group) {
     return registry.topics().entry(DeadLetters.topic(topic, group)) instanceof BrokerTopic letters
@@ -66,17 +100,26 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
   public long count(Partition letters, long from, long to) {
     return from >= to
         ? 0
-        : group(letters).map(group -> group.unsettled(letters, from, to)).orElse(to - from);
+        : ask(letters, group -> group.unsettled(letters, from, to), to - from);
   }
 
   /** Returns an offset before which no letter is pending. */
   public long first(Partition letters) {
     return Math.max(
-        letters.firstKept(), group(letters).map(group -> group.committed(letters)).orElse(0L));
+        letters.firstKept(), ask(letters, group -> group.committed(letters), 0));
   }
 
-  private Optional<Subscription> group(Partition letters) {
-    return registry.subscriptions().named(letters.topic().name(), DeadLetters.RESENDING);
+  private long ask(Partition letters, ToLongFunction<Subscription> question, long withoutGroup) {
+    try {
+      return registry
+          .subscriptions()
+          .named(letters.topic().name(), DeadLetters.RESENDING)
+          .map(question::applyAsLong)
+          .orElse(withoutGroup);
+    } catch (BlipException e) {
+      // The group has no cursor there: it is being created, or the topic deleted.
+      return withoutGroup;
+    }
   }
 
   /** Attaches a consumer to the broker's own group; the caller unsubscribes it. */
