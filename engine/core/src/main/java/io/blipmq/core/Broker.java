@@ -22,6 +22,7 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.recovery.Checkpoint;
 import io.blipmq.core.recovery.EngineNeeds;
 import io.blipmq.core.recovery.Recovery;
+import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.RegistryConfig;
 import io.blipmq.core.registry.RetryingLog;
@@ -90,7 +91,7 @@ public final class Broker implements AutoCloseable {
             new EngineClock(environment.nanos(), environment.wall(), environment.inStep()),
             timers.wheel(),
             state.map(one -> one),
-            new MemoryBudget(config.memoryLimitBytes()),
+            new MemoryBudget(config.memoryLimitBytes(), config.retainedAllowanceBytes()),
             new MemoryBudget(config.memoryLimitBytes() / 8),
             new AtomicReference<>(List.of()),
             new TrafficCounters(0, environment.nanos().getAsLong()),
@@ -177,6 +178,7 @@ public final class Broker implements AutoCloseable {
     Recovery recovery = new Recovery(registry, scheduler);
     jumps.replay(services.log().get(), recovery);
     recovery.finish();
+    services.budget().recovered();
     checkpoint.recovered(recovery.lastCheckpoint());
     return new Recovered(
         recovery.records(), recovery.messages(), Duration.ofNanos(services.nanos() - before));
@@ -396,6 +398,16 @@ public final class Broker implements AutoCloseable {
   /** The same for a consumer's group, if that is new, and where it starts. */
   public void afterRecorded(ConsumerState consumer, ConsumerState.RecordedListener listener) {
     registry.afterRecorded(consumer, listener);
+  }
+
+  /** Returns the number of pending dead letters of every group and topic that has had some. */
+  public List<PendingDeadLetters.Count> pendingDeadLetters() {
+    return registry.deadLetters().counts();
+  }
+
+  /** Returns the number of a group's pending dead letters from one topic. */
+  public long pendingDeadLetters(String topic, String group) {
+    return registry.deadLetters().count(topic, group);
   }
 
   /** Says why something does not work. */

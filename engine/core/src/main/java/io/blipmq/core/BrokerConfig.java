@@ -21,6 +21,8 @@ import java.time.Duration;
  * @param maxMessageBytes the largest payload
  * @param memoryLimitBytes what topics and subscriptions may hold
  * @param createTopics whether a topic is made by its first use
+ * @param retainedAllowanceBytes what retained messages may take beyond the half of the memory limit
+ *     that is for state
  */
 public record BrokerConfig(
     SubscriptionSettings subscriptions,
@@ -31,10 +33,13 @@ public record BrokerConfig(
     Duration dedupWindow,
     int maxMessageBytes,
     long memoryLimitBytes,
-    boolean createTopics) {
+    boolean createTopics,
+    long retainedAllowanceBytes) {
 
   /** How long a journal keeps history unless it is said. */
   public static final Duration DEFAULT_HISTORY_AGE = Duration.ofDays(7);
+
+  private static final long USUAL_STATE_BYTES = 256L << 20;
 
   public BrokerConfig {
     if (historyMessages < 0 || maxMessageBytes < 1 || memoryLimitBytes < 1) {
@@ -47,6 +52,50 @@ public record BrokerConfig(
               + memoryLimitBytes
               + " bytes; use 0, 1 and 1 or more");
     }
+  }
+
+  /** Creates one without an allowance for retained messages. */
+  // style: the record's components but the last
+  public BrokerConfig(
+      SubscriptionSettings subscriptions,
+      int historyMessages,
+      Duration historyAge,
+      int maxDeadLetters,
+      Duration defaultTtl,
+      Duration dedupWindow,
+      int maxMessageBytes,
+      long memoryLimitBytes,
+      boolean createTopics) {
+    this(
+        subscriptions,
+        historyMessages,
+        historyAge,
+        maxDeadLetters,
+        defaultTtl,
+        dedupWindow,
+        maxMessageBytes,
+        memoryLimitBytes,
+        createTopics,
+        0);
+  }
+
+  /**
+   * Lets retained messages take as much as on the usual heap of 1 GiB, up to seven eighths of the
+   * memory limit. For a daemon whose limit follows from a small machine.
+   */
+  public BrokerConfig withRoomForRetained() {
+    long most = Math.min(USUAL_STATE_BYTES, memoryLimitBytes / 8 * 7);
+    return new BrokerConfig(
+        subscriptions,
+        historyMessages,
+        historyAge,
+        maxDeadLetters,
+        defaultTtl,
+        dedupWindow,
+        maxMessageBytes,
+        memoryLimitBytes,
+        createTopics,
+        Math.max(0, most - memoryLimitBytes / 2));
   }
 
   /** The defaults of the documentation, with that memory limit. */
@@ -80,7 +129,8 @@ public record BrokerConfig(
         dedupWindow,
         maxMessageBytes,
         memoryLimitBytes,
-        createTopics);
+        createTopics,
+        retainedAllowanceBytes);
   }
 
   public BrokerConfig withHistoryMessages(int messages) {
@@ -93,7 +143,8 @@ public record BrokerConfig(
         dedupWindow,
         maxMessageBytes,
         memoryLimitBytes,
-        createTopics);
+        createTopics,
+        retainedAllowanceBytes);
   }
 
   public BrokerConfig withMaxDeadLetters(int letters) {
@@ -106,7 +157,8 @@ public record BrokerConfig(
         dedupWindow,
         maxMessageBytes,
         memoryLimitBytes,
-        createTopics);
+        createTopics,
+        retainedAllowanceBytes);
   }
 
   public BrokerConfig withMaxMessageBytes(int bytes) {
@@ -119,7 +171,8 @@ public record BrokerConfig(
         dedupWindow,
         bytes,
         memoryLimitBytes,
-        createTopics);
+        createTopics,
+        retainedAllowanceBytes);
   }
 
   public BrokerConfig withCreateTopics(boolean create) {
@@ -132,7 +185,8 @@ public record BrokerConfig(
         dedupWindow,
         maxMessageBytes,
         memoryLimitBytes,
-        create);
+        create,
+        retainedAllowanceBytes);
   }
 
   public BrokerConfig withDedupWindow(Duration window) {
@@ -145,6 +199,7 @@ public record BrokerConfig(
         window,
         maxMessageBytes,
         memoryLimitBytes,
-        createTopics);
+        createTopics,
+        retainedAllowanceBytes);
   }
 }

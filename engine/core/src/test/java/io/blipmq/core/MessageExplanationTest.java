@@ -1,9 +1,5 @@
 package io.blipmq.core;
 
-import org.jspecify.annotations.Nullable;
-import io.blipmq.core.admin.AuditEvent;
-import io.blipmq.core.admin.Caller;
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,11 +10,15 @@ import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.admin.Caller;
 import io.blipmq.core.explain.Finding;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -238,7 +238,8 @@ final class MessageExplanationTest {
   }
 
   private static Finding explain(Engine engine, long offset) {
-    List<Finding> found = engine.broker.explainer().message("t", 0, offset, Optional.of("g"), true).findings();
+    List<Finding> found =
+        engine.broker.explainer().message("t", 0, offset, Optional.of("g"), true).findings();
     assertThat(found).hasSize(1);
     return found.getFirst();
   }

@@ -1,6 +1,5 @@
 package io.blipmq.core;
 
-import io.blipmq.core.topic.SizeLimit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +10,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.embedded.EmbeddedBroker;
+import io.blipmq.core.topic.SizeLimit;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -1,12 +1,12 @@
 package io.blipmq.core.explain;
 
-import java.util.Optional;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 

@@ -1,7 +1,5 @@
 package io.blipmq.core.registry;
 
-import java.util.function.ToLongFunction;
-import java.util.ArrayList;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
@@ -16,10 +14,12 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.TopicRules;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToLongFunction;
 
 /**
  * Tracks which dead letters are pending: stored, and neither resent nor discarded. Any thread.
@@ -61,14 +61,17 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
   /** Returns a count for every dead-letter topic, even if it is 0. Does not read the journal. */
   public List<Count> counts() {
     List<Count> counts = new ArrayList<>();
-    registry.topics().entries(DeadLetters.PREFIX, "").forEach(entry -> {
-      String name = entry.name().substring(DeadLetters.PREFIX.length());
-      if (entry instanceof BrokerTopic letters && name.contains("/")) {
-        String group = groupOf(name);
-        String topic = name.substring(0, name.length() - group.length() - 1);
-        counts.add(new Count(topic, group, count(letters.partitions().getFirst())));
-      }
-    });
+    registry
+        .topics()
+        .entries(DeadLetters.PREFIX, "")
+        .forEach(entry -> {
+          String name = entry.name().substring(DeadLetters.PREFIX.length());
+          if (entry instanceof BrokerTopic letters && name.contains("/")) {
+            String group = groupOf(name);
+            String topic = name.substring(0, name.length() - group.length() - 1);
+            counts.add(new Count(topic, group, count(letters.partitions().getFirst())));
+          }
+        });
     return counts;
   }
 
@@ -98,15 +101,12 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
 
   /** Returns the number of pending letters from one offset (inclusive) to another (exclusive). */
   public long count(Partition letters, long from, long to) {
-    return from >= to
-        ? 0
-        : ask(letters, group -> group.unsettled(letters, from, to), to - from);
+    return from >= to ? 0 : ask(letters, group -> group.unsettled(letters, from, to), to - from);
   }
 
   /** Returns an offset before which no letter is pending. */
   public long first(Partition letters) {
-    return Math.max(
-        letters.firstKept(), ask(letters, group -> group.committed(letters), 0));
+    return Math.max(letters.firstKept(), ask(letters, group -> group.committed(letters), 0));
   }
 
   private long ask(Partition letters, ToLongFunction<Subscription> question, long withoutGroup) {

@@ -218,7 +218,7 @@ public final class TopicRegistry {
     long cursors = (long) options.partitions() * readers.size();
     services
         .budget()
-        .checkState(
+        .checkContent(
             bytes(name, options.partitions()) + cursors * Subscription.CURSOR_BYTES,
             "topic " + name);
     long firstOffset = floors.of(name, origin == TopicOrigin.DECLARED);

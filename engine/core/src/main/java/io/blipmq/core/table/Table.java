@@ -63,10 +63,12 @@ public final class Table {
   public synchronized void put(String key, Message value, MessageLog.AppendListener stored) {
     Message before = entries.get(key);
     long more = cost(key, value) - (before == null ? 0 : cost(key, before));
-    if (more > ENTRY_BYTES) {
+    if (more > ENTRY_BYTES && isRetained()) {
+      services.budget().checkContent(more, "an entry of " + name);
+    } else if (more > ENTRY_BYTES) {
       services.budget().checkState(more, "an entry of " + name);
     }
-    services.budget().takeState(more);
+    take(more);
     entries.put(key, value);
     append(new LogRecord.TablePut(name, key, value), stored);
   }
@@ -84,8 +86,20 @@ public final class Table {
       stored.appended(Durability.MEMORY);
       return;
     }
-    services.budget().takeState(-cost(key, before));
+    take(-cost(key, before));
     append(new LogRecord.TableRemoved(name, key), stored);
+  }
+
+  private boolean isRetained() {
+    return name.equals(Tables.RETAINED);
+  }
+
+  private void take(long bytes) {
+    if (isRetained()) {
+      services.budget().takeRetained(bytes);
+    } else {
+      services.budget().takeState(bytes);
+    }
   }
 
   private void append(LogRecord record, MessageLog.AppendListener stored) {
@@ -99,10 +113,7 @@ public final class Table {
   /** Takes over what the log says. */
   synchronized void recover(String key, @Nullable Message value) {
     Message before = value == null ? entries.remove(key) : entries.put(key, value);
-    services
-        .budget()
-        .takeState(
-            (value == null ? 0 : cost(key, value)) - (before == null ? 0 : cost(key, before)));
+    take((value == null ? 0 : cost(key, value)) - (before == null ? 0 : cost(key, before)));
   }
 
   /**

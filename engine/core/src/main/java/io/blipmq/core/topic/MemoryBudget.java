@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Where messages have filled the limit, it gives way by an eighth for state and by a quarter for
  * consumers and what they have not settled: or nobody could come and consume.
+ *
+ * <p>A journal may hold more state than its share, if it was written with a higher limit. The
+ * broker then leaves a little room above that state for subscriptions, sessions and messages, so
+ * that everything can be read and deleted. The room follows the state down.
  */
 public final class MemoryBudget {
   /** What a text takes beside its characters. */
@@ -21,7 +25,16 @@ public final class MemoryBudget {
 
   private static final long LEAST_FREE_BYTES = 8 << 10;
 
-  private final long limit;
+  private final long configuredLimit;
+  private final long retainedAllowance;
+
+  /** The configured limit, or more while recovered state leaves no room below that. */
+  private volatile long limit;
+
+  /** The least that the state has been since a start found it above its share; otherwise 0. */
+  private volatile long recoveredState;
+
+  private final AtomicLong retained = new AtomicLong();
   private final AtomicLong used = new AtomicLong();
   private final AtomicLong state = new AtomicLong();
   private final AtomicLong stateRefusals = new AtomicLong();
@@ -29,7 +42,27 @@ public final class MemoryBudget {
 
   /** A budget of that many bytes. */
   public MemoryBudget(long limitBytes) {
+    this(limitBytes, 0);
+  }
+
+  /** Creates one where so many bytes of retained messages do not count towards the state's half. */
+  public MemoryBudget(long limitBytes, long retainedAllowanceBytes) {
+    this.configuredLimit = limitBytes;
     this.limit = limitBytes;
+    this.retainedAllowance = retainedAllowanceBytes;
+  }
+
+  /** Notes that the log has been read; leaves room above state that exceeds its share. */
+  public synchronized void recovered() {
+    long now = state.get();
+    recoveredState = now > stateLimitBytes() ? now : 0;
+    limit = Math.max(configuredLimit, recoveredState + configuredLimit / 8);
+  }
+
+  private synchronized void stateShrank() {
+    if (state.get() < recoveredState) {
+      recovered();
+    }
   }
 
   /** What a text takes at the most: a character has up to two bytes. */
@@ -86,8 +119,19 @@ public final class MemoryBudget {
    * @throws BlipException.QueueFull if the share for state or the whole limit is used up
    */
   public void checkState(long bytes, String what) {
+    long recovered = recoveredState;
+    checkState(bytes, what, recovered == 0 ? 0 : recovered + configuredLimit / 32);
+  }
+
+  /** Does the same for a topic or a retained message, which get no room above recovered state. */
+  public void checkContent(long bytes, String what) {
+    checkState(bytes, what, 0);
+  }
+
+  private void checkState(long bytes, String what, long leastLimit) {
     boolean mayOverdraw = Thread.currentThread().equals(overdrawing);
-    if (state.get() + bytes > (mayOverdraw ? overdraftBytes() : stateLimitBytes())) {
+    long most = Math.max(leastLimit, mayOverdraw ? overdraftBytes() : stateLimitBytes());
+    if (state.get() + bytes > most) {
       stateRefusals.incrementAndGet();
       throw new BlipException.QueueFull(
           ("no memory for %s: it needs %d bytes, and topics, subscriptions and sessions"
@@ -120,8 +164,16 @@ public final class MemoryBudget {
 
   /** Takes bytes for state that exists already; a negative number gives them back. */
   public void takeState(long bytes) {
-    state.addAndGet(bytes);
     used.addAndGet(bytes);
+    if (state.addAndGet(bytes) < recoveredState) {
+      stateShrank();
+    }
+  }
+
+  /** Like {@link #takeState}, for retained messages. */
+  public void takeRetained(long bytes) {
+    retained.addAndGet(bytes);
+    takeState(bytes);
   }
 
   /** How short it is. */
@@ -144,12 +196,12 @@ public final class MemoryBudget {
 
   /** The most that state may take. */
   public long stateLimitBytes() {
-    return limit / 2;
+    return configuredLimit / 2 + Math.min(retained.get(), retainedAllowance);
   }
 
   /** The most that state may take for the sake of what frees state: an eighth more. */
   public long overdraftBytes() {
-    return stateLimitBytes() / 8 * 9;
+    return stateLimitBytes() + configuredLimit / 16;
   }
 
   /** Adds state up to {@link #overdraftBytes}. One thread at a time: under the registry lock. */
@@ -164,7 +216,7 @@ public final class MemoryBudget {
 
   /** Whether state takes so much that topics should go before their time. */
   public boolean isStateShort() {
-    return state.get() > stateLimitBytes() / 8 * 7;
+    return state.get() > stateLimitBytes() - configuredLimit / 16;
   }
 
   /** Whether so little is left that a topic with a few readers may not fit. */
@@ -178,6 +230,6 @@ public final class MemoryBudget {
   }
 
   public long limitBytes() {
-    return limit;
+    return configuredLimit;
   }
 }
