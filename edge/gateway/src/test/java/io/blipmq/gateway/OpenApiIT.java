@@ -184,6 +184,7 @@ final class OpenApiIT {
             "Content-Type",
             LINES));
     call("publish", "post", messages, http.post(T + "/messages", "", "Content-Type", LINES), 400);
+    call("status", "get", messages + "/{id}", http.get(T + "/messages/0:0"));
     HttpPeer.Answer got = http.post(T + "/receive?group=g&wait=20s", "");
     String receive = "/api/v1/topics/{topic}/receive";
     call("receive", "post", receive, got);

@@ -29,6 +29,7 @@ import io.blipmq.api.DelayedMessage;
 import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Explanation;
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.MessagePage;
 import io.blipmq.api.Purge;
@@ -115,6 +116,9 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
           admin.schedules().find(in.require("name")).stream().map(ScheduleTags::of).toList();
       case "schedules.list" ->
           page(admin.schedules().list(in.text("after").orElse(""), max(in)), ScheduleTags::of);
+      case "job.status" ->
+          List.of(
+              JobTags.of(admin.jobStatus(topic(in), in.require("id"), in.text(GROUP).orElse(""))));
       case "explain.broker" -> rows(admin.explain());
       case "explain.topic" -> rows(admin.explain(topic(in)));
       case "explain.group" -> rows(admin.explain(pattern(in), group(in)));
@@ -297,6 +301,12 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
     return explanation(
         call(
             "explain.message", ofTopic(topic).with("partition", partition).with("offset", offset)));
+  }
+
+  @Override
+  public JobStatus jobStatus(String topic, String id, String group) {
+    return JobTags.status(
+        call("job.status", ofTopic(topic).with("id", id).with(GROUP, group)).getFirst());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.blipmq.wire;
 
 import io.blipmq.api.Headers;
+import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
@@ -187,6 +188,25 @@ public class JsonWriter {
       endObject();
     }
     return name("created").value(message.created().toString());
+  }
+
+  /** Writes a job's status as an object. */
+  public JsonWriter job(String id, JobStatus status) {
+    beginObject().name("id").value(id).name("status").value(status.state().text());
+    if (status.attempts() > 0) {
+      name("attempts").value(status.attempts());
+    }
+    status.due().ifPresent(due -> name("due").value(due.toString()));
+    if (!status.detail().isEmpty()) {
+      name("detail").value(status.detail());
+    }
+    status
+        .result()
+        .ifPresent(result -> {
+          result.readPayload(name("result").beginObject().message(result)::payload);
+          endObject();
+        });
+    return endObject();
   }
 
   /** Numbers with their names, as {@link StatsFields} has them. */

@@ -209,6 +209,19 @@ public interface Admin extends Topics {
    */
   Explanation explainMessage(String topic, int partition, long offset);
 
+  /**
+   * Returns the status of a published message, with its result if that is kept. Requires permission
+   * to publish or subscribe to the topic; {@code watch} is enough if the id names an offset. The
+   * result requires permission to subscribe to {@code results/<topic>}.
+   *
+   * @param id a {@link Job#id}, or a partition and an offset such as {@code 0:17}
+   * @param group a group's name, or an empty string for the slowest group that reads the message
+   * @throws BlipException.InvalidRequest if the id is malformed
+   */
+  default JobStatus jobStatus(String topic, String id, String group) {
+    throw new UnsupportedOperationException(getClass().getName() + " does not report on jobs");
+  }
+
   /** Explains how the broker's memory is being used. */
   Explanation explainMemory();
 

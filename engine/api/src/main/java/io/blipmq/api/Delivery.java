@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.JobId;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -42,5 +43,10 @@ public record Delivery(String topic, int partition, long offset, int attempt, Me
   /** Returns the headers of the message, which may be empty. */
   public Headers headers() {
     return message.headers();
+  }
+
+  /** Returns the id under which {@link BlipMQ#job} finds this message. */
+  public String jobId() {
+    return JobId.of(message, partition, offset).text();
   }
 }

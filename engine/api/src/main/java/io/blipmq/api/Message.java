@@ -26,6 +26,9 @@ public final class Message {
    */
   public static final String DELIVER_AT = "blip-deliver-at";
 
+  /** The header that {@link Builder#keepResult} sets to {@code true}. */
+  public static final String KEEP_RESULT = "blip-keep-result";
+
   /** What a message costs in memory beside its payload, key and headers, in bytes. */
   private static final int OVERHEAD_BYTES = 96;
 
@@ -348,6 +351,14 @@ public final class Message {
      */
     public Builder dedupId(String id) {
       return header(DEDUP_ID, id);
+    }
+
+    /**
+     * Asks for the worker's reply to be kept for a day, so that {@link Job#await} can return it.
+     * Publish the message with {@link BlipMQ#enqueue}, which adds the address for the reply.
+     */
+    public Builder keepResult() {
+      return header(KEEP_RESULT, "true");
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.KeptResults;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -194,7 +195,8 @@ public final class Requester implements AutoCloseable {
       message.header(CORRELATION_DATA, correlation);
     }
     if (answer.ttlMillis() == 0) {
-      message.ttlMillis(request.ttlMillis());
+      message.ttlMillis(
+          KeptResults.isWanted(request) ? KeptResults.LIFETIME.toMillis() : request.ttlMillis());
     }
     return message.build();
   }

@@ -74,13 +74,7 @@ public final class Query {
 
   /** Whether something is asked for: true or false, and false without the parameter. */
   public boolean flag(String name) {
-    return switch (parameters.getOrDefault(name, "false")) {
-      case "true" -> true;
-      case "false" -> false;
-      default ->
-          throw new BlipException.InvalidRequest(
-              name + " is \"" + parameters.get(name) + "\"; use true or false");
-    };
+    return Values.flag(name, parameters.getOrDefault(name, "false"));
   }
 
   /** A number within bounds, or what is used without one. */

@@ -49,4 +49,14 @@ public final class Values {
   public static StartPosition position(String text) {
     return StartPosition.parse(text, ZoneOffset.UTC);
   }
+
+  /** Parses true or false. */
+  public static boolean flag(String name, String text) {
+    return switch (text) {
+      case "true" -> true;
+      case "false" -> false;
+      default ->
+          throw new BlipException.InvalidRequest(name + " is \"" + text + "\"; use true or false");
+    };
+  }
 }

@@ -10,6 +10,7 @@ import io.blipmq.api.DelayedMessage;
 import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Explanation;
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.MessagePage;
 import io.blipmq.api.Purge;
@@ -21,6 +22,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BackupDownload;
+import io.blipmq.api.internal.JobId;
 import io.blipmq.api.internal.MessageAges;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.core.explain.Explainer;
@@ -70,6 +72,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
       Explainer explainer,
       ReentrantLock deadLetterLock,
       Semaphore browsers,
+      MessageFinder finder,
       Map<String, LogSnapshot> backups) {}
 
   private final Registry registry;
@@ -86,6 +89,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
             explainer,
             new ReentrantLock(),
             new Semaphore(MAX_BROWSERS, true),
+            new MessageFinder(registry.services().budget()),
             new ConcurrentHashMap<>()),
         LocalCaller.BROKER,
         change -> {});
@@ -503,6 +507,11 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
   /** Whether the caller may see the keys of a topic's messages; watching is not enough. */
   public boolean seesKeys(String topic) {
     return caller.mayRead(topic) || caller.mayManage();
+  }
+
+  @Override
+  public JobStatus jobStatus(String topic, String id, String group) {
+    return new JobLookup(registry, shared.finder(), caller, topic, JobId.parse(id)).status(group);
   }
 
   @Override

@@ -103,6 +103,11 @@ public final class AttemptStore {
     return text == null ? 0 : Long.parseLong(text);
   }
 
+  /** Returns what the start has read about a message that the cursor has not come to yet. */
+  @Nullable Restored peek(Cursor cursor, long offset) {
+    return restored.getOrDefault(cursor, Map.of()).get(offset);
+  }
+
   /** Returns and forgets what the start has read about a message, if anything. */
   @Nullable Restored take(Cursor cursor, long offset) {
     Map<Long, Restored> some = restored.isEmpty() ? null : restored.get(cursor);

@@ -28,8 +28,14 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
     if (message != null && cursor.brokerTopic().isExpired(message)) {
       return new MessageStatus.Passed(Reason.EXPIRED);
     }
+    AttemptStore store = cursor.subscription.attempts();
+    AttemptStore.Restored restored = store == null ? null : store.peek(cursor, offset);
+    if (restored != null && restored.attempts().failures > 0) {
+      long left = restored.dueMillis() - cursor.subscription.services().millis();
+      return new MessageStatus.Waiting(restored.attempt(), Duration.ofMillis(Math.max(0, left)));
+    }
     long before = offset - cursor.position();
-    return before == 0 ? new MessageStatus.Ready(0) : new MessageStatus.Unread(before);
+    return before == 0 ? new MessageStatus.Ready(0, false) : new MessageStatus.Unread(before);
   }
 
   private MessageStatus taken(UnackedMessage unacked) {
@@ -64,7 +70,9 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
             lane.key, first.offset, delivered ? peer(first.consumer) : "");
       }
     }
-    return new MessageStatus.Ready(unacked.attempt);
+    Attempts history = unacked.history;
+    return new MessageStatus.Ready(
+        unacked.attempt, history != null && history.failures + history.losses > 0);
   }
 
   private static String peer(@Nullable ConsumerState consumer) {

@@ -7,8 +7,13 @@ public sealed interface MessageStatus {
   /** It has not come to it yet; so many messages are before it. */
   record Unread(long before) implements MessageStatus {}
 
-  /** It is the next for any consumer that may take one; it was delivered so often before. */
-  record Ready(int attempts) implements MessageStatus {}
+  /**
+   * The message goes to the next consumer that may take one.
+   *
+   * @param attempts how often it has been delivered
+   * @param failed whether a delivery has failed, or its worker was lost
+   */
+  record Ready(int attempts, boolean failed) implements MessageStatus {}
 
   /**
    * A consumer has it.

@@ -256,6 +256,16 @@ public final class DelayedMessages {
     return Optional.ofNullable(waiting.get(id)).map(Delayed::shown);
   }
 
+  /** Returns a delayed message of a topic that passes a test. */
+  public Optional<Waiting> find(BrokerTopic topic, Predicate<Message> test) {
+    return topic.delayed() == 0
+        ? Optional.empty()
+        : waiting.values().stream()
+            .filter(delayed -> delayed.topic.id() == topic.id() && test.test(delayed.message))
+            .findAny()
+            .map(Delayed::shown);
+  }
+
   /**
    * The next that become visible, in the order of their times.
    *

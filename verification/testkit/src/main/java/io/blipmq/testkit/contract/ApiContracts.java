@@ -41,6 +41,14 @@ public abstract class ApiContracts {
   }
 
   @Nested
+  final class Statuses extends StatusContract {
+    @Override
+    protected BlipMQ open() {
+      return ApiContracts.this.open();
+    }
+  }
+
+  @Nested
   final class Positions extends PositionContract {
     @Override
     protected BlipMQ open() {

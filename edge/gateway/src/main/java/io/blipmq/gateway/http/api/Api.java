@@ -72,6 +72,7 @@ public final class Api {
             without(HttpMethod.DELETE, ROOT + "/retained/{topic}", managing(retained::forget)),
             with(HttpMethod.POST, TOPIC + "/messages", publishing(new PublishEndpoint())),
             get(TOPIC + "/messages", reading(messages::read)),
+            get(TOPIC + "/messages/{id}", JobEndpoint::handle),
             without(HttpMethod.POST, TOPIC + "/receive", reading(messages::receive)),
             with(HttpMethod.POST, TOPIC + "/ack", reading(new SettleEndpoint(leased, Verb.ACK))),
             with(HttpMethod.POST, TOPIC + "/nack", reading(new SettleEndpoint(leased, Verb.NACK))),

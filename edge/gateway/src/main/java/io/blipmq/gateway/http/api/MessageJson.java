@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.internal.JobId;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.http.Json;
@@ -54,6 +55,7 @@ final class MessageJson {
     json.name("qos").value(place.qos().level());
     if (receipt != null) {
       json.name("receipt").value(receipt);
+      json.name("id").value(JobId.of(message, place.partition(), place.offset()).text());
     }
     json.message(message);
     if (payload || place.topic().startsWith("$SYS/")) {

@@ -22,6 +22,7 @@ final class MessageRequest {
   static final String DELAY = "blipmq-delay-ms";
   static final String DELIVER_AT = "blipmq-deliver-at";
   static final String DEDUP_ID = "blipmq-dedup-id";
+  static final String KEEP_RESULT = "blipmq-keep-result";
 
   /** In front of the name of each of the message's own headers; HTTP knows no upper case. */
   static final String HEADER_PREFIX = "blipmq-header-";
@@ -36,7 +37,8 @@ final class MessageRequest {
   private static final String FORM = "application/x-www-form-urlencoded";
 
   private static final String PREFIX = "blipmq-";
-  private static final Set<String> OF_MESSAGE = Set.of(KEY, QOS, TTL, DELAY, DELIVER_AT, DEDUP_ID);
+  private static final Set<String> OF_MESSAGE =
+      Set.of(KEY, QOS, TTL, DELAY, DELIVER_AT, DEDUP_ID, KEEP_RESULT);
   private static final Set<String> OF_PUBLISH =
       Set.of(PublishEndpoint.DURABILITY, PublishEndpoint.DEADLINE);
 
@@ -52,6 +54,9 @@ final class MessageRequest {
     message.headers(headers(request));
     request.header(DEDUP_ID).ifPresent(message::dedupId);
     request.header(DELIVER_AT).ifPresent(time -> message.header(Message.DELIVER_AT, time));
+    if (request.header(KEEP_RESULT).filter(value -> Values.flag(KEEP_RESULT, value)).isPresent()) {
+      message.keepResult();
+    }
     return message.build();
   }
 

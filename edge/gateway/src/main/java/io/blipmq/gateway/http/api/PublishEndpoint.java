@@ -6,6 +6,8 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
+import io.blipmq.api.internal.JobId;
+import io.blipmq.api.internal.KeptResults;
 import io.blipmq.core.topic.BatchListener;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
@@ -33,12 +35,14 @@ final class PublishEndpoint implements Endpoint {
   @Override
   public void handle(Exchange exchange) {
     Request request = exchange.request();
-    request.query().allow(List.of());
+    request.query().allow(List.of("ids"));
     boolean batch = LineBatch.isBatch(request);
     MessageRequest.check(request, batch);
     int limit = exchange.services().limits().maxMessageBytes();
     List<Message> messages =
         batch ? LineBatch.read(request.body(), limit) : List.of(MessageRequest.read(request));
+    messages =
+        messages.stream().map(one -> KeptResults.addressed(request.path("topic"), one)).toList();
     if (messages.getFirst().size() > limit) {
       throw tooLarge("", messages.getFirst(), limit);
     }
@@ -47,7 +51,8 @@ final class PublishEndpoint implements Endpoint {
         MessageRequest.number(
             request, DEADLINE, MOST_DEADLINE_MILLIS, Publication.DEADLINE_NANOS / NANOS_PER_MILLI);
     BrokerTopic topic = exchange.published().topic(request.path("topic"), exchange.access());
-    Answer answer = new Answer(exchange, batch);
+    Answer answer =
+        new Answer(exchange, batch, !batch || request.query().flag("ids") ? messages : List.of());
     try {
       topic.publishBatch(
           new Publication(
@@ -89,9 +94,14 @@ final class PublishEndpoint implements Endpoint {
   private static final class Answer extends Mailbox.Letter implements BatchListener {
     private final Exchange exchange;
     private final boolean batch;
+
+    /** The messages whose ids are reported: all or none. */
+    private final List<Message> identified;
+
     private List<Run> runs = List.of();
 
-    Answer(Exchange exchange, boolean batch) {
+    Answer(Exchange exchange, boolean batch, List<Message> identified) {
+      this.identified = identified;
       this.exchange = exchange;
       this.batch = batch;
     }
@@ -134,18 +144,37 @@ final class PublishEndpoint implements Endpoint {
 
     private void write(JsonWriter json) {
       if (!batch) {
-        write(json, runs.getFirst());
+        write(json.beginObject(), runs.getFirst());
+        json.name("id").value(id(runs.getFirst(), 0, 0)).endObject();
         return;
       }
       json.beginObject();
       json.name("results").beginArray();
-      runs.forEach(run -> write(json, run));
+      int first = 0;
+      for (Run run : runs) {
+        write(json.beginObject(), run);
+        if (!identified.isEmpty() && run.refusal() == null) {
+          json.name("ids").beginArray();
+          for (int i = 0; i < run.count(); i++) {
+            json.value(id(run, first, i));
+          }
+          json.endArray();
+        }
+        json.endObject();
+        first += run.count();
+      }
       json.endArray();
       json.endObject();
     }
 
+    /** Returns the id of a run's message; {@code first} is the run's place in the batch. */
+    private String id(Run run, int first, int index) {
+      boolean unknown = run.firstOffset() == Confirmation.UNKNOWN_OFFSET;
+      long offset = unknown ? Confirmation.UNKNOWN_OFFSET : run.firstOffset() + index;
+      return JobId.of(identified.get(first + index), run.partition(), offset).text();
+    }
+
     private static void write(JsonWriter json, Run run) {
-      json.beginObject();
       json.name("count").value(run.count());
       ErrorCode refusal = run.refusal();
       if (refusal != null) {
@@ -158,7 +187,6 @@ final class PublishEndpoint implements Endpoint {
         }
         json.name("durability").value(run.durability().name().toLowerCase(Locale.ROOT));
       }
-      json.endObject();
     }
   }
 }

@@ -1,0 +1,67 @@
+package io.blipmq.api;
+
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A handle for a published message that reports its status and result. Get one from {@link
+ * BlipMQ#enqueue}, or from {@link BlipMQ#job} with a stored id. Immutable.
+ */
+public final class Job {
+  private static final long FIRST_PAUSE_NANOS = 2_000_000;
+  private static final long MAX_PAUSE_NANOS = 500_000_000;
+
+  private final Admin admin;
+  private final String topic;
+  private final String id;
+
+  Job(Admin admin, String topic, String id) {
+    this.admin = admin;
+    this.topic = topic;
+    this.id = id;
+  }
+
+  /** Returns the topic that the job was published to. */
+  public String topic() {
+    return topic;
+  }
+
+  /** Returns the job's id. It is unique within the topic, and valid in every language. */
+  public String id() {
+    return id;
+  }
+
+  /** Asks the broker for the job's status. If several groups read it, the slowest one counts. */
+  public JobStatus status() {
+    return admin.jobStatus(topic, id, "");
+  }
+
+  /**
+   * Waits until the job has ended, and returns its status with the result or the worker's error.
+   * This method polls the broker, at least twice a second.
+   *
+   * @throws BlipException.TimedOut if the job has not ended within the timeout
+   */
+  public JobStatus await(Duration timeout) throws InterruptedException {
+    long began = System.nanoTime();
+    long pause = FIRST_PAUSE_NANOS;
+    JobStatus status = status();
+    while (!status.state().hasEnded()) {
+      long left = TimeUnit.NANOSECONDS.convert(timeout) - (System.nanoTime() - began);
+      if (left <= 0) {
+        throw new BlipException.TimedOut(
+            "job %s of topic %s is still %s after %s"
+                .formatted(id, topic, status, Units.text(timeout)));
+      }
+      TimeUnit.NANOSECONDS.sleep(Math.min(pause, left));
+      pause = Math.min(pause * 3 / 2, MAX_PAUSE_NANOS);
+      status = status();
+    }
+    return status;
+  }
+
+  @Override
+  public String toString() {
+    return "Job[" + id + " of " + topic + "]";
+  }
+}

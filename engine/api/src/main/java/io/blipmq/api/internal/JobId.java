@@ -1,0 +1,107 @@
+package io.blipmq.api.internal;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Confirmation;
+import io.blipmq.api.Message;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32;
+import java.util.zip.CRC32C;
+
+/**
+ * The id of a published message. It holds what is needed to find the message, so the broker keeps
+ * no index of ids. Users store ids, so every form must stay readable. Immutable.
+ *
+ * <pre>
+ *   0-17-TIME               partition 0, offset 17
+ *   0-17-TIME-FINGERPRINT   the same, with a kept result
+ *   d-TIME-FINGERPRINT      a delayed message or a duplicate, which is confirmed without an offset
+ *   0-17 or 0:17            a position as a person types it
+ * </pre>
+ *
+ * <p>The creation time and the fingerprint are in base 36. The time tells the message from a later
+ * one with the same offset, in a topic that was deleted and created again.
+ *
+ * @param offset {@link Confirmation#UNKNOWN_OFFSET} if the message has to be searched for
+ * @param createdMillis 0 if unknown
+ * @param fingerprint 0 if there is none
+ */
+public record JobId(int partition, long offset, long createdMillis, long fingerprint) {
+  private static final int RADIX = 36;
+  private static final Pattern FORM =
+      Pattern.compile(
+          "(?:([0-9]{1,9})[-:]([0-9]{1,18})|d(?=-.*-))(?:-([0-9a-z]{1,13})(?:-([0-9a-z]{1,13}))?)?");
+
+  /** Returns the id of a message that was confirmed or delivered with this position. */
+  public static JobId of(Message message, int partition, long offset) {
+    if (offset == Confirmation.UNKNOWN_OFFSET || message.isDelayed()) {
+      return new JobId(
+          0, Confirmation.UNKNOWN_OFFSET, message.createdMillis(), fingerprint(message));
+    }
+    long fingerprint = KeptResults.isWanted(message) ? fingerprint(message) : 0;
+    return new JobId(partition, offset, message.createdMillis(), fingerprint);
+  }
+
+  /** Parses an id; throws {@link BlipException.InvalidRequest} if it has no known form. */
+  public static JobId parse(String text) {
+    Matcher parts = FORM.matcher(text.strip());
+    try {
+      if (parts.matches()) {
+        boolean positioned = parts.group(1) != null;
+        return new JobId(
+            positioned ? Integer.parseInt(parts.group(1)) : 0,
+            positioned ? Long.parseLong(parts.group(2)) : Confirmation.UNKNOWN_OFFSET,
+            parts.group(3) == null ? 0 : Long.parseUnsignedLong(parts.group(3), RADIX),
+            parts.group(4) == null ? 0 : Long.parseUnsignedLong(parts.group(4), RADIX));
+      }
+    } catch (NumberFormatException e) {
+      // A number is too large, so no publish has returned this id.
+    }
+    throw new BlipException.InvalidRequest(
+        "\"%.64s\" is not a message id; use the id that the publish returned, or PARTITION:OFFSET"
+            .formatted(text));
+  }
+
+  /** Returns a hash that a message shares with its duplicates, its resent copies and its result. */
+  public static long fingerprint(Message message) {
+    if (KeptResults.isWanted(message)) {
+      return KeptResults.fingerprint(message);
+    }
+    String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
+    return dedupId.isEmpty() ? hash(message.key().orElse(""), message.buffer()) : hash(dedupId);
+  }
+
+  static long hash(String text) {
+    return hash(text, ByteBuffer.allocate(0));
+  }
+
+  /** Joins two checksums with different polynomials, which processors compute quickly. */
+  private static long hash(String text, ByteBuffer bytes) {
+    byte[] first = (text + '\n').getBytes(StandardCharsets.UTF_8);
+    CRC32 high = new CRC32();
+    CRC32C low = new CRC32C();
+    high.update(first);
+    high.update(bytes.duplicate());
+    low.update(first);
+    low.update(bytes.duplicate());
+    return high.getValue() << Integer.SIZE | low.getValue();
+  }
+
+  /** Returns whether the id names a partition and an offset. */
+  public boolean hasPosition() {
+    return offset != Confirmation.UNKNOWN_OFFSET;
+  }
+
+  /** Returns the id as users see it. */
+  public String text() {
+    String text =
+        (hasPosition() ? partition + "-" + offset : "d")
+            + "-"
+            + Long.toUnsignedString(createdMillis, RADIX);
+    return hasPosition() && fingerprint == 0
+        ? text
+        : text + "-" + Long.toUnsignedString(fingerprint, RADIX);
+  }
+}

@@ -1,0 +1,97 @@
+package io.blipmq.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.DelayedQuery;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Job;
+import io.blipmq.api.JobStatus;
+import io.blipmq.api.JobStatus.State;
+import io.blipmq.api.Message;
+import io.blipmq.api.SubscribeOptions;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** The ids, statuses and results of jobs, whichever broker is behind them. */
+public abstract class StatusContract extends BrokerContract {
+  private static final SubscribeOptions GROUP = SubscribeOptions.group("g");
+
+  private static Message.Builder kept(String text) {
+    return Message.builder(text).keepResult();
+  }
+
+  @Test
+  void aJobWaitsRunsAndEndsWithItsResult() throws InterruptedException {
+    Job job = blip.enqueue("t", kept("2+2").build());
+    assertThat(job.status().state()).isEqualTo(State.WAITING);
+    assertThatThrownBy(() -> job.await(Duration.ZERO)).isInstanceOf(BlipException.TimedOut.class);
+    try (Consumer worker = blip.subscribe("t", GROUP)) {
+      Delivery taken = next(worker);
+      assertThat(taken.jobId()).isEqualTo(job.id());
+      assertThat(job.status().state()).isEqualTo(State.RUNNING);
+      blip.reply(taken, Message.of("4")).join();
+      worker.ack(taken);
+      Message result = blip.job("t", job.id()).await(LONG).result().orElseThrow();
+      assertThat(result.text()).isEqualTo("4");
+      assertThat(result.ttlMillis()).isEqualTo(Duration.ofDays(1).toMillis());
+    }
+  }
+
+  @Test
+  void aDelayedJobAndItsDuplicateKeepTheirIdsWhenDue() throws InterruptedException {
+    Message.Builder later = Message.builder("a").dedupId("once").delay(Duration.ofHours(1));
+    Job job = blip.enqueue("t", later.build());
+    Job repeated = blip.enqueue("t", later.build());
+    assertThat(job.status().state()).isEqualTo(State.SCHEDULED);
+    assertThat(repeated.status().due()).isPresent().isEqualTo(job.status().due());
+    try (Consumer worker = blip.subscribe("t", GROUP)) {
+      blip.admin().deliverDelayed(blip.admin().delayed(DelayedQuery.all()).getFirst().id());
+      Delivery taken = next(worker);
+      assertThat(taken.jobId()).isEqualTo(job.id());
+      assertThat(repeated.status().state()).isEqualTo(State.RUNNING);
+      worker.ack(taken);
+      assertThat(job.await(LONG).state()).isEqualTo(State.DONE);
+    }
+  }
+
+  @Test
+  void aDeadJobHasItsErrorUntilItIsResentAndDone() throws InterruptedException {
+    Job job = blip.enqueue("t", Message.of("a"));
+    try (Consumer worker = blip.subscribe("t", GROUP)) {
+      worker.reject(next(worker), "no such customer");
+      JobStatus dead = job.await(LONG);
+      assertThat(dead).hasToString("dead: no such customer");
+      assertThat(dead.attempts()).isOne();
+      blip.topics().resendDeadLetters("t", "g");
+      Delivery again = next(worker);
+      assertThat(job.status().state()).isEqualTo(State.RUNNING);
+      worker.ack(again);
+      assertThat(job.await(LONG).state()).isEqualTo(State.DONE);
+    }
+  }
+
+  @Test
+  void theSlowestGroupCountsUnlessOneIsNamed() throws InterruptedException {
+    Job job = blip.enqueue("t", Message.of("a"));
+    blip.subscribe("t", SubscribeOptions.group("slow")).close();
+    try (Consumer worker = blip.subscribe("t", GROUP)) {
+      worker.ack(next(worker));
+    }
+    assertThat(blip.admin().jobStatus("t", "0:0", "g").state()).isEqualTo(State.DONE);
+    assertThat(job.status().state()).isEqualTo(State.WAITING);
+  }
+
+  @Test
+  void anIdNeverNamesAnotherMessage() throws InterruptedException {
+    Job old = blip.enqueue("t", Message.builder("a").createdMillis(1_000).build());
+    blip.topics().delete("t");
+    assertThat(old.status().state()).isEqualTo(State.UNKNOWN);
+    blip.enqueue("t", Message.of("b"));
+    assertThat(old.status().state()).isEqualTo(State.UNKNOWN);
+    assertThat(blip.job("t", "7:0").status().state()).isEqualTo(State.UNKNOWN);
+    assertThatThrownBy(() -> blip.job("t", "d-1")).hasMessageContaining("is not a message id");
+  }
+}
