@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,10 +25,6 @@ final class CommandTable {
 
   private final @Nullable MissingCommands missing;
   private final Map<String, Command> commands = new HashMap<>();
-
-  CommandTable(@Nullable Channels channels, Supplier<Optional<String>> leader) {
-    this(channels, new Sentinel(Sentinel.DEFAULT_MASTER_NAME, leader, Map::of));
-  }
 
   CommandTable(@Nullable Channels channels, Sentinel sentinel) {
     this.channels = channels;
