@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Where a broker is. Immutable.
+ * The host and port of a broker. Immutable.
  *
  * @param host a name or a literal address, IPv6 without brackets
  * @param port 1 to 65535
@@ -21,16 +21,16 @@ record Address(String host, int port) {
   private static final String ENCRYPTED = "blips://";
   private static final List<String> LOCALHOST = List.of("127.0.0.1", "::1");
 
-  /** What {@link InetAddress#getAllByName} reads as an address, and never as a name. */
+  /** Matches the texts that {@link InetAddress#getAllByName} parses without a DNS lookup. */
   private static final Pattern LITERAL =
       Pattern.compile("((25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)(\\.(?!$)|$)){4}|[0-9a-fA-F:].*:.*");
 
   /**
-   * Reads one or several of {@code host}, {@code host:port}, {@code [ipv6]}, {@code [ipv6]:port},
-   * with commas between them and perhaps {@code blip://} or {@code blips://} in front of all.
+   * Parses a comma-separated list of {@code host}, {@code host:port}, {@code [ipv6]} or {@code
+   * [ipv6]:port}. The list may start with {@code blip://} or {@code blips://}.
    *
-   * @return each once, in their order; at least one
-   * @throws BlipException.InvalidRequest if one is none of these
+   * @return at least one address, in the given order and without duplicates
+   * @throws BlipException.InvalidRequest if an entry has none of these forms
    */
   static List<Address> parse(String text) {
     String rest = text.strip();
@@ -63,7 +63,7 @@ record Address(String host, int port) {
     return new Address(host, port(text, colon < 0 || bareIpv6 ? "" : rest.substring(colon)));
   }
 
-  /** Whether an address asks for TLS. */
+  /** Returns whether the address starts with {@code blips://}. */
   static boolean isEncrypted(String text) {
     return text.strip().regionMatches(true, 0, ENCRYPTED, 0, ENCRYPTED.length());
   }
@@ -91,12 +91,12 @@ record Address(String host, int port) {
             + "; write host:port, for example 127.0.0.1:7878, or several separated by commas");
   }
 
-  /** Whether {@link #resolve} needs to ask nobody. */
+  /** Returns whether {@link #resolve} needs no DNS lookup. */
   boolean isLiteral() {
     return host.equalsIgnoreCase("localhost") || LITERAL.matcher(host).matches();
   }
 
-  /** The addresses to try, in order. May block for a name server unless {@link #isLiteral}. */
+  /** Returns the IP addresses to try, in order. May block on DNS unless {@link #isLiteral}. */
   List<InetAddress> resolve() throws UnknownHostException {
     List<InetAddress> all = new ArrayList<>();
     for (String each : host.equalsIgnoreCase("localhost") ? LOCALHOST : List.of(host)) {

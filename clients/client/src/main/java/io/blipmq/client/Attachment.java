@@ -17,20 +17,23 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One consumer's place at the broker, made anew on each connection. Event loop only; the inbox and
- * what is unsettled have locks of their own and are shared with the application's threads.
+ * A consumer's subscription at the broker, renewed on each connection. Event loop only; the {@link
+ * Inbox} and the {@link UnackedDeliveries} have their own locks and are shared with the
+ * application's threads.
  *
- * <p>A named subscription goes on at its last committed position by itself. An unnamed one ends
- * with its connection, so the next one starts where the application was: after the last delivery
- * that it took, if everything came from one partition, else at latest, in which case what was
- * published in between is missed. If nothing was ever delivered it starts as it did the first time.
+ * <p>The broker resumes a group at its committed position. An unnamed subscription ends with its
+ * connection. If all its deliveries came from one partition, the next one starts after the last
+ * delivery that the application took. Otherwise it starts at the latest message, and misses the
+ * messages published in between. If nothing was ever delivered, it uses its original start
+ * position.
  *
- * <p>While deliveries are unsettled, a timer tells the broker which ones the program has started
- * on, so that time in the inbox does not count towards their deadline. The first start after a
- * pause is reported at once; others cost no report if they are settled before the timer fires.
+ * <p>While deliveries are unsettled, a timer tells the broker which ones the application has
+ * started on, so that time in the inbox does not count towards their deadline. The first start
+ * after a pause is reported at once; others need no report if they are settled before the timer
+ * fires.
  */
 final class Attachment {
-  /** More can't have been in flight. */
+  /** A revoked range cannot be longer than the largest possible number of deliveries in flight. */
   private static final long MOST_REVOKED = Integer.MAX_VALUE;
 
   private static final Logger LOG = Logger.of(Attachment.class);
@@ -152,7 +155,7 @@ final class Attachment {
     }
   }
 
-  /** CURSOR. */
+  /** Handles a CURSOR frame. */
   void cursor(ServerFrame.Cursor cursor) {
     if (cursor.isMoved()) {
       unacked.forget(inbox.restart());
@@ -163,12 +166,12 @@ final class Attachment {
     }
   }
 
-  /** The place of a cursor, or null if the broker has not told it. */
+  /** Returns the state of a cursor, or null if the broker has not announced it. */
   @Nullable CursorState place(int cursor) {
     return unacked.place(cursor);
   }
 
-  /** DELIVER; false if the broker has sent more than it may. */
+  /** Handles a DELIVER frame; returns false if the broker has exceeded its credit. */
   boolean delivered(CursorState cursorState, List<Delivery> deliveries) {
     creditLeft -= deliveries.size();
     if (creditLeft < 0) {
@@ -195,7 +198,7 @@ final class Attachment {
     cancelTimer = session.after(nanos, this::report);
   }
 
-  /** Tells the broker what the program has started on, and gives back what waits for too long. */
+  /** Reports started deliveries, and returns those that have waited too long in the inbox. */
   private void report() {
     reportDue = false;
     Connection to = connection;
@@ -262,7 +265,7 @@ final class Attachment {
         });
   }
 
-  /** Has the broker keep what the program has started on from expiring, on every connection. */
+  /** Asks the broker to extend the deadlines of started deliveries, also after a reconnect. */
   void extendUpTo(Duration limit) {
     extendUpTo = limit;
     Connection to = connection;
@@ -288,7 +291,7 @@ final class Attachment {
     return new ClientFrame.Progress(number, kind, time, ranges.toList());
   }
 
-  /** REVOKED; false if it cannot be true. */
+  /** Handles a REVOKED frame; returns false if it names an unknown cursor or an invalid range. */
   boolean revoked(ServerFrame.Revoked revoked) {
     List<Inbox.RevokedRange> ranges = new ArrayList<>();
     for (ClientFrame.Range range : revoked.ranges()) {
@@ -305,7 +308,7 @@ final class Attachment {
     return true;
   }
 
-  /** Sends what the application has said since the last time. */
+  /** Sends the queued settlements and requests, and grants credit. */
   void flush() {
     Connection to = connection;
     if (to == null || !attached) {
@@ -356,7 +359,7 @@ final class Attachment {
     }
   }
 
-  /** The connection is lost, and with it all that it delivered. */
+  /** Discards the deliveries of a lost connection. */
   void lost(BlipException reason) {
     connection = null;
     attached = false;
@@ -366,7 +369,7 @@ final class Attachment {
     unacked.reset(reason);
   }
 
-  /** The broker ended the subscription, or nothing can bring it back. */
+  /** Ends the consumer for good, and fails its pending calls. */
   void end(BlipException reason) {
     ended = true;
     cancelTimer.run();
@@ -377,7 +380,7 @@ final class Attachment {
     ready.completeExceptionally(reason);
   }
 
-  /** The application closed the consumer: sends what it said before, and leaves. */
+  /** Sends the queued settlements and unsubscribes, after the application closed the consumer. */
   void detach() {
     if (ended) {
       return;

@@ -12,8 +12,8 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Opens a client whose broker may come later, for the Spring Boot starter. It is not part of the
- * API. Any thread.
+ * Opens a client whose broker may still be down, for the Spring Boot starter. It is not part of the
+ * API. Thread-safe.
  */
 public final class BackgroundClient {
   private static final Duration FOREVER = Duration.ofDays(36_500);
@@ -21,7 +21,7 @@ public final class BackgroundClient {
   private BackgroundClient() {}
 
   /**
-   * The keys and rules of one TLS connection.
+   * The TLS settings for one connection.
    *
    * @param protocols empty for the defaults
    * @param ciphers empty for the defaults
@@ -33,11 +33,11 @@ public final class BackgroundClient {
       List<String> ciphers) {}
 
   /**
-   * Returns a client once it is connected or each host has failed once. It never stops trying,
-   * whatever the time limits of the options. Only the listener of the options learns of outages.
+   * Returns a client once it is connected or each host has failed once. The client keeps trying,
+   * regardless of the time limits in the options, and reports outages only to their listener.
    *
-   * @param tls replaces the TLS of the options; asked again for each connection
-   * @throws BlipException if the options are wrong, or the broker answers and refuses the client
+   * @param tls replaces the TLS settings of the options; called again for each connection
+   * @throws BlipException if the options are invalid, or the broker refuses the client
    */
   public static BlipMQ open(ConnectOptions options, Optional<Supplier<Tls>> tls) {
     CompletableFuture<Void> tried = new CompletableFuture<>();

@@ -4,10 +4,10 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * How long to wait before the next attempt to connect: doubling from the first to the longest wait,
- * each cut by up to a half at random, so that the clients of a restarted broker do not all come
- * back in the same moment. In the first seconds the waits stay short, because that is how long a
- * restart or the choice of another leader takes. One thread.
+ * Computes the delay before the next attempt to connect. The delay doubles up to a maximum, and is
+ * shortened by up to half at random, so that the clients of a restarted broker do not all return at
+ * once. It stays short for the first seconds, which is how long a restart or a leader election
+ * takes. Not thread-safe.
  */
 final class Backoff {
   private static final long SOON_NANOS = 10_000_000_000L;
@@ -26,9 +26,9 @@ final class Backoff {
   }
 
   /**
-   * The wait before the next attempt.
+   * Returns the delay before the next attempt.
    *
-   * @param downNanos how long there has been no connection
+   * @param downNanos how long the client has been disconnected
    */
   long nextNanos(long downNanos) {
     long nanos = downNanos < SOON_NANOS ? Math.min(nextNanos, LONGEST_SOON_NANOS) : nextNanos;
@@ -36,7 +36,7 @@ final class Backoff {
     return nanos / 2 + random.nextLong(nanos / 2 + 1);
   }
 
-  /** Begins again, after an attempt that succeeded. */
+  /** Returns to the first delay, after a successful attempt. */
   void reset() {
     nextNanos = firstNanos;
   }

@@ -18,12 +18,12 @@ import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests to a broker's HTTP API, which shares the port with the other protocols. Each request has
- * a connection of its own. With several hosts, or a cluster, a request goes from one to the next
- * until one does it. Any thread.
+ * Sends requests to a broker's HTTP API, which shares the port with the other protocols. Each
+ * request has its own connection. With several hosts, or a cluster, it tries one host after another
+ * until one handles the request. Thread-safe.
  */
 public final class BrokerHttp {
-  /** A broker that says nothing for so long is gone: what it answers slowly has heartbeats. */
+  /** The read timeout. Slow responses send heartbeats, so a longer silence means a dead broker. */
   private static final int SILENCE_MILLIS = 120_000;
 
   private static final Set<Integer> ELSEWHERE =
@@ -45,9 +45,10 @@ public final class BrokerHttp {
   }
 
   /**
-   * Requests to that broker, with the key and the encryption of the options. Connects later.
+   * Returns a client that uses the address, API key and TLS settings of the options. Does not
+   * connect.
    *
-   * @throws BlipException.InvalidRequest if the address or a file for TLS is not right
+   * @throws BlipException.InvalidRequest if the address or a TLS file is invalid
    */
   public static BrokerHttp to(ConnectOptions options) {
     // The JDK would refuse such a header with an exception that shows the key.
@@ -58,20 +59,20 @@ public final class BrokerHttp {
     return new BrokerHttp(options);
   }
 
-  /** Sends a request with the usual headers, as the other method does. */
+  /** Sends a request without extra headers. */
   public HttpURLConnection send(String method, String path, Optional<byte[]> json)
       throws IOException {
     return send(method, path, Map.of(), json);
   }
 
   /**
-   * Sends a request and waits for the head of its answer.
+   * Sends a request and waits for the response headers.
    *
-   * @param path with its query, encoded
-   * @param headers beside those of every request
+   * @param path the encoded path and query
+   * @param headers extra request headers
    * @param json the body; empty for a request without one
-   * @return the first answer that does not point elsewhere; where all do, the last
-   * @throws BlipException.Disconnected if no broker answers
+   * @return the first response that does not refer the client to another node, or else the last
+   * @throws BlipException.Disconnected if no broker responds
    */
   public HttpURLConnection send(
       String method, String path, Map<String, String> headers, Optional<byte[]> json)
@@ -123,7 +124,7 @@ public final class BrokerHttp {
     connection.connect();
   }
 
-  /** The host to which an answer sends its client. */
+  /** Returns the host that a response redirects to. */
   private static Optional<Address> leader(HttpURLConnection answer) {
     try {
       return Optional.ofNullable(answer.getHeaderField("Location"))
@@ -136,8 +137,8 @@ public final class BrokerHttp {
   }
 
   /**
-   * Addresses instead of names, because a broker without API keys answers only to those; but for
-   * TLS, which compares the name.
+   * Resolves a host name, because a broker without API keys accepts only IP addresses in the Host
+   * header. TLS keeps the name, to check it against the certificate.
    */
   private List<Address> resolve(Address host) {
     if (encryption.isPresent()) {
@@ -148,7 +149,7 @@ public final class BrokerHttp {
           .map(each -> new Address(each.getHostAddress(), host.port()))
           .toList();
     } catch (UnknownHostException e) {
-      // Connecting says so, if no other host answers.
+      // The attempt to connect reports this error, unless another host responds.
       return List.of(host);
     }
   }

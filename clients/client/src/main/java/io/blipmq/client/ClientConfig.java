@@ -4,21 +4,22 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a client does by itself and no application needs to set; tests do. Immutable.
+ * Internal settings of the client, which only tests change. Immutable.
  *
- * @param keepAlive without a byte from the broker for so long, it is asked for one
- * @param unanswered the same where something was sent since the last byte came
- * @param graceOfDead without an answer to that for so long, the connection is given up
- * @param handshake how long one attempt to connect may take, HELLO and AUTH included
- * @param firstBackoff the wait after the first failed attempt; doubles with each further one
- * @param longestBackoff the most that the wait grows to
- * @param request how long a request other than a publish may wait for its answer
- * @param closing how long {@code close()} waits for what is on the way
- * @param batchBytes a PUBLISH frame takes no further message once it has so many bytes
- * @param framesOnTheWay a frame that could still take messages waits for more of them while so many
- *     frames of its topic are unconfirmed
- * @param bytesOnTheWay no further frame is sent while so many bytes are unconfirmed; less than what
- *     makes a broker stop reading from a connection
+ * @param keepAlive how long the broker may be silent before the client sends a PING
+ * @param unanswered replaces {@code keepAlive} if the client has sent data since it last received
+ *     any
+ * @param graceOfDead how long to wait for a response to a PING before closing the connection
+ * @param handshake how long one attempt to connect may take, including HELLO and AUTH
+ * @param firstBackoff the delay after the first failed attempt; doubles with each further one
+ * @param longestBackoff the maximum of that delay
+ * @param request how long a request other than a publish may wait for its response
+ * @param closing how long {@code close()} waits for pending publishes and requests
+ * @param batchBytes the size at which a PUBLISH frame takes no more messages
+ * @param framesOnTheWay while this many frames of a topic are unconfirmed, its open frame collects
+ *     messages instead of being sent
+ * @param bytesOnTheWay no frame is sent while this many bytes are unconfirmed; below the limit at
+ *     which a broker stops reading from a connection
  * @param timing the clock, or empty for the event loop's own
  */
 record ClientConfig(
@@ -52,8 +53,8 @@ record ClientConfig(
   }
 
   /**
-   * For several hosts: gives up one that does not answer sooner, since another may. With a single
-   * host that would only add connections to a broker that is slow already.
+   * Returns settings that give up on a silent host sooner, because another host may respond. With a
+   * single host, that would only add connections to a broker that is already slow.
    */
   ClientConfig withOtherHosts() {
     return new ClientConfig(

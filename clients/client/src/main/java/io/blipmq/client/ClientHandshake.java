@@ -6,23 +6,23 @@ import io.blipmq.wire.FrameDescriptor;
 import io.blipmq.wire.ServerFrame;
 import java.util.Optional;
 
-/** HELLO and, where the broker wants it, AUTH. Event loop only. */
+/** Sends HELLO, and AUTH if the broker requires it. Event loop only. */
 final class ClientHandshake {
   private ClientHandshake() {}
 
   /**
-   * Gets how it went; not called if the connection is lost meanwhile, or leads to a node that does
-   * not lead, which {@link ConnectionListener#notLeader} is told.
+   * Receives the result. It is not called if the connection is lost, or if the node is a follower;
+   * {@link ConnectionListener#notLeader} reports that.
    */
   interface Outcome {
-    /** Publishing and subscribing may begin. */
+    /** The client may now publish and subscribe. */
     void welcomed(ServerFrame.Welcome welcome);
 
-    /** The broker does not want this client. */
+    /** The broker has rejected the client. */
     void refused(BlipException reason);
   }
 
-  /** Before {@link #begin}: makes a follower relay the connection instead of naming the leader. */
+  /** Asks a follower to relay the connection instead of redirecting. Call before {@link #begin}. */
   static void askForRelay(Connection connection) {
     connection.ask(new ClientFrame.Hello(FrameDescriptor.NO_VERSION), ReplyHandler.NOBODY);
   }

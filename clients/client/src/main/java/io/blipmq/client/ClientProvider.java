@@ -5,9 +5,9 @@ import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.spi.BrokerProvider;
 import java.util.Optional;
 
-/** Answers {@link BlipMQ#connect(ConnectOptions)}; found by {@link java.util.ServiceLoader}. */
+/** Implements {@link BlipMQ#connect(ConnectOptions)} for {@link java.util.ServiceLoader}. */
 public final class ClientProvider implements BrokerProvider {
-  /** Made by the service loader; does nothing. */
+  /** Called by the service loader. */
   public ClientProvider() {}
 
   @Override

@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What outlives connections: keeps one {@link Connection} to the broker, makes a new one when it is
- * lost, and hands it to those who have something to restore.
+ * Keeps one {@link Connection} to the broker, replaces it when it is lost, and restores
+ * subscriptions, publishes and requests on the new one.
  *
  * <pre>
  *   start ──▶ dialing ──▶ handshake ──▶ up ──▶ (lost) ──▶ wait ──▶ dialing …
@@ -31,19 +31,18 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p><b>Threads.</b> All state belongs to the event loop; the methods that any thread may call say
- * so, and only hand a task over. {@code ended} is the one field that others read: it is written
- * once, on the event loop, before anything that waits is failed with it, so that who sees a failure
- * also sees the end, and who looks too early is failed by the task it hands over.
+ * so, and only hand a task over. {@code ended} is the one field that other threads read: it is
+ * written once, on the event loop, before any pending call fails with it. So a caller that sees a
+ * failure also sees the end, and a caller that checks too early is failed by its own task.
  *
- * <p><b>Restoring.</b> On a new connection the subscriptions are made again first, then what is
- * unconfirmed is sent again, then requests that waited are asked. Everything is pipelined; the
- * broker answers in its own time.
+ * <p><b>Restoring.</b> On a new connection the session first subscribes again, then resends
+ * unconfirmed publishes, then sends waiting requests. It does not wait for responses in between.
  */
 final class ClientSession implements ConnectionListener {
   private static final Logger LOG = Logger.of(ClientSession.class);
   private static final long LEAST_ATTEMPT_NANOS = 250_000_000;
 
-  /** A connection that was up for so long was of use; one that was not does not shorten a wait. */
+  /** Only a connection that lasted this long resets the backoff. */
   private static final long OF_USE_NANOS = 1_000_000_000;
 
   private static final int MOST_FAILURES = 16;
@@ -102,7 +101,7 @@ final class ClientSession implements ConnectionListener {
     return consumers;
   }
 
-  /** Begins to connect; the future tells of the first connection. Any thread. */
+  /** Starts connecting; the future completes with the first connection. Any thread. */
   CompletableFuture<Void> start() {
     execute(() -> {
       downSinceNanos = timing.nanoTime();
@@ -112,7 +111,7 @@ final class ClientSession implements ConnectionListener {
     return opened;
   }
 
-  /** Runs a task on the event loop; false if there is none any more. Any thread. */
+  /** Runs a task on the event loop; returns false if the loop has stopped. Any thread. */
   boolean execute(Runnable task) {
     try {
       loop.execute(task);
@@ -126,12 +125,12 @@ final class ClientSession implements ConnectionListener {
     return timing.nanoTime();
   }
 
-  /** Runs a task after a delay; returns what cancels it. */
+  /** Runs a task after a delay; returns an action that cancels it. */
   Runnable after(long delayNanos, Runnable task) {
     return timing.after(loop, delayNanos, task);
   }
 
-  /** Refuses to let the event loop wait for itself. Any thread. */
+  /** Throws if called on the event loop, which must not wait for itself. Any thread. */
   void checkMayWait() {
     if (loop.inEventLoop()) {
       throw new IllegalStateException(
@@ -146,7 +145,7 @@ final class ClientSession implements ConnectionListener {
     return Replies.awaitOrGiveUp(future);
   }
 
-  /** Asks, and waits for the answer's frames. Any thread but the event loop. */
+  /** Sends a request and waits for all frames of its response. Any thread but the event loop. */
   List<ServerFrame> ask(ClientFrame frame) {
     var future = new CompletableFuture<List<ServerFrame>>();
     orEnded(future, () -> requests.ask(frame, future));
@@ -164,7 +163,7 @@ final class ClientSession implements ConnectionListener {
     return rows;
   }
 
-  /** Adds a consumer; the future ends with the broker's first answer. Any thread. */
+  /** Adds a consumer; the future completes with the broker's first response. Any thread. */
   CompletableFuture<Void> subscribe(Attachment attachment) {
     CompletableFuture<Void> ready = attachment.ready();
     orEnded(
@@ -208,7 +207,7 @@ final class ClientSession implements ConnectionListener {
         new Dialer.Outcome() {
           @Override
           public void connected(Channel channel) {
-            // A machine that has answered gets longer: a new leader has much to do.
+            // A host that accepted the connection gets more time, because a new leader is busy.
             greet(channel, Math.min(most, 3 * dialer.attemptNanos(most)));
           }
 
@@ -332,7 +331,7 @@ final class ClientSession implements ConnectionListener {
     }
   }
 
-  /** Tries the next host at once. */
+  /** Records a failed attempt and tries the next host at once. */
   private void retry(String why) {
     if (ended != null) {
       return;
@@ -345,7 +344,7 @@ final class ClientSession implements ConnectionListener {
     if (everUp) {
       report.disconnected(dialer.host(), why);
     }
-    // An attempt with less time would only hide why those before it failed.
+    // A shorter attempt would only time out and hide why the earlier ones failed.
     if (leftNanos() <= LEAST_ATTEMPT_NANOS) {
       String all = String.join("; ", failures.values());
       end(new BlipException.Disconnected(everUp ? notRestored(all) : all));
@@ -354,7 +353,7 @@ final class ClientSession implements ConnectionListener {
     }
   }
 
-  /** All hosts have been tried. */
+  /** Backs off after all hosts have failed. */
   private void waitForNextRound() {
     long downNanos = timing.nanoTime() - downSinceNanos;
     long wait = Math.min(leftNanos() - LEAST_ATTEMPT_NANOS, backoff.nextNanos(downNanos));
@@ -424,8 +423,8 @@ final class ClientSession implements ConnectionListener {
   }
 
   /**
-   * Closes: consumers leave, and what is on the way gets a bounded time. Any thread; returns at
-   * once, the future tells when the last byte is out and the socket closed.
+   * Unsubscribes all consumers, and gives pending publishes and requests a limited time. The future
+   * completes when the socket is closed. Any thread; does not wait.
    */
   CompletableFuture<Void> close() {
     publisher.refuse(closedByProgram());
@@ -481,7 +480,7 @@ final class ClientSession implements ConnectionListener {
     return new BlipException.Closed("the connection to " + address + " was closed by the program");
   }
 
-  /** Nothing goes on from here: fails all that waits. */
+  /** Ends the session for good, and fails all pending calls. */
   private void end(BlipException reason) {
     ended = reason;
     opened.completeExceptionally(reason);

@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 
-/** Encrypts a client's connections, by the JDK. Any thread. */
+/** Encrypts a client's connections with the JDK's TLS. Thread-safe. */
 final class ClientTls {
-  /** What the broker calls the native protocol. */
+  /** The ALPN name of the native protocol. */
   private static final String PROTOCOL = "native";
 
   private static final Logger LOG = Logger.of(ClientTls.class);
@@ -43,10 +43,10 @@ final class ClientTls {
   }
 
   /**
-   * What the options ask for, by themselves or by the address; empty if nothing. Each new
+   * Returns the TLS setup that the options or their address ask for; empty for plain TCP. Each new
    * connection reads the files again if they have changed.
    *
-   * @throws BlipException.InvalidRequest if one of the files is not right
+   * @throws BlipException.InvalidRequest if one of the files is invalid
    */
   static Optional<ClientTls> of(ConnectOptions options) {
     if (options.tls().isEmpty() && !Address.isEncrypted(options.address())) {
@@ -83,7 +83,7 @@ final class ClientTls {
     }
   }
 
-  /** Asks for the keys now, to fail early, and again for each connection. */
+  /** Loads the keys now, to fail early, and again for each connection. */
   static ClientTls renewing(Supplier<BackgroundClient.Tls> source) {
     var ignored = context(source.get());
     return new ClientTls(() -> new Context(context(source.get())));
@@ -114,12 +114,12 @@ final class ClientTls {
                 PROTOCOL));
   }
 
-  /** Encrypts sockets without Netty. */
+  /** Returns a factory for TLS sockets outside Netty. */
   SSLSocketFactory socketFactory() {
     return contexts.get().sockets();
   }
 
-  /** Encrypts a channel to that address; tells on the event loop how that went. */
+  /** Starts TLS on a channel, and reports the outcome on the event loop. */
   void encrypt(Channel channel, Address address, int timeoutMillis, Dialer.Outcome outcome) {
     SslHandler handler;
     try {
@@ -130,7 +130,7 @@ final class ClientTls {
       return;
     }
     handler.setHandshakeTimeoutMillis(timeoutMillis);
-    // What fails is told by the future; nobody else is there yet to take the exception.
+    // The handshake future reports failures. No other handler is in the pipeline yet to catch them.
     ChannelInboundHandlerAdapter failures =
         new ChannelInboundHandlerAdapter() {
           @Override
@@ -159,7 +159,7 @@ final class ClientTls {
     channel.config().setAutoRead(true);
   }
 
-  /** A peer that does not speak TLS hangs up, and the exception for that has no message. */
+  /** A peer without TLS closes the connection, and the exception for that has no message. */
   private static String reason(Throwable cause) {
     return cause.getMessage() == null ? "the connection was closed" : cause.getMessage();
   }

@@ -24,16 +24,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One socket to the broker: frames out, frames in, and which answer belongs to which request. Event
- * loop only; it is of no use any more once it has told its listener that it is lost.
+ * One socket to the broker. It encodes and decodes frames, and matches responses to requests. Event
+ * loop only; it cannot be used after it has reported its loss to the listener.
  *
- * <p>Correlation ids below {@link #FIRST_REQUEST} are the numbers of publishes, which mean the same
- * on every connection; those from there on are requests of this connection.
+ * <p>Correlation ids below {@link #FIRST_REQUEST} number publishes, and stay valid across
+ * connections. The others identify requests on this connection.
  */
 final class Connection extends ChannelInboundHandlerAdapter {
   private static final long FIRST_REQUEST = 1L << 62;
 
-  /** What the answer of an HTTP server begins with. */
+  /** The first four bytes of an HTTP response. */
   private static final int HTTP = 0x48545450;
 
   private final ConnectionListener listener;
@@ -50,7 +50,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private boolean flushAfterReading;
   private boolean lost;
 
-  /** Attaches itself to a channel that is connected. */
+  /** Wraps a connected channel. */
   Connection(Channel channel, ConnectionListener listener, Timing timing, ClientConfig config) {
     this.channel = channel;
     this.listener = listener;
@@ -58,14 +58,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
     heartbeat = new Heartbeat(this, channel.eventLoop(), timing, config);
   }
 
-  /** Begins to read. */
+  /** Starts reading and the heartbeat. */
   void open() {
     channel.pipeline().addLast(this);
     heartbeat.start();
     channel.config().setAutoRead(true);
   }
 
-  /** Sends a request; its answer comes sooner or later, or the connection is lost. */
+  /** Sends a request. The handler gets the response, or a failure if the connection is lost. */
   void ask(ClientFrame frame, ReplyHandler replyHandler) {
     if (lost) {
       replyHandler.failed(lostReason());
@@ -81,7 +81,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Sends a frame that is answered only if it fails, which is logged. */
+  /** Sends a frame that has a response only if it fails. Such a failure is logged. */
   void tell(ClientFrame frame) {
     send(0, frame);
   }
@@ -113,19 +113,19 @@ final class Connection extends ChannelInboundHandlerAdapter {
     write(out);
   }
 
-  /** Writes whole frames; the buffer's reference goes with them. */
+  /** Writes complete frames, and takes ownership of the buffer. */
   void write(ByteBuf frames) {
     heartbeat.sent();
     var ignored = channel.write(frames, channel.voidPromise());
   }
 
-  /** Writes whole frames, and runs a task once they are gone, or lost. */
+  /** Writes complete frames, and runs a task when the write has succeeded or failed. */
   void write(ByteBuf frames, Runnable gone) {
     heartbeat.sent();
     channel.write(frames).addListener(done -> gone.run());
   }
 
-  /** Sends what was written; while frames are being read, once for all that they cause. */
+  /** Flushes the socket. During a read, defers that until all received frames are handled. */
   void flush() {
     if (reading) {
       flushAfterReading = true;
@@ -138,12 +138,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return channel.isWritable();
   }
 
-  /** Whether a request waits for its answer. */
+  /** Returns whether any request is waiting for its response. */
   boolean hasQuestions() {
     return !answers.isEmpty();
   }
 
-  /** Ends this connection; the listener is told why. */
+  /** Closes the connection; the listener receives the reason. */
   void close(String why) {
     if (whyClosed == null) {
       whyClosed = why;
@@ -151,7 +151,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     var ignored = channel.close();
   }
 
-  /** Ends this connection once everything written is gone. */
+  /** Closes the connection after all pending writes. */
   void closeAfterWriting(String why) {
     if (whyClosed == null) {
       whyClosed = why;
@@ -235,7 +235,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Asks the broker for a sign of life. */
   void ping() {
     send(++lastRequest, new ClientFrame.Ping());
     flush();
@@ -279,7 +278,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     List<ReplyHandler> unanswered = new ArrayList<>(answers.values());
     answers.clear();
     BlipException reason = lostReason();
-    // First, so that a consumer that waited for an answer finds nothing of this connection.
+    // Notify the listener first, so that a failed caller sees no state of this connection.
     listener.lost(why());
     unanswered.forEach(replyHandler -> replyHandler.failed(reason));
   }

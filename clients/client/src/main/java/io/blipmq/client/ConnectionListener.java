@@ -5,32 +5,32 @@ import io.blipmq.wire.DeliverDecoder;
 import io.blipmq.wire.ServerFrame;
 import java.util.List;
 
-/** Gets what a {@link Connection} receives unasked. Event loop. */
+/** Receives the events of a {@link Connection}, except responses to requests. Event loop only. */
 interface ConnectionListener {
-  /** The answer to the publish of that number. */
+  /** The broker has responded to the publish frame with this sequence number. */
   void confirmed(long sequence, List<ServerFrame.Run> runs);
 
-  /** The publish of that number was refused as a whole. */
+  /** The broker has refused the whole publish frame with this sequence number. */
   void refused(long sequence, BlipException reason);
 
   /**
-   * The broker does not do what was asked, because another node leads its cluster. Whoever asked
-   * has been told before.
+   * The node has refused a request because it is not the leader. That request has already been
+   * failed.
    *
-   * @param leader where that node is, or why it is not known
+   * @param leader the leader's address, or the reason why it is unknown
    */
   void notLeader(String leader);
 
-  /** Takes the deliveries of a DELIVER frame, one after the other. */
+  /** Returns the visitor for the deliveries of DELIVER frames. */
   DeliverDecoder.Visitor deliveries();
 
-  /** Any other frame that answers nothing: CURSOR, CLOSED, GOODBYE. */
+  /** A CURSOR, REVOKED, CLOSED or GOODBYE frame has arrived. */
   void received(ServerFrame frame);
 
-  /** All frames that were there have been shown; what they caused may be written now. */
+  /** All frames of one read have been handled. */
   void readComplete();
 
-  /** The socket takes bytes again. */
+  /** The socket is writable again. */
   void writable();
 
   /** The connection ended. Called once. */

@@ -5,7 +5,7 @@ import io.blipmq.api.spi.Logger;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Tells the program's listener of the connection, or the log where there is none. Event loop. */
+/** Reports connection events to the application's listener, or else to the log. Event loop only. */
 final class ConnectionReport {
   private static final Logger LOG = Logger.of(ClientSession.class);
 
@@ -27,7 +27,7 @@ final class ConnectionReport {
     down = false;
   }
 
-  /** The next attempt is under way; only the first failure is told. */
+  /** Reports only the first failure of an outage. */
   void disconnected(Address address, String why) {
     if (down) {
       return;

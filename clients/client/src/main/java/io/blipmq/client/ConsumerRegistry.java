@@ -14,8 +14,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All consumers of a {@link ClientSession}: those that shall be there, and which numbers they have
- * on the present connection. Event loop only.
+ * The open consumers of a {@link ClientSession}, and their subscription numbers on the current
+ * connection. Event loop only.
  */
 final class ConsumerRegistry implements DeliverDecoder.Visitor {
   private final Set<Attachment> wanted = new LinkedHashSet<>();
@@ -37,7 +37,7 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
     }
   }
 
-  /** A connection is up: attaches all. The caller flushes. */
+  /** Subscribes all consumers on a new connection. The caller flushes. */
   void connected(Connection to) {
     connection = to;
     wanted.forEach(attachment -> attachment.attach(to));
@@ -58,17 +58,16 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
     byNumber.remove(number, attachment);
   }
 
-  /** Ends all consumers with a reason. */
   void end(BlipException reason) {
     List.copyOf(wanted).forEach(attachment -> attachment.end(reason));
   }
 
-  /** All consumers leave: {@code close()}. */
+  /** Unsubscribes all consumers, because the client is closing. */
   void detach() {
     List.copyOf(wanted).forEach(Attachment::detach);
   }
 
-  /** CURSOR, REVOKED and CLOSED; of subscriptions that were left already they mean nothing. */
+  /** Handles CURSOR, REVOKED and CLOSED frames. Ignores those of ended subscriptions. */
   void received(ServerFrame frame) {
     if (frame instanceof ServerFrame.Cursor cursor) {
       Attachment attachment = byNumber.get(cursor.subscription());

@@ -4,9 +4,9 @@ import io.blipmq.api.Delivery;
 import java.util.HashMap;
 import java.util.Map;
 
-/** A cursor of this connection: where it is, and which of its deliveries are not settled. */
+/** A cursor of the current connection: its partition and its unsettled deliveries. */
 final class CursorState {
-  /** Of more than these the late acknowledgements are not worth remembering. */
+  /** The number of revoked offsets to remember for late acknowledgements. */
   private static final int MOST_REVOKED = 4_096;
 
   private final int cursor;
@@ -16,10 +16,10 @@ final class CursorState {
   /** Guarded by the lock of {@link UnackedDeliveries}. */
   private final OffsetSet offsets = new OffsetSet();
 
-  /** Those that the broker took back, and may still take an acknowledgement of; likewise. */
+  /** Offsets that the broker revoked, but that may still be acknowledged. Same lock. */
   private OffsetSet revoked = new OffsetSet();
 
-  /** The attempt of each unsettled delivery that is not a first one; likewise. */
+  /** The attempt numbers of unsettled redeliveries. Same lock. */
   private final Map<Long, Integer> attempts = new HashMap<>(0);
 
   CursorState(int cursor, String topic, int partition) {
@@ -40,7 +40,7 @@ final class CursorState {
     return partition;
   }
 
-  /** Whether a delivery came from here. */
+  /** Returns whether this cursor reads the given partition. */
   boolean holds(String itsTopic, int itsPartition) {
     return partition == itsPartition && topic.equals(itsTopic);
   }
@@ -49,7 +49,7 @@ final class CursorState {
     return offsets;
   }
 
-  /** A delivery is in flight; false if its offset already was. */
+  /** Marks a delivery as in flight; returns false if its offset already was. */
   boolean add(Delivery delivery) {
     if (delivery.attempt() > 1) {
       attempts.put(delivery.offset(), delivery.attempt());
@@ -57,7 +57,7 @@ final class CursorState {
     return offsets.add(delivery.offset());
   }
 
-  /** Takes an offset out of what is in flight; false if it was not. */
+  /** Removes an offset; returns false if it was not in flight. */
   boolean remove(long offset) {
     if (!attempts.isEmpty()) {
       attempts.remove(offset);
@@ -65,7 +65,7 @@ final class CursorState {
     return offsets.remove(offset);
   }
 
-  /** Takes the offsets up to this one out of what is in flight; returns how many there were. */
+  /** Removes the offsets up to and including {@code last}; returns how many were in flight. */
   int removeThrough(long last) {
     attempts.keySet().removeIf(offset -> offset <= last);
     return offsets.removeThrough(last);
@@ -76,7 +76,7 @@ final class CursorState {
     return attempts.isEmpty() ? 1 : attempts.getOrDefault(offset, 1);
   }
 
-  /** Takes a delivery out of what is in flight, without this side's doing; false if it was not. */
+  /** Marks an offset as revoked by the broker; returns false if it was not in flight. */
   boolean revoke(long offset) {
     if (!remove(offset)) {
       return false;
@@ -88,7 +88,7 @@ final class CursorState {
     return true;
   }
 
-  /** Whether a delivery was revoked; then it is forgotten. */
+  /** Returns whether an offset was revoked, and forgets it. */
   boolean wasRevoked(long offset) {
     return revoked.remove(offset);
   }

@@ -24,13 +24,13 @@ import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens sockets to the broker's hosts, one address after the other. Event loop only, except that a
- * name server is asked on a virtual thread, because that blocks.
+ * Opens sockets to the broker's hosts, one address after the other. Event loop only, except that
+ * DNS lookups run on a virtual thread, because they block.
  *
- * <p><b>Rounds.</b> {@link #dial} tries the next address that was not tried in this round, and says
- * so if there is none; the caller then waits and begins another round. A node that does not lead
- * names the one that does, which is next then, but not twice in a round, and only so many times. So
- * however nodes send a client around, it comes to a wait.
+ * <p><b>Rounds.</b> {@link #dial} tries the next address that this round has not tried. If none is
+ * left, the caller backs off and begins another round. A follower redirects to the leader, which is
+ * tried next. A round tries each address once and follows a limited number of redirects, so even a
+ * redirect loop ends in a backoff.
  *
  * <p>Connecting to all hosts at once would triple the connections just when a new leader is
  * busiest.
@@ -65,23 +65,23 @@ final class Dialer {
     several = hosts.size() > 1;
   }
 
-  /** Gets how it went, on the event loop. */
+  /** Receives the result of an attempt, on the event loop. */
   interface Outcome {
-    /** Connected, and encrypted if that is wanted; the peer waits to be spoken to. */
+    /** The channel is connected, with TLS if configured. No frame has been sent yet. */
     void connected(Channel channel);
 
     void failed(String why);
 
-    /** Nothing is left to be tried in this round. */
+    /** This round has no address left to try. */
     void roundIsOver();
   }
 
-  /** The host that was dialed last. */
+  /** Returns the host of the latest attempt. */
   Address host() {
     return host;
   }
 
-  /** Whether there is another machine to go to, as far as is known. */
+  /** Returns whether more than one host or IP address is known. */
   boolean hasOthers() {
     return several;
   }
@@ -96,7 +96,7 @@ final class Dialer {
     rounds++;
   }
 
-  /** Begins a round after a connection that has been of use, without where it led to. */
+  /** Begins a round after a stable connection was lost, and skips that connection's address. */
   void beginElsewhere() {
     unreachable();
     rounds = 0;
@@ -106,7 +106,7 @@ final class Dialer {
     }
   }
 
-  /** Has a host tried next that another one has named, waiting so long at most for its socket. */
+  /** Follows a redirect: tries the leader next, with the given connect timeout. */
   void name(Address leader, long mostNanos) {
     if (timesNamed++ < MOST_NAMED) {
       named = leader;
@@ -115,8 +115,8 @@ final class Dialer {
   }
 
   /**
-   * How long an attempt may take. Where there are others that is little at first, so that a machine
-   * that is gone does not hold them up.
+   * Returns the timeout of an attempt. With several hosts it starts short, so that a dead machine
+   * does not delay the others.
    */
   long attemptNanos(long mostNanos) {
     return several
@@ -124,7 +124,7 @@ final class Dialer {
         : mostNanos;
   }
 
-  /** Tries the next address, for so long at the most. */
+  /** Tries the next address, within the given time. */
   void dial(long mostNanos, Outcome outcome) {
     Address next = named == null ? round.peek() : named;
     if (named == null && !addresses.isEmpty()) {
@@ -204,9 +204,9 @@ final class Dialer {
   }
 
   /**
-   * Has the kernel ask machines from which nothing comes for a second. It costs idle connections a
-   * packet a second and neither process anything; {@link Heartbeat} does the rest, because the
-   * kernel does not ask while something is on the way.
+   * Enables TCP keep-alive after one idle second. It costs an idle connection one packet a second,
+   * and neither process any work. {@link Heartbeat} covers busy connections, because the kernel
+   * sends no probes while data is unacknowledged.
    */
   private static void noticeDeadMachines(Bootstrap bootstrap) {
     bootstrap
@@ -216,7 +216,7 @@ final class Dialer {
         .option(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT), 2);
   }
 
-  /** The host comes last from now on. */
+  /** Moves the current host to the end of the list. */
   private void unreachable() {
     if (hosts.remove(host)) {
       hosts.add(host);

@@ -4,12 +4,11 @@ import io.netty.channel.EventLoop;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds connections whose other end is gone without a word: asks for a sign of life when nothing
- * has come for a while, sooner if something was sent since, and gives the connection up when none
- * comes. Event loop only.
+ * Detects dead connections. It sends a PING after a period of silence, sooner if the client has
+ * sent data since, and closes the connection if no response arrives. Event loop only.
  *
- * <p>One timer, which is seldom due while nothing is sent: it is moved only by the first frame that
- * follows such a time, and looks for itself how long the other end has been quiet.
+ * <p>There is one timer. Only the first frame after an idle period reschedules it; when it fires,
+ * it computes how long the broker has been silent.
  *
  * <p>With several hosts, the kernel's keep-alive watches idle connections, because a PING each
  * second from thousands of clients would load the broker.
@@ -41,14 +40,13 @@ final class Heartbeat {
     lookAfter(idleNanos);
   }
 
-  /** Bytes came. */
   void received() {
     lastReceived = timing.nanoTime();
     unanswered = false;
     asked = false;
   }
 
-  /** Bytes went, perhaps some that need no answer. */
+  /** Notes that data was sent, whether or not it needs a response. */
   void sent() {
     unanswered = true;
     if (cancel != null && !lookingSoon && unansweredNanos < idleNanos) {

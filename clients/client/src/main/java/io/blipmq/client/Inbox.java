@@ -23,11 +23,12 @@ import org.jspecify.annotations.Nullable;
 
 // style: one lock over the buffer and its receivers
 /**
- * Deliveries that came and were not taken by the application yet; the credit bounds them. The event
- * loop puts, any thread takes; one lock, and no future is completed while it is held.
+ * Buffers deliveries until the application takes them; the credit bounds their number. The event
+ * loop adds, and any thread takes. One lock guards the state, and no future is completed while it
+ * is held.
  */
 final class Inbox {
-  /** A receiver that waits this long gets what it asks the broker for. */
+  /** A receiver with at least this timeout has time for a fetch from the broker. */
   private static final long PATIENT_NANOS = 1_000_000_000;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -39,26 +40,28 @@ final class Inbox {
   private final Runnable wantsMore;
   private final Runnable firstStart;
 
-  /** Whether the next start is worth a report of its own. */
+  /** Whether to report the next started delivery at once. */
   private volatile boolean tellNextStart = true;
 
-  /** The deliveries at QoS 1 that were taken since {@link #takeStarted}; null if nobody asks. */
+  /** QoS 1 deliveries taken since {@link #takeStarted}; null if starts are not tracked. */
   private @Nullable List<Delivery> started;
 
-  /** How many reasons there are to hand nothing out for the moment. */
+  /** The number of active {@link #hold} calls. */
   private int holds;
 
-  /** How many deliveries the threads that are waiting would take. */
+  /** The total number of deliveries that blocked receivers want. */
   private long demand;
 
   private boolean ranDry;
   private int shortBatch;
   private Style style = Style.UNKNOWN;
 
-  /** How many more deliveries the broker may send, as far as the event loop has said. */
+  /** The credit that the broker has left, as last published by the event loop. */
   private volatile long onTheWay = Long.MAX_VALUE;
 
-  /** How many were taken out, and how many of them reached somebody; apart only for a moment. */
+  /**
+   * Deliveries removed from the buffer, and those handed to a receiver. They differ only briefly.
+   */
   private long takenOut;
 
   private long takenInAll;
@@ -67,11 +70,11 @@ final class Inbox {
   private boolean severalPlaces;
 
   /**
-   * An empty one.
+   * Creates an empty inbox.
    *
-   * @param limit how many may be taken in all; after the last one it ends by itself
-   * @param taken told how many deliveries at QoS 0, which nobody settles, were taken
-   * @param wantsMore called when receivers want more than is on the way; must not block
+   * @param limit the total number of deliveries after which the inbox ends
+   * @param taken receives the number of QoS 0 deliveries taken, which are never settled
+   * @param wantsMore called when receivers want more than the broker has credit for; must not block
    * @param firstStart called for the first start after {@link #tellNextStart}; must not block
    */
   Inbox(long limit, IntConsumer taken, Runnable wantsMore, Runnable firstStart) {
@@ -81,28 +84,28 @@ final class Inbox {
     this.taken = taken;
   }
 
-  /** How the program receives. */
+  /** How the application receives messages. */
   enum Style {
-    /** It has not tried yet. */
+    /** It has not called a receive method yet. */
     UNKNOWN,
-    /** It waits for messages, so they can be fetched when it asks. */
+    /** It blocks, so messages can be fetched on demand. */
     WAITS,
-    /** It does not wait, and finds only what was fetched before. */
+    /** It polls, and finds only prefetched messages. */
     POLLS,
-    /** It picks messages, and needs to see many. */
+    /** It selects messages with a predicate, and needs to see many. */
     PICKS
   }
 
   /**
-   * What the receivers have and want.
+   * A snapshot of the buffer and its receivers.
    *
-   * @param wanted how many deliveries those that wait would take
-   * @param ranDry whether one has found nothing since the last look
-   * @param shortBatch the size of a batch that the inbox could fill only in part since then, or 0
+   * @param wanted the number of deliveries that waiting receivers want
+   * @param ranDry whether a receiver has found the buffer empty since the last snapshot
+   * @param shortBatch the size of a batch that was only partly filled since then, or 0
    */
   record Demand(int buffered, long wanted, boolean ranDry, int shortBatch, Style style) {}
 
-  /** Looks at the receivers. Event loop. */
+  /** Takes a snapshot, and resets {@code ranDry} and {@code shortBatch}. Event loop. */
   Demand demand() {
     lock.lock();
     try {
@@ -115,7 +118,6 @@ final class Inbox {
     }
   }
 
-  /** Returns how the program receives. */
   Style style() {
     lock.lock();
     try {
@@ -125,12 +127,12 @@ final class Inbox {
     }
   }
 
-  /** Says how many deliveries the broker may still send. Event loop. */
+  /** Sets the credit that the broker has left. Event loop. */
   void onTheWay(long count) {
     onTheWay = count;
   }
 
-  /** A receiver is about to wait, or to leave with nothing; the lock is held. */
+  /** Records a receive call, and asks for more credit if it is needed. Requires the lock. */
   private void receives(Style how) {
     style = style == Style.PICKS ? style : how;
     if (deliveries.isEmpty() || how == Style.PICKS) {
@@ -142,7 +144,7 @@ final class Inbox {
     }
   }
 
-  /** Begins or ends noting which deliveries are taken. Event loop. */
+  /** Turns the tracking of started deliveries on or off. Event loop. */
   void noteStarts(boolean note) {
     lock.lock();
     try {
@@ -167,7 +169,7 @@ final class Inbox {
     }
   }
 
-  /** Has the next start reported at once. Event loop. */
+  /** Makes the next start trigger a report at once. Event loop. */
   void tellNextStart() {
     tellNextStart = true;
   }
@@ -182,7 +184,7 @@ final class Inbox {
     }
   }
 
-  /** Hands nothing out until {@link #resume}: the broker is about to take something back. */
+  /** Pauses receivers until {@link #resume}, because the broker is about to revoke deliveries. */
   void hold() {
     lock.lock();
     try {
@@ -208,7 +210,7 @@ final class Inbox {
     return holds == 0 && !deliveries.isEmpty();
   }
 
-  /** Throws away a later attempt of a delivery, if it has not been taken. */
+  /** Discards a buffered redelivery of a message that has been settled. */
   void removeRetryOf(Delivery settled) {
     lock.lock();
     try {
@@ -221,7 +223,7 @@ final class Inbox {
     }
   }
 
-  /** Puts what one frame held. Event loop. */
+  /** Adds the deliveries of one frame. Event loop. */
   void add(List<Delivery> batch) {
     lock.lock();
     try {
@@ -262,7 +264,7 @@ final class Inbox {
     }
   }
 
-  /** A future was cancelled in the very moment; what it should have got stays first. */
+  /** Returns a delivery to the head of the buffer, because its future was just cancelled. */
   private void putBack(Delivery delivery) {
     lock.lock();
     try {
@@ -281,9 +283,9 @@ final class Inbox {
   }
 
   /**
-   * Takes 1 to {@code max} deliveries, waiting for the first; an empty list if none came in time.
+   * Takes 1 to {@code max} deliveries, waiting for the first. Returns an empty list on timeout.
    *
-   * @throws BlipException why this consumer has ended
+   * @throws BlipException if this consumer has ended
    */
   List<Delivery> take(int max, long timeoutNanos) throws InterruptedException {
     List<Delivery> batch = new ArrayList<>(Math.min(max, 16));
@@ -316,7 +318,7 @@ final class Inbox {
         left = changed.awaitNanos(left);
       }
       if (!patient && !found && style != Style.PICKS) {
-        // A wait that is shorter than a round trip finds only what was fetched before.
+        // A wait that is shorter than a round trip finds only prefetched messages.
         style = hasNext() ? Style.WAITS : Style.POLLS;
       }
     } finally {
@@ -324,16 +326,12 @@ final class Inbox {
     }
   }
 
-  /** {@link #take} of one. */
   Optional<Delivery> takeOne(long timeoutNanos) throws InterruptedException {
     List<Delivery> one = take(1, timeoutNanos);
     return one.isEmpty() ? Optional.empty() : Optional.of(one.getFirst());
   }
 
-  /**
-   * Takes the first delivery that the predicate accepts, waiting for it; what it does not accept
-   * stays where it is.
-   */
+  /** Waits for the first delivery that the predicate accepts. The others stay in the buffer. */
   Optional<Delivery> takeMatching(Predicate<? super Delivery> wanted, long timeoutNanos)
       throws InterruptedException {
     Delivery found;
@@ -375,7 +373,7 @@ final class Inbox {
     }
   }
 
-  /** The next delivery, as a future; cancelling it gives up the place in the line. */
+  /** Returns a future for the next delivery. Cancelling it gives up its place in the queue. */
   CompletableFuture<Delivery> takeAsync() {
     CompletableFuture<Delivery> waiter = new CompletableFuture<>();
     lock.lock();
@@ -438,7 +436,7 @@ final class Inbox {
     return atMostOnce;
   }
 
-  /** How many more may come, beside those that are here. */
+  /** Returns how many more deliveries the limit allows, beyond those in the buffer. */
   long room() {
     lock.lock();
     try {
@@ -454,8 +452,8 @@ final class Inbox {
   private record Partition(String topic, int number) {}
 
   /**
-   * Throws away what is in flight no more, and was not taken. All at once, or a receiver could take
-   * a message whose predecessor of the same key is gone already.
+   * Discards revoked deliveries from the buffer. This is atomic, or a receiver could take a message
+   * whose predecessor with the same key has already been revoked.
    */
   void revoked(List<RevokedRange> ranges) {
     Map<Partition, TreeMap<Long, Long>> ends = new HashMap<>();
@@ -479,7 +477,7 @@ final class Inbox {
     }
   }
 
-  /** Throws away what was not taken. */
+  /** Empties the buffer after the connection is lost. */
   void discard() {
     lock.lock();
     try {
@@ -493,9 +491,9 @@ final class Inbox {
   }
 
   /**
-   * Throws away what was not taken, and forgets how far the application was.
+   * Empties the buffer and forgets the resume position, after a seek.
    *
-   * @return how many of them were at QoS 0
+   * @return the number of discarded QoS 0 deliveries
    */
   int restart() {
     lock.lock();
@@ -510,8 +508,8 @@ final class Inbox {
   }
 
   /**
-   * The offset after the last one taken, if all that came so far was of partition 0: where a
-   * subscription that the broker has forgotten goes on.
+   * Returns the offset at which an unnamed subscription resumes after a reconnect: the one after
+   * the last delivery taken. Empty unless all deliveries came from partition 0.
    */
   OptionalLong resumeAt() {
     lock.lock();
@@ -522,7 +520,7 @@ final class Inbox {
     }
   }
 
-  /** Whether anything was ever delivered since the start, or since the last seek. */
+  /** Returns whether there is a resume position, since the start or the last seek. */
   boolean hasBegun() {
     lock.lock();
     try {
@@ -532,7 +530,7 @@ final class Inbox {
     }
   }
 
-  /** Wakes everybody with the reason, now and from now on; the first reason stays. */
+  /** Fails all current and future receivers. Only the first reason counts. */
   void end(BlipException reason) {
     List<CompletableFuture<Delivery>> all;
     lock.lock();

@@ -3,8 +3,8 @@ package io.blipmq.client;
 import java.util.Arrays;
 
 /**
- * Offsets of one partition, without an object for each: open addressing, at most half full. One
- * thread at a time; whoever owns it holds its lock.
+ * A set of offsets without boxing: a hash table with open addressing, at most half full. Not
+ * thread-safe; its owner's lock guards it.
  */
 final class OffsetSet {
   private static final long FREE = -1;
@@ -17,7 +17,7 @@ final class OffsetSet {
     return size;
   }
 
-  /** Adds an offset from 0; false if it was there. */
+  /** Adds a non-negative offset; returns false if it was present. */
   boolean add(long offset) {
     int at = slotOf(offset);
     if (slots[at] == offset) {
@@ -35,7 +35,7 @@ final class OffsetSet {
     return slots[slotOf(offset)] == offset;
   }
 
-  /** Removes an offset; false if it was not there. */
+  /** Removes an offset; returns false if it was absent. */
   boolean remove(long offset) {
     int at = slotOf(offset);
     if (slots[at] != offset) {
@@ -46,7 +46,7 @@ final class OffsetSet {
     return true;
   }
 
-  /** Removes every offset up to and including that one; how many there were. */
+  /** Removes every offset up to and including {@code last}; returns how many there were. */
   int removeThrough(long last) {
     long[] old = slots;
     int before = size;
@@ -61,7 +61,7 @@ final class OffsetSet {
     return before - size;
   }
 
-  /** Moves what follows a slot that became free back, as long as that brings it nearer home. */
+  /** Backward-shift deletion: moves later entries into the gap, closer to their home slots. */
   private void closeGap(int free) {
     int mask = slots.length - 1;
     int gap = free;
@@ -91,8 +91,8 @@ final class OffsetSet {
   }
 
   /**
-   * Fibonacci hashing: offsets come in long rows, which must not become one row of slots, because
-   * removing one looks at all that stand behind it without a gap.
+   * Fibonacci hashing. Offsets are mostly consecutive, and must not fill consecutive slots, because
+   * a removal scans all entries up to the next free slot.
    */
   private int home(long offset) {
     return (int)

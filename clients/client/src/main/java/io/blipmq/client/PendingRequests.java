@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What a consumer has to say to the broker, in the order in which the application said it. */
+/** A consumer's request that waits to be sent. Requests keep the application's order. */
 sealed interface PendingRequests {
-  /** The frame, on a connection where the subscription has that number. */
+  /** Returns the frame for the given subscription number. */
   ClientFrame frame(int subscription);
 
-  /** Who waits for the answer; empty where nobody does, so that the broker need not answer. */
+  /** Returns the handler of the response; empty if the broker need not respond. */
   Optional<? extends ReplyHandler> reply();
 
-  /** Deliveries to be acknowledged. */
+  /** Acknowledges deliveries. */
   record Accept(boolean through, Ranges ranges, Optional<Reply> reply) implements PendingRequests {
     @Override
     public ClientFrame frame(int subscription) {
@@ -28,7 +28,7 @@ sealed interface PendingRequests {
     }
   }
 
-  /** Deliveries to be given back. */
+  /** Retries or rejects deliveries. */
   record GiveBack(ClientFrame.Action action, Ranges ranges, String reason, Optional<Reply> reply)
       implements PendingRequests {
     @Override
@@ -37,7 +37,7 @@ sealed interface PendingRequests {
     }
   }
 
-  /** A report on deliveries that the program is working on. */
+  /** Reports progress on deliveries that the application is working on. */
   record Report(ClientFrame.Progress.Kind kind, Duration time, Ranges ranges, Optional<Reply> reply)
       implements PendingRequests {
     @Override
@@ -46,14 +46,14 @@ sealed interface PendingRequests {
     }
   }
 
-  /** The cursor to be moved. */
+  /** Seeks to a position. */
   record Move(StartPosition position, Reply mover) implements PendingRequests {
     @Override
     public Optional<Reply> reply() {
       return Optional.of(mover);
     }
 
-    /** Passes the answer on, after a task that has to be done first. */
+    /** Returns a handler that, on success, runs a task before it completes the future. */
     ReplyHandler answer(Runnable first) {
       return new ReplyHandler() {
         @Override
@@ -75,7 +75,7 @@ sealed interface PendingRequests {
     }
   }
 
-  /** A partition to be settled up to an offset. */
+  /** Commits a partition up to an offset. */
   record Commit(Settlement.Commit what, Reply waiter) implements PendingRequests {
     @Override
     public Optional<Reply> reply() {
@@ -88,7 +88,7 @@ sealed interface PendingRequests {
     }
   }
 
-  /** A question where the subscription stands. */
+  /** Asks for the subscription's positions. */
   record Ask(Positions answer) implements PendingRequests {
     @Override
     public Optional<Positions> reply() {
@@ -101,7 +101,7 @@ sealed interface PendingRequests {
     }
   }
 
-  /** A future that gets the positions, which may come in several frames. */
+  /** Collects the positions, which may arrive in several frames. */
   record Positions(CompletableFuture<List<Position>> future, List<Position> soFar)
       implements ReplyHandler {
     @Override
@@ -121,9 +121,9 @@ sealed interface PendingRequests {
   }
 
   /**
-   * A future, and what this side already knows to be wrong.
+   * Completes a request's future, and fails it if any delivery was no longer in flight.
    *
-   * @param missing how many of its deliveries were not in flight any more, and so not sent
+   * @param missing the number of deliveries that the client left out for that reason
    */
   record Reply(CompletableFuture<Void> future, int missing) implements ReplyHandler {
     @Override
@@ -132,7 +132,7 @@ sealed interface PendingRequests {
       complete(missing + late);
     }
 
-    /** Completes the future where nothing had to be sent. */
+    /** Completes the future. Called directly if there was nothing to send. */
     void complete(long notInFlight) {
       if (notInFlight == 0) {
         future.complete(null);

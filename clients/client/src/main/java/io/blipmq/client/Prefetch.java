@@ -1,12 +1,12 @@
 package io.blipmq.client;
 
 /**
- * Decides how far a consumer of a group fetches ahead when its options do not say. Event loop only.
+ * Adapts the prefetch of a group's consumer, unless its options fix it. Event loop only.
  *
  * <p>The <i>window</i> is the number of deliveries that may wait in the inbox or be on their way,
  * beyond those that receivers are waiting for. It grows when the program empties the inbox quickly.
  * When a delivery has waited for {@value #STALE_MILLIS} ms, the inbox goes back to the broker and
- * the window closes. So a slow worker holds what it is working on, and a fast one a full window. A
+ * the window closes. So a slow worker holds only its current work, and a fast one a full window. A
  * program that does not wait for messages keeps its inbox, or it would never find any.
  */
 final class Prefetch {
@@ -27,7 +27,7 @@ final class Prefetch {
 
   private long arrivedBeforePeriod;
 
-  /** The deliveries that had arrived at a time when some were waiting. */
+  /** The value of {@code arrived} at {@code markedNanos}, used to age the buffered deliveries. */
   private long marked;
 
   private long markedNanos;
@@ -37,7 +37,6 @@ final class Prefetch {
     this.window = Math.min(max, FIRST_WINDOW);
   }
 
-  /** Deliveries have arrived. */
   void arrived(int count, long now) {
     if (arrived == 0 || now - periodNanos > RATE_PERIOD_NANOS) {
       periodNanos = now;
@@ -54,7 +53,7 @@ final class Prefetch {
     }
     window = Math.clamp(demand.shortBatch(), window, max);
     if (demand.style() == Inbox.Style.POLLS) {
-      // It gets only what is fetched between two of its polls.
+      // A polling application gets only the messages fetched between two of its polls.
       boolean limiting = demand.ranDry() && arrived - arrivedAtGrowth >= window;
       arrivedAtGrowth = demand.ranDry() ? arrived : arrivedAtGrowth;
       window = Math.min(max, Math.max(limiting ? 4 * window : window, FIRST_WINDOW));

@@ -15,15 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A PUBLISH frame: first open, gathering messages that publishers encode into it under their {@link
- * PublishLane}'s lock; then taken by the event loop, numbered, sent, and kept unchanged for sending
- * again until it is confirmed. The lane's lock hands it from one to the other.
+ * A PUBLISH frame. While it is open, publishers encode messages into it under the lock of their
+ * {@link PublishLane}. The event loop then takes it under the same lock, numbers it, sends it, and
+ * keeps it unchanged for resending until it is confirmed.
  */
 final class PublishFrame {
-  /** The most messages of a frame. */
   static final int MAX_COUNT = 8_192;
 
-  /** A frame's first and last message are at most this part of their deadline apart. */
+  /** Messages share their frame's deadline, so a frame stays open for at most 1/20 of it. */
   private static final int DEADLINE_PARTS = 20;
 
   private static final int ROOM_AT_FIRST = 256;
@@ -38,7 +37,7 @@ final class PublishFrame {
   private long id;
   private boolean givenUp;
 
-  /** What all messages of a frame share. */
+  /** The properties that all messages of a frame share. A {@code unit} is an atomic batch. */
   record Kind(PublishTerms terms, QoS qos, boolean unit) {}
 
   PublishFrame(PublishLane lane, Kind kind, long nowNanos, int expectedBytes) {
@@ -49,7 +48,7 @@ final class PublishFrame {
     writeHeader(0, 0, 0);
   }
 
-  /** Whether a message of that kind, which takes at most so many bytes, may join now. */
+  /** Returns whether a message of this kind and maximum size may join the frame now. */
   boolean accepts(Kind theirs, long maxBytes, long nowNanos, ServerLimits limits) {
     return !kind.unit()
         && kind.equals(theirs)
@@ -58,7 +57,7 @@ final class PublishFrame {
   }
 
   /**
-   * Encodes a message; a refused one leaves no trace.
+   * Encodes a message. If that fails, the frame is unchanged.
    *
    * @throws BlipException.InvalidRequest if its key or a header's name is too long for the protocol
    */
@@ -76,17 +75,17 @@ final class PublishFrame {
     }
   }
 
-  /** Who waits for the messages appended since the last call, and what they took of the room. */
+  /** Registers the waiter and the quota of the messages appended since the last call. */
   void waits(PublishWaiter waiter, long room) {
     waiters.add(waiter);
     roomBytes += room;
   }
 
   /**
-   * Closes the frame and writes its header; nothing is appended any more.
+   * Closes the frame and writes its header.
    *
-   * @param correlationId what the answer carries, unique in this client; 0 for none
-   * @param laneSequence its number in the lane, by which the broker knows it again; 0 for none
+   * @param correlationId identifies the response, and is unique in this client; 0 for none
+   * @param laneSequence the frame's number in its lane, for deduplication by the broker; 0 for none
    */
   void number(long correlationId, long laneSequence) {
     id = correlationId;
@@ -112,7 +111,7 @@ final class PublishFrame {
         lane.topicUtf8());
   }
 
-  /** Answers the waiters as the runs say, in order. Event loop. */
+  /** Completes the waiters with the results of a CONFIRM frame, in order. Event loop. */
   void confirm(List<ServerFrame.Run> runs) {
     if (kind.unit()) {
       confirmUnit(runs);
@@ -169,14 +168,14 @@ final class PublishFrame {
     }
   }
 
-  /** Fails whatever is not answered yet. */
+  /** Fails all waiters that have no result yet. */
   void fail(BlipException reason) {
     for (PublishWaiter waiter : waiters) {
       waiter.failed(reason);
     }
   }
 
-  /** Fails what waits because of the deadline. */
+  /** Fails the waiters because the deadline has passed. */
   void expire() {
     givenUp = true;
     fail(
@@ -188,7 +187,7 @@ final class PublishFrame {
                 + " ms; the message may or may not have been accepted"));
   }
 
-  /** Whether its waiters have been answered already, and nobody waits for the answer. */
+  /** Returns whether the frame has expired, so that its confirmation no longer matters. */
   boolean isGivenUp() {
     return givenUp;
   }
@@ -209,12 +208,12 @@ final class PublishFrame {
     return count;
   }
 
-  /** The correlation id that it was sent with. */
+  /** Returns the correlation id. */
   long id() {
     return id;
   }
 
-  /** The frame's bytes; this object's reference. */
+  /** Returns the frame's buffer without retaining it. */
   ByteBuf bytes() {
     return bytes;
   }

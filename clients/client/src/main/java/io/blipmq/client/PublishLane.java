@@ -11,19 +11,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits to be sent to one topic: frames in the order of the publishes, of which the last may
- * be open. Publishers on any thread append under this object's lock; the event loop takes frames
- * from the front under the same lock, which is never held for longer than it takes to encode a
- * message, and never while waiting.
+ * The queue of unsent frames for one topic, in publish order; the last frame may be open.
+ * Publishers on any thread append under this object's lock, and the event loop takes frames from
+ * the front under the same lock. The lock is held only to encode a message, never while waiting.
  *
- * <p>One lane for all of a topic, whatever the QoS and the options, is what keeps the order: a
- * message that cannot join the open frame closes it and opens the next one behind it.
+ * <p>A topic has one lane for all QoS levels and options, which preserves the order: a message that
+ * cannot join the open frame closes it and opens the next one.
  *
- * <p>{@code watched} is whether the event loop knows that there is something here. The appender
- * that finds it false sets it and wakes the loop; the loop sets it back to false only under the
- * lock and only when the lane is empty, so no frame is left behind unseen. While the loop holds
- * frames back on purpose, appending costs no wake-up, except that a frame that became full is worth
- * one.
+ * <p>{@code watched} says whether the event loop knows that the lane has frames. A publisher that
+ * finds it false sets it and wakes the loop. The loop clears it only under the lock and only when
+ * the lane is empty, so no frame is overlooked. While the loop holds frames back on purpose, a
+ * publisher wakes it only when a frame becomes full.
  */
 final class PublishLane {
   private final Publisher publisher;
@@ -51,7 +49,7 @@ final class PublishLane {
     return topic;
   }
 
-  /** The number by which the broker knows this lane again. */
+  /** Returns the producer id, with which the broker detects resent frames. */
   long producer() {
     return producer;
   }
@@ -61,10 +59,10 @@ final class PublishLane {
   }
 
   /**
-   * Appends a message to the open frame, or a unit of messages as a frame of its own.
+   * Appends a message to the open frame, or an atomic batch as a frame of its own.
    *
-   * @param room what they have taken of the room, at least their bytes
-   * @throws BlipException if they are refused; nothing is appended then
+   * @param room the bytes taken from the {@link SendQuota}, at least the size of the messages
+   * @throws BlipException if the messages are refused; none is appended then
    */
   void append(List<Message> messages, PublishFrame.Kind kind, long room, PublishWaiter waiter) {
     boolean wake;
@@ -129,9 +127,9 @@ final class PublishLane {
   }
 
   /**
-   * Takes the first frame, or null if there is none to be sent now. Event loop.
+   * Takes the first frame; returns null if none is ready. Event loop.
    *
-   * @param evenOpen whether a frame that could still take messages goes as well
+   * @param evenOpen whether to take a frame that could still collect messages
    */
   synchronized @Nullable PublishFrame take(boolean evenOpen) {
     PublishFrame first = frames.peekFirst();
@@ -150,7 +148,7 @@ final class PublishLane {
     return first;
   }
 
-  /** Takes the frames whose deadline has come. Event loop. */
+  /** Removes and returns the frames whose deadline has passed. Event loop. */
   synchronized List<PublishFrame> takeExpired(long nowNanos) {
     List<PublishFrame> expired = new ArrayList<>();
     for (Iterator<PublishFrame> all = frames.iterator(); all.hasNext(); ) {
@@ -164,7 +162,7 @@ final class PublishLane {
     return expired;
   }
 
-  /** The earliest deadline of what waits, or that one if nothing here is earlier. Event loop. */
+  /** Returns the earliest deadline of the queued frames, or {@code atMost} if that is earlier. */
   synchronized long earliestDeadline(long atMost) {
     long earliest = atMost;
     for (PublishFrame frame : frames) {
@@ -173,7 +171,7 @@ final class PublishLane {
     return earliest;
   }
 
-  /** Refuses what comes from now on. What is here stays. */
+  /** Refuses further publishes. Queued frames stay. */
   synchronized void refuse(BlipException reason) {
     refusal = reason;
   }
@@ -182,22 +180,22 @@ final class PublishLane {
     return frames.isEmpty();
   }
 
-  /** The number of the next frame that is sent. Event loop. */
+  /** Returns the sequence number for the next frame. Event loop. */
   long nextSequence() {
     return ++lastSequence;
   }
 
-  /** How many frames are sent and not confirmed. Event loop. */
+  /** Returns the number of frames that are sent and unconfirmed. Event loop. */
   int onTheWay() {
     return onTheWay;
   }
 
-  /** A frame was sent ({@code +1}) or confirmed ({@code −1}). Event loop. */
+  /** Counts a frame as sent (+1) or confirmed (−1). Event loop. */
   void countOnTheWay(int change) {
     onTheWay += change;
   }
 
-  /** What was on the way was on a connection that is lost. Event loop. */
+  /** Resets that count after the connection is lost. Event loop. */
   void nothingOnTheWay() {
     onTheWay = 0;
   }

@@ -5,15 +5,16 @@ import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Routing;
 
 /**
- * {@link PublishOptions} as the hot path wants them. Immutable; frames are shared by messages of
- * equal terms.
+ * {@link PublishOptions}, converted once for the hot path. Immutable; only messages with equal
+ * terms share a frame.
  *
  * @param deadlineNanos how long a publish may take
- * @param deadlineMillis the same for the frame, from 1
- * @param atLeast what the confirmation must be worth; {@link Durability#MEMORY} for what the
- *     broker's policy gives
+ * @param deadlineMillis the deadline as sent in the frame, at least 1
+ * @param atLeast the minimum durability; with {@link Durability#MEMORY}, the broker's policy
+ *     applies
  * @param routing how the broker chooses the partition
- * @param waits whether a publish waits for room, here and there, or is refused at once
+ * @param waits whether a publish waits if the client's buffer or the topic is full, or is refused
+ *     at once
  */
 record PublishTerms(
     long deadlineNanos, int deadlineMillis, Durability atLeast, Routing routing, boolean waits) {

@@ -6,17 +6,17 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.PublishResult;
 import java.util.concurrent.CompletableFuture;
 
-/** Who waits for the answer to a publish. What comes after the first answer is passed over. */
+/** Receives the result of a publish. Only the first result counts. */
 sealed interface PublishWaiter {
   void accepted(Confirmation confirmation);
 
-  /** It is not in the topic, and will not be. */
+  /** The message was certainly not stored. */
   void refused(ErrorCode code, String reason);
 
-  /** It failed, and may or may not be in the topic, as the exception says. */
+  /** The publish failed; the exception says whether the message may have been stored. */
   void failed(BlipException reason);
 
-  /** For who wants an exception. */
+  /** Reports a refusal as an exception. */
   final class Confirmed extends CompletableFuture<Confirmation> implements PublishWaiter {
     @Override
     public void accepted(Confirmation confirmation) {
@@ -34,7 +34,7 @@ sealed interface PublishWaiter {
     }
   }
 
-  /** For who wants a value wherever the outcome is known. */
+  /** Reports a refusal as a value, and fails only if the outcome is unknown. */
   final class Tried extends CompletableFuture<PublishResult> implements PublishWaiter {
     @Override
     public void accepted(Confirmation confirmation) {

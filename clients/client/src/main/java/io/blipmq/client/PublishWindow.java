@@ -14,12 +14,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was published and is sent or about to be: frames that are not confirmed, and lanes that hold
- * more. Event loop only; {@link Publisher} tells the whole story.
+ * Sends the frames of the lanes, and keeps them until they are confirmed. Event loop only; see
+ * {@link Publisher} for the design.
  *
- * <p><b>Deadlines.</b> One timer stands at the earliest of all deadlines. When it fires, what has
- * expired fails: what was not sent is dropped, what was sent is kept only until its connection ends
- * and is not sent again.
+ * <p><b>Deadlines.</b> One timer is set to the earliest deadline. When it fires, the expired frames
+ * fail. An unsent frame is dropped. A sent one is kept until its connection ends, but is not
+ * resent.
  */
 final class PublishWindow {
   private final EventLoop loop;
@@ -43,7 +43,7 @@ final class PublishWindow {
     this.quota = quota;
   }
 
-  /** The connection is up: sends again what is unconfirmed, then what waits. */
+  /** Resends the unconfirmed frames on a new connection, and then sends the queued ones. */
   void connected(Connection fresh) {
     assert loop.inEventLoop();
     connection = fresh;
@@ -60,14 +60,14 @@ final class PublishWindow {
     sendWaiting();
   }
 
-  /** The connection is lost, or takes no more publishes. What is unconfirmed waits for the next. */
+  /** Stops sending. Unconfirmed frames wait for the next connection. */
   void disconnected() {
     connection = null;
     bytesOnTheWay = 0;
     unconfirmed.values().forEach(frame -> frame.lane().nothingOnTheWay());
   }
 
-  /** The connection takes bytes again. */
+  /** Sends queued frames of all lanes, as far as the socket and the limits allow. */
   void sendWaiting() {
     heldBack = false;
     boolean wrote = false;
@@ -77,14 +77,13 @@ final class PublishWindow {
     flush(wrote);
   }
 
-  /** Flushes if something was written. */
   void flush(boolean wrote) {
     if (wrote && connection != null) {
       connection.flush();
     }
   }
 
-  /** Sends what may go of a lane, without flushing; whether something did. */
+  /** Writes a lane's ready frames without flushing; returns whether there were any. */
   boolean send(PublishLane lane) {
     Connection to = connection;
     boolean wrote = false;
@@ -127,7 +126,7 @@ final class PublishWindow {
     to.write(frame.bytes().retainedDuplicate());
   }
 
-  /** CONFIRM. Frames are confirmed in any order; a number that is not known is an old answer. */
+  /** Handles CONFIRM. Frames are confirmed in any order; unknown numbers are stale and ignored. */
   void confirmed(long sequence, List<ServerFrame.Run> runs) {
     boolean shuttingDown =
         !runs.isEmpty()
@@ -141,8 +140,8 @@ final class PublishWindow {
   }
 
   /**
-   * NACK of a whole frame. What a broker refuses because it goes down, or does not lead, is sent
-   * again on the next connection.
+   * Handles the NACK of a whole frame. If the broker is shutting down or is not the leader, the
+   * frame is resent on the next connection.
    */
   void refused(long sequence, BlipException reason) {
     boolean sentAgain =
@@ -213,7 +212,7 @@ final class PublishWindow {
     tellIdle();
   }
 
-  /** Fails what is here, and what was never sent. */
+  /** Fails all unconfirmed frames, and the given unsent ones. */
   void fail(List<PublishFrame> unsent, BlipException reason) {
     disconnected();
     List<PublishFrame> all = new ArrayList<>(unconfirmed.values());
@@ -230,19 +229,18 @@ final class PublishWindow {
     }
   }
 
-  /** From now on, tells whenever something may have become the last thing that was waited for. */
+  /** Sets a task that runs whenever the window may have become empty. */
   void tell(Runnable task) {
     afterAnswer = task;
   }
 
-  /** See {@link #tell}. */
   void tellIdle() {
     if (afterAnswer != null) {
       afterAnswer.run();
     }
   }
 
-  /** Whether nobody waits for what was sent or is about to be. */
+  /** Returns whether no publisher is waiting for a queued or sent frame. */
   boolean isEmpty() {
     return waiting.isEmpty() && unconfirmed.values().stream().allMatch(PublishFrame::isGivenUp);
   }

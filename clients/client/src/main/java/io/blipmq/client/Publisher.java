@@ -16,31 +16,31 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything published over one {@link ClientSession} and not confirmed yet.
+ * Batches, sends and resends the publishes of one {@link ClientSession}.
  *
  * <pre>
- *   publishers ──▶ Room ──▶ PublishLane (one per topic) ──▶ PublishWindow ──▶ futures
- *   any thread     waits    encode into the open frame      event loop: number,
- *                  if full                                  send, keep, send again
+ *   publishers ──▶ SendQuota ──▶ PublishLane (one per topic) ──▶ PublishWindow ──▶ futures
+ *   any thread     waits         encode into the open frame      event loop: number,
+ *                  if full                                       send, keep, send again
  * </pre>
  *
- * <p><b>Batching.</b> A frame is sent at once while few of its topic's frames are on the way, and
- * gathers messages while more are: the slower the broker answers, the larger the frames become. A
- * full frame does not wait for that. All frames on the way together stay below what makes a broker
- * stop reading, so that acknowledgements on the same connection are never stuck behind publishes.
+ * <p><b>Batching.</b> A frame is sent at once while few of its topic's frames are unconfirmed, and
+ * collects messages otherwise: the slower the broker answers, the larger the frames become. A full
+ * frame does not wait for that. The unconfirmed bytes stay below the limit at which a broker stops
+ * reading, so that acknowledgements on the same connection are never stuck behind publishes.
  *
  * <p><b>Order.</b> A lane is first in, first out; the event loop numbers frames in the order in
  * which it takes them, and the window keeps that order. After a reconnect everything in the window
- * is sent again, unchanged, before any lane is looked at. So within a topic no frame ever overtakes
- * another, and the numbers that the broker sees of a lane rise, which is how it recognizes what it
- * already has. Each lane is a producer of its own, because the broker remembers of a producer only
- * how far it has come, and topics do not go on at the same pace.
+ * is sent again, unchanged, before any queued frame. So within a topic no frame ever overtakes
+ * another, and a lane's sequence numbers only rise, which lets the broker detect duplicates. Each
+ * lane is a producer of its own, because the broker remembers only the highest number of each
+ * producer, and topics advance at different rates.
  *
  * <p><b>Threads.</b> The lanes' lock is the only one between publishers and the event loop. A
- * publisher that has something for the loop first puts its lane in the queue of those to look at,
- * then sets {@code scheduled} and, if it was not set, wakes the loop; the loop first clears {@code
- * scheduled}, then empties the queue. So a lane put there is either seen by the run that is under
- * way or causes another.
+ * publisher that has a frame for the loop first adds its lane to {@code wakened}, then sets {@code
+ * scheduled} and, if it was not set, wakes the loop; the loop first clears {@code scheduled}, then
+ * empties the queue. So a lane put there is either seen by the run that is under way or causes
+ * another.
  */
 final class Publisher {
   private final EventLoop loop;
@@ -70,12 +70,12 @@ final class Publisher {
             + " unconfirmed bytes is full; publish again when some are confirmed";
   }
 
-  /** The event loop's side. Event loop. */
+  /** Returns the window, which only the event loop may use. */
   PublishWindow window() {
     return window;
   }
 
-  /** What the broker said it takes. */
+  /** Sets the size limits that the broker has announced. */
   void limits(ServerLimits told) {
     limits = told;
   }
@@ -104,9 +104,9 @@ final class Publisher {
   }
 
   /**
-   * Publishes a message, or several as a unit. Waits for room if its terms say so; on the event
-   * loop it takes up to twice the room instead, and then fails with {@link
-   * BlipException.QueueFull}. An interrupt ends the wait, and stays set.
+   * Publishes a message or an atomic batch. Waits for buffer space if the terms say so. The event
+   * loop cannot wait, so it may use twice the buffer, and then fails with {@link
+   * BlipException.QueueFull}. An interrupt ends the wait, and the interrupt status stays set.
    */
   void publish(
       PublishLane lane, List<Message> messages, PublishFrame.Kind kind, PublishWaiter waiter) {
@@ -179,7 +179,7 @@ final class Publisher {
                 + " ms; nothing was sent");
   }
 
-  /** Has the event loop look at a lane. Any thread. */
+  /** Schedules the event loop to send a lane's frames. Any thread. */
   void wake(PublishLane lane) {
     wakened.add(lane);
     if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
@@ -197,14 +197,14 @@ final class Publisher {
     window.tellIdle();
   }
 
-  /** Refuses what is published from now on; what is here goes on. Any thread. */
+  /** Refuses further publishes; pending ones continue. Any thread. */
   void refuse(BlipException reason) {
     refusal = reason;
     lanes.values().forEach(lane -> lane.refuse(reason));
     quota.close();
   }
 
-  /** Refuses what comes, and fails what is here. Event loop. */
+  /** Refuses further publishes, and fails the pending ones. Event loop. */
   void fail(BlipException reason) {
     refuse(reason);
     List<PublishFrame> unsent = new ArrayList<>();
@@ -216,7 +216,7 @@ final class Publisher {
     window.fail(unsent, reason);
   }
 
-  /** Whether nobody waits for a confirmation. Event loop. */
+  /** Returns whether no publish is pending. Event loop. */
   boolean isIdle() {
     return window.isEmpty() && lanes.values().stream().allMatch(PublishLane::isEmpty);
   }

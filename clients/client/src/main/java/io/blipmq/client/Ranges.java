@@ -4,7 +4,7 @@ import io.blipmq.wire.ClientFrame;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Gathers offsets into ranges: what follows on the last one makes it longer. One thread. */
+/** Collects offsets, and merges consecutive ones into ranges. Not thread-safe. */
 final class Ranges {
   private final List<ClientFrame.Range> closed = new ArrayList<>();
   private boolean open;
@@ -32,7 +32,7 @@ final class Ranges {
     return closed.size() + (open ? 1 : 0);
   }
 
-  /** The ranges; further offsets begin a new one. */
+  /** Returns the ranges. The next offset that is added starts a new range. */
   List<ClientFrame.Range> toList() {
     close();
     return closed;

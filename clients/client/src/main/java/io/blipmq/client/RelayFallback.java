@@ -4,11 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when to ask followers to relay: once they have kept naming a leader that this client
- * cannot reach, as happens behind a load balancer or a forwarded port. Event loop only.
+ * Decides when to ask followers to relay: once they have kept redirecting to a leader that this
+ * client cannot reach, as happens behind a load balancer or a forwarded port. Event loop only.
  *
- * <p>Followers also name a dead leader, until they miss it. A client that is known to reach leaders
- * is therefore more patient, so that a slow failover still ends in a direct connection.
+ * <p>Followers also redirect to a dead leader, until they notice its death. A client that is known
+ * to reach leaders is therefore more patient, so that a slow failover still ends in a direct
+ * connection.
  */
 final class RelayFallback {
   private static final long SHORT_NANOS = 1_000_000_000L;
@@ -20,17 +21,16 @@ final class RelayFallback {
   private long sinceNanos;
   private boolean active;
 
-  /** For a client that was given these hosts. */
   RelayFallback(List<Address> hosts) {
     this.hosts = hosts;
   }
 
-  /** Whether the next connection asks to be relayed. */
+  /** Returns whether the next connection asks to be relayed. */
   boolean isActive() {
     return active;
   }
 
-  /** How long to try the leader; unlimited if relaying was asked for and did not happen. */
+  /** Returns how long to try the leader; unlimited if a follower has declined to relay. */
   long patienceNanos() {
     if (active) {
       return Long.MAX_VALUE;
@@ -38,7 +38,7 @@ final class RelayFallback {
     return reachesLeaders ? LONG_NANOS : SHORT_NANOS;
   }
 
-  /** Notes that a node has named the leader, and returns whether that begins the fallback. */
+  /** Notes a redirect to the leader, and returns whether the client should now ask for a relay. */
   boolean beginsWith(Address leader, long nowNanos) {
     if (!leader.equals(unreached)) {
       reachesLeaders |= hosts.contains(leader);

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Administration over the session: one request, one answer. Any thread but the event loop. */
+/** Sends administration requests and waits for their responses. Any thread but the event loop. */
 final class RemoteAdmin extends AdminCalls {
   private final ClientSession clientSession;
 

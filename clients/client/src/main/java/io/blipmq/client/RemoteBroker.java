@@ -29,8 +29,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A broker reached over one socket, shared by any number of threads. Holds the one thread of the
- * client, which starts with {@link #connect} and ends with {@link #close}.
+ * A remote broker, reached over one socket. Thread-safe. It owns the client's event loop thread,
+ * which starts with {@link #connect} and ends with {@link #close}.
  */
 final class RemoteBroker implements BlipMQ {
   /** How much longer than the session's own limit {@code close()} waits for the event loop. */

@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * A consumer as the application sees it. Any thread; the methods that wait must not be called by a
- * callback of one of this client's futures, because that runs on the event loop.
+ * A consumer of a remote broker. Thread-safe. A callback of one of this client's futures must not
+ * call a blocking method, because it runs on the event loop.
  */
 final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   private static final long LONGEST_NANOS = Long.MAX_VALUE / 2;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** A handle on a topic: its {@link PublishLane} and how to publish to it. Any thread. */
+/** A handle to a remote topic, with its {@link PublishLane} and publish options. Thread-safe. */
 final class RemoteTopic implements Topic {
   private final ClientSession clientSession;
   private final String name;

@@ -5,11 +5,11 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** Waiting for the broker's answer, as the blocking methods of the api promise. Stateless. */
+/** Waits for the broker's responses on behalf of the API's blocking methods. Stateless. */
 final class Replies {
   private Replies() {}
 
-  /** Waits and unwraps: a {@link BlipException} comes out with the caller's stack. */
+  /** Waits for a future, and rethrows its {@link BlipException} with the caller's stack trace. */
   static <T> T await(CompletableFuture<T> future) throws InterruptedException {
     try {
       return future.get();
@@ -21,8 +21,8 @@ final class Replies {
   }
 
   /**
-   * Waits where the signature has no {@link InterruptedException}: an interrupt ends the wait, and
-   * stays set.
+   * Waits for methods that do not declare {@link InterruptedException}. An interrupt ends the wait,
+   * and the interrupt status stays set.
    *
    * @throws BlipException.TimedOut if interrupted
    */

@@ -3,9 +3,9 @@ package io.blipmq.client;
 import io.blipmq.api.BlipException;
 import io.blipmq.wire.ServerFrame;
 
-/** Gets the broker's answer to one request. Event loop. */
+/** Receives the broker's response to one request. Event loop only. */
 interface ReplyHandler {
-  /** For a request whose answer does not matter. */
+  /** Ignores the response. */
   ReplyHandler NOBODY =
       new ReplyHandler() {
         @Override
@@ -15,9 +15,9 @@ interface ReplyHandler {
         public void failed(BlipException reason) {}
       };
 
-  /** It succeeded; called for every frame of the answer, which is mostly one. */
+  /** Called for each frame of a successful response; there is usually one. */
   void succeeded(ServerFrame frame);
 
-  /** It failed: refused by the broker, or the connection ended before the answer came. */
+  /** Called if the broker refused the request, or the connection ended before the response. */
   void failed(BlipException reason);
 }

@@ -13,9 +13,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Administration and statistics. A request waits while there is no connection; one whose connection
- * is lost before the answer came fails, because it may have been done; one that was sent to a node
- * that does not lead waits for the one that does. Event loop only.
+ * Sends administration and statistics requests. Event loop only.
+ *
+ * <p>A request waits while there is no connection. If the connection is lost before the response
+ * arrives, the request fails, because it may have been carried out. If a follower refuses it, it
+ * waits for a connection to the leader.
  */
 final class Requests {
   private final EventLoop loop;
@@ -30,7 +32,7 @@ final class Requests {
     timeoutNanos = config.request().toNanos();
   }
 
-  /** Asks; the future gets every frame of the answer. */
+  /** Sends a request; the future completes with all frames of the response. */
   void ask(ClientFrame frame, CompletableFuture<List<ServerFrame>> future) {
     Request request = new Request(frame, future);
     if (connection == null) {

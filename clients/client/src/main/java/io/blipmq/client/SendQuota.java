@@ -6,13 +6,13 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The bytes that unconfirmed publishes may take together. Any thread; only {@link #take} waits.
+ * Limits the total bytes of unconfirmed publishes. Thread-safe; only {@link #take} waits.
  *
- * <p>Taking is one compare-and-set while there is room and nobody waits. Who finds no room counts
- * itself as waiting, and from then on newcomers queue up behind the lock too, so that a large
- * message is not overtaken for ever by small ones. A waiter raises {@code waiting} before it looks
- * at {@code used} again, and a giver lowers {@code used} before it looks at {@code waiting}; both
- * are sequentially consistent, so one of the two sees the other, and no wake-up is lost.
+ * <p>While bytes are free and no thread waits, taking them is one compare-and-set. A thread that
+ * finds too few counts itself as waiting. Newcomers then queue behind the lock too, so that small
+ * messages cannot starve a large one. A waiter raises {@code waiting} before it reads {@code used}
+ * again, and {@link #give} lowers {@code used} before it reads {@code waiting}. Both are
+ * sequentially consistent, so one of the two sees the other, and no wake-up is lost.
  */
 final class SendQuota {
   private final long limitBytes;
@@ -27,10 +27,10 @@ final class SendQuota {
   }
 
   /**
-   * Takes bytes, waiting for them if need be. More than the whole room is granted once the room is
-   * empty.
+   * Takes bytes, waiting if necessary. A request above the limit is granted once the quota is
+   * unused.
    *
-   * @return false if they did not become free in time, or the room was closed
+   * @return false on timeout, or if the quota was closed
    */
   boolean take(long bytes, long timeoutNanos) throws InterruptedException {
     if (waiting.get() == 0 && tryTake(bytes, limitBytes)) {
@@ -56,12 +56,14 @@ final class SendQuota {
     }
   }
 
-  /** Takes bytes if they are there and nobody waits for them. */
+  /** Takes bytes if they are free and no thread is waiting. */
   boolean takeNow(long bytes) {
     return waiting.get() == 0 && tryTake(bytes, limitBytes);
   }
 
-  /** Takes bytes for who must not wait, up to twice the room; false if even that is full. */
+  /**
+   * Takes bytes for a caller that must not wait, up to twice the limit; returns false beyond it.
+   */
   boolean takeAtOnce(long bytes) {
     return tryTake(bytes, 2 * limitBytes);
   }
@@ -78,7 +80,7 @@ final class SendQuota {
     }
   }
 
-  /** Gives bytes back. Does not block for longer than a waiter needs to look. */
+  /** Returns bytes to the quota. Blocks only while a waiter checks the quota. */
   void give(long bytes) {
     used.addAndGet(-bytes);
     if (waiting.get() > 0) {
@@ -86,7 +88,7 @@ final class SendQuota {
     }
   }
 
-  /** Whoever waits gives up now; nobody waits from now on. */
+  /** Fails all current and future waits. */
   void close() {
     open = false;
     wakeAll();
@@ -101,12 +103,10 @@ final class SendQuota {
     }
   }
 
-  /** What is taken. */
   long usedBytes() {
     return used.get();
   }
 
-  /** What can be taken by those who wait. */
   long limitBytes() {
     return limitBytes;
   }

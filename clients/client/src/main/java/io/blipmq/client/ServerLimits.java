@@ -3,13 +3,13 @@ package io.blipmq.client;
 import io.blipmq.wire.FrameDescriptor;
 
 /**
- * What the broker said it takes. Immutable.
+ * The size limits that the broker has announced. Immutable.
  *
  * @param messageBytes the largest payload
  * @param frameBytes the largest value of a frame's length field
  */
 record ServerLimits(int messageBytes, int frameBytes) {
-  /** Before the broker has said it. */
+  /** Applies until the first handshake. */
   static final ServerLimits UNKNOWN =
       new ServerLimits(Integer.MAX_VALUE, FrameDescriptor.MAX_LENGTH);
 }

@@ -11,7 +11,7 @@ interface Timing {
   /**
    * Runs a task on the event loop after a delay. Event loop only.
    *
-   * @return takes the task back if it has not run yet
+   * @return an action that cancels the task if it has not run yet
    */
   Runnable after(EventLoop loop, long delayNanos, Runnable task);
 

@@ -16,22 +16,22 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one consumer got on this connection and has not settled, what it has to say about it, and
- * the credit that this frees. Any thread, under this object's lock; no future is completed and
- * nothing is sent while it is held.
+ * Tracks a consumer's unsettled deliveries on the current connection, its queued settlements and
+ * requests, and the credit that they free. Any thread may call it, under this object's lock. No
+ * future is completed and nothing is sent while the lock is held.
  *
- * <p><b>Credit.</b> The broker takes one off for each delivery. It is given back here once for each
- * delivery that ends: settled (QoS 1), taken by the application (QoS 0), revoked by the broker, for
- * example because its ack deadline has passed, or forgotten by a seek. So what is unsettled and
- * what the broker may still send are never more than the prefetch together. It goes out in steps of
- * half the prefetch, beside the acknowledgements.
+ * <p><b>Credit.</b> Each delivery costs the broker one credit. The credit is returned once, when
+ * the delivery is settled (QoS 1), taken by the application (QoS 0), revoked by the broker, for
+ * example after its ack deadline, or dropped by a seek. So the unsettled deliveries and the
+ * broker's remaining credit never add up to more than the prefetch. Credit is sent in steps of half
+ * the prefetch, along with the acknowledgements.
  *
- * <p><b>Connections.</b> A delivery says topic, partition and offset and not on which connection it
- * came. Settling one that came on a lost connection works if the broker has delivered it again by
- * now, and fails as not in flight otherwise.
+ * <p><b>Connections.</b> A delivery has a topic, a partition and an offset, but does not identify
+ * its connection. Settling a delivery from a lost connection succeeds if the broker has redelivered
+ * it by then, and otherwise fails as not in flight.
  */
 final class UnackedDeliveries {
-  /** The most ranges that gather in one frame. */
+  /** The maximum number of ranges in one frame. */
   private static final int MAX_RANGES = 8_192;
 
   private static final Logger LOG = Logger.of(UnackedDeliveries.class);
@@ -49,7 +49,9 @@ final class UnackedDeliveries {
   private int unsettled;
   private boolean awake;
 
-  /** Whether credit is to go out at once: who waits for what was revoked may have none left. */
+  /**
+   * Whether to send credit at once, because the broker may need it to redeliver revoked messages.
+   */
   private boolean urgent;
 
   private @Nullable BlipException ended;
@@ -63,10 +65,10 @@ final class UnackedDeliveries {
   private record Name(String topic, int partition) {}
 
   /**
-   * Nothing unsettled yet.
+   * Creates an instance without deliveries.
    *
-   * @param wake has the event loop call {@link #drain} soon; called without the lock
-   * @param superseded is told of a delivery that was settled although a later attempt has come
+   * @param wake schedules a call of {@link #drain} on the event loop; called without the lock
+   * @param superseded receives a delivery that was settled after its next attempt had arrived
    */
   UnackedDeliveries(int prefetch, Runnable wake, java.util.function.Consumer<Delivery> superseded) {
     this.superseded = superseded;
@@ -74,17 +76,17 @@ final class UnackedDeliveries {
     this.wake = wake;
   }
 
-  /** What the event loop has to send now. */
+  /** The requests and the credit to send now. */
   record Batch(List<PendingRequests> outgoing, int credit) {}
 
-  /** A cursor of this connection. Event loop. */
+  /** Registers a cursor that the broker has announced. Event loop. */
   synchronized void cursor(CursorState cursor) {
     byName.put(new Name(cursor.topic(), cursor.partition()), cursor);
     byCursor.put(cursor.cursor(), cursor);
     lastUsed = cursor;
   }
 
-  /** The broker has dropped a cursor, after revoking what was in flight from it. Event loop. */
+  /** Removes a cursor. The broker has already revoked its deliveries. Event loop. */
   synchronized void cursorGone(int id) {
     CursorState gone = byCursor.remove(id);
     if (gone != null) {
@@ -93,12 +95,12 @@ final class UnackedDeliveries {
     }
   }
 
-  /** The place of a cursor, or null if the broker has not told it. Event loop. */
+  /** Returns the state of a cursor, or null if the broker has not announced it. Event loop. */
   synchronized @Nullable CursorState place(int cursor) {
     return byCursor.get(cursor);
   }
 
-  /** Deliveries came. Event loop. */
+  /** Marks new QoS 1 deliveries as in flight. Event loop. */
   synchronized void delivered(CursorState cursor, List<Delivery> deliveries) {
     for (Delivery delivery : deliveries) {
       if (delivery.message().qos() == QoS.AT_LEAST_ONCE) {
@@ -111,7 +113,7 @@ final class UnackedDeliveries {
     }
   }
 
-  /** Deliveries are not in flight any more; who takes the credit goes on. Event loop. */
+  /** Removes revoked deliveries and frees their credit; the caller then drains. Event loop. */
   synchronized void revoked(CursorState cursor, long from, long to) {
     for (long offset = from; offset <= to && cursor.offsets().size() > 0; offset++) {
       if (cursor.revoke(offset)) {
@@ -122,7 +124,7 @@ final class UnackedDeliveries {
     }
   }
 
-  /** The application took so many deliveries that nobody settles. */
+  /** Frees the credit of QoS 0 deliveries that the application has taken. */
   void taken(int atMostOnce) {
     boolean first = false;
     synchronized (this) {
@@ -137,7 +139,7 @@ final class UnackedDeliveries {
     }
   }
 
-  /** {@link io.blipmq.api.Consumer#ack}: no answer, gathered with its neighbours. */
+  /** Queues acknowledgements that need no response, and merges them with preceding ones. */
   void acknowledge(Collection<Delivery> deliveries) {
     boolean first = false;
     synchronized (this) {
@@ -157,7 +159,7 @@ final class UnackedDeliveries {
     }
   }
 
-  /** What earlier acknowledgements gathered, if nothing else was said since then. */
+  /** Returns the ranges of the last queued request, if more acknowledgements can join it. */
   private Optional<Ranges> openRanges() {
     return !outgoing.isEmpty()
             && outgoing.getLast() instanceof PendingRequests.Accept last
@@ -167,7 +169,7 @@ final class UnackedDeliveries {
         : Optional.empty();
   }
 
-  /** {@link io.blipmq.api.Consumer#settle}. */
+  /** Implements {@link io.blipmq.api.Consumer#settle}. */
   CompletableFuture<Void> settle(Settlement settlement, String reason) {
     var future = new CompletableFuture<Void>();
     PendingRequests.Reply atOnce = null;
@@ -228,7 +230,7 @@ final class UnackedDeliveries {
         && cursor.attempt(delivery.offset()) == delivery.attempt();
   }
 
-  /** Returns the offsets of those deliveries that are still in flight, a frame's worth each. */
+  /** Returns the offsets of the deliveries that are still in flight, split into frames. */
   synchronized List<Ranges> inFlight(List<Delivery> deliveries) {
     List<Ranges> frames = new ArrayList<>(0);
     for (Delivery delivery : deliveries) {
@@ -248,7 +250,7 @@ final class UnackedDeliveries {
     return unsettled;
   }
 
-  /** Anything else to be said in its turn, for example a seek. */
+  /** Queues any other request, such as a seek, in order with the settlements. */
   void say(PendingRequests what) {
     boolean first = false;
     BlipException reason;
@@ -274,8 +276,8 @@ final class UnackedDeliveries {
   }
 
   /**
-   * Takes deliveries out of what is in flight; how many were not there. The broker still takes an
-   * acknowledgement of one that it took back, if nobody else has it.
+   * Removes deliveries and adds their offsets to the ranges; returns how many were not in flight. A
+   * revoked delivery may still be acknowledged, which succeeds unless another consumer has it.
    */
   private int remove(Collection<Delivery> deliveries, Removal how, Ranges ranges) {
     int missing = 0;
@@ -286,7 +288,7 @@ final class UnackedDeliveries {
       CursorState cursor = placeOf(delivery);
       if (cursor != null && cursor.attempt(delivery.offset()) > delivery.attempt()) {
         if (how == Removal.RETRY) {
-          // That attempt has been counted, and the next one is here.
+          // The broker has already counted this attempt as failed, and delivered the next one.
           missing++;
           continue;
         }
@@ -344,7 +346,7 @@ final class UnackedDeliveries {
     return cursor;
   }
 
-  /** Takes what is to be sent. Event loop, while attached. */
+  /** Takes the queued requests and the credit that is due. Event loop, while attached. */
   synchronized Batch drain() {
     awake = false;
     List<PendingRequests> batch = outgoing;
@@ -355,7 +357,7 @@ final class UnackedDeliveries {
     return new Batch(batch.isEmpty() ? List.of() : batch, credit);
   }
 
-  /** A seek was done: forgets what is in flight, and so many deliveries at QoS 0. Event loop. */
+  /** Frees the credit of all unsettled deliveries and of discarded QoS 0 ones, after a seek. */
   void forget(int atMostOnce) {
     synchronized (this) {
       for (CursorState cursor : byCursor.values()) {
@@ -368,7 +370,7 @@ final class UnackedDeliveries {
     wake.run();
   }
 
-  /** The connection is lost: nothing is in flight, and what was not sent yet fails. Event loop. */
+  /** Forgets all deliveries and fails unsent requests, after the connection is lost. Event loop. */
   void reset(BlipException reason) {
     List<PendingRequests> unsent;
     synchronized (this) {
@@ -384,7 +386,7 @@ final class UnackedDeliveries {
     unsent.forEach(what -> what.reply().ifPresent(reply -> reply.failed(reason)));
   }
 
-  /** From now on nothing can be settled; what was said before is still sent. */
+  /** Refuses further settlements. Queued ones are still sent. */
   synchronized void end(BlipException reason) {
     if (ended == null) {
       ended = reason;

@@ -1,6 +1,6 @@
 /**
- * The broker's interface over a socket: {@code BlipMQ.connect} finds {@link
- * io.blipmq.client.ClientProvider}, which makes a {@code RemoteBroker}. Nothing here is exported;
+ * The client for a remote broker. {@code BlipMQ.connect} finds {@link
+ * io.blipmq.client.ClientProvider}, which creates a {@code RemoteBroker}. Nothing here is exported;
  * applications see {@code io.blipmq.api} only.
  *
  * <pre>
@@ -13,16 +13,16 @@
  *        └───── ClientSession: Dialer, ClientHandshake, Backoff, Heartbeat ─────────┘
  * </pre>
  *
- * <p>One event loop, one daemon thread, started by connecting and ended by closing. The application
- * meets it in three places only, each with its own lock that is never held while waiting for the
- * other side: a {@code PublishLane} that gathers what is published to a topic, an {@code Inbox} of
- * deliveries, and its {@code UnackedDeliveries}. Futures complete on the event loop, so their
- * callbacks must not wait; blocking methods called there say so.
+ * <p>Each client has one event loop on a daemon thread, from connecting until closing. The
+ * application meets it in three places only, each with its own lock that is never held while
+ * waiting for the other side: a {@code PublishLane} that collects a topic's publishes, an {@code
+ * Inbox} of deliveries, and its {@code UnackedDeliveries}. Futures complete on the event loop, so
+ * their callbacks must not wait; blocking methods throw if they are called there.
  *
- * <p>A {@code ClientSession} outlives its connections. When one is lost it makes another, with
- * growing and jittered waits, and has everything restored in this order: subscriptions, unconfirmed
- * publishes unchanged and in order, requests that waited. What was delivered and not taken is
- * thrown away, because the broker delivers it again in order.
+ * <p>A {@code ClientSession} outlives its connections. When one is lost it reconnects, with
+ * exponential backoff and jitter, and restores its state in this order: subscriptions, unconfirmed
+ * publishes unchanged and in order, requests that waited. Buffered deliveries are discarded,
+ * because the broker delivers them again in order.
  */
 @NullMarked
 package io.blipmq.client;
