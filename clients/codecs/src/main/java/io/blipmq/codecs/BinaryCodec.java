@@ -6,8 +6,8 @@ import java.lang.reflect.Type;
 import java.util.Optional;
 
 /**
- * Records as a byte that names the version of the layout, and the record behind it. The layout and
- * the rules of its evolution are in docs/codecs.md.
+ * Encodes a record as a version byte followed by its components. docs/codecs.md describes the
+ * layout and how it may evolve.
  */
 final class BinaryCodec<T> implements Codec<T> {
   static final String CONTENT_TYPE = "application/vnd.blipmq.binary";
@@ -25,9 +25,9 @@ final class BinaryCodec<T> implements Codec<T> {
   }
 
   /**
-   * The codec of a record or a sealed interface of records.
+   * Returns the codec for a record or a sealed interface of records.
    *
-   * @throws IllegalArgumentException if the layout has no place for one of the types in it
+   * @throws IllegalArgumentException if a component has an unsupported type
    */
   static <T> BinaryCodec<T> of(Type type) {
     if (!isReadable(type)) {
@@ -37,7 +37,7 @@ final class BinaryCodec<T> implements Codec<T> {
     return new BinaryCodec<>(new BinaryTypes().of(type, type.getTypeName()), type);
   }
 
-  /** Whether values of the type can stand alone. */
+  /** Returns whether the type is supported as a top-level value. */
   static boolean isReadable(Type type) {
     return type instanceof Class<?> single && (single.isRecord() || single.isSealed());
   }

@@ -12,10 +12,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Types whose values hold others: optionals, lists, sets, maps, and enums, which hold a choice. */
+/** The layouts of optionals, lists, sets, maps and enums. */
 sealed interface BinaryContainer extends BinaryType {
 
-  /** 0, or 1 and the value. */
+  /** An optional: 0 if empty, or 1 followed by the value. */
   record Maybe(BinaryType of, String where) implements BinaryContainer {
     @Override
     public void write(ByteWriter out, Object value) {
@@ -39,7 +39,7 @@ sealed interface BinaryContainer extends BinaryType {
     }
   }
 
-  /** A count, and the elements. */
+  /** A count, followed by the elements. */
   record Sequence(BinaryType of, boolean set, String where) implements BinaryContainer {
     @Override
     public void write(ByteWriter out, Object value) {
@@ -73,7 +73,7 @@ sealed interface BinaryContainer extends BinaryType {
     }
   }
 
-  /** A count, and so many keys and values in turn. */
+  /** A count, followed by that many pairs of key and value. */
   record Table(BinaryType keys, BinaryType values, String where) implements BinaryContainer {
     @Override
     public void write(ByteWriter out, Object value) {
@@ -104,7 +104,7 @@ sealed interface BinaryContainer extends BinaryType {
     }
   }
 
-  /** The constant's place in its enum, from 0. */
+  /** An enum constant, as its ordinal. */
   record Choice(List<?> constants, String where) implements BinaryContainer {
     @Override
     @SuppressWarnings("EnumOrdinal") // the layout is by place; docs/codecs.md says what may change

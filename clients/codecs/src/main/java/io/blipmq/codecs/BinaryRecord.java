@@ -13,8 +13,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record: how many bytes it takes, and its components in the order of their declaration. A reader
- * that knows fewer components skips the rest, one that knows more takes what {@link #absent} says.
+ * A record: its size in bytes, followed by its components in declaration order. A reader that knows
+ * fewer components skips the rest. A reader that knows more uses their {@link #absent} values.
  */
 final class BinaryRecord implements BinaryType {
   private static final MethodHandles.Lookup LOOKUP = MethodHandles.lookup();
@@ -53,7 +53,7 @@ final class BinaryRecord implements BinaryType {
     }
   }
 
-  /** The record's components are resolved after it is known, since they may be of its own type. */
+  /** Registers the record before it resolves the components, which may have the record's type. */
   static BinaryRecord of(Class<?> type, BinaryTypes types) {
     BinaryRecord made = new BinaryRecord(type);
     types.remember(type, made);

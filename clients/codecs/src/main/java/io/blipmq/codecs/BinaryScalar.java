@@ -14,13 +14,13 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A type whose values hold no others. */
+/** The layouts of types that contain no other values. */
 record BinaryScalar(
     BiConsumer<ByteWriter, Object> writer,
     Function<ByteReader, Object> reader,
     @Nullable Object absent)
     implements BinaryType {
-  /** By class; primitives and their boxes are the same. */
+  /** A primitive type and its box share a layout. */
   private static final Map<Class<?>, BinaryScalar> ALL =
       Map.ofEntries(
           entry(
@@ -105,7 +105,7 @@ record BinaryScalar(
                   in -> LocalDate.ofEpochDay(in.zigzag()),
                   null)));
 
-  /** The scalar of a class, or null if it is none. */
+  /** Returns the layout of a class, or null if it is not a scalar. */
   static @Nullable BinaryScalar of(Class<?> type) {
     return ALL.get(type);
   }

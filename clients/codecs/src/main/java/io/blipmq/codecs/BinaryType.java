@@ -2,21 +2,21 @@ package io.blipmq.codecs;
 
 import org.jspecify.annotations.Nullable;
 
-/** How values of one Java type lie in bytes. Every value takes at least one byte. Any thread. */
+/** The binary layout of one Java type. Every value takes at least one byte. Thread-safe. */
 interface BinaryType {
-  /** How deep values may be nested, so that a reader's stack does not depend on the bytes. */
+  /** The maximum nesting depth, so that a payload cannot overflow the reader's stack. */
   int MAX_DEPTH = 200;
 
-  /** Writes a value of this type; null is refused by whoever knows what it is part of. */
+  /** Writes a value of this type. The enclosing type has already refused null. */
   void write(ByteWriter out, Object value);
 
   /**
    * Reads a value of this type.
    *
-   * @param depth how many records, containers and choices are around it
+   * @param depth the number of enclosing records, containers and unions
    */
   Object read(ByteReader in, int depth);
 
-  /** What a record's component is where its writer did not know of it; null if it must be there. */
+  /** Returns the value of a component that an older writer omitted; null if it is required. */
   @Nullable Object absent();
 }

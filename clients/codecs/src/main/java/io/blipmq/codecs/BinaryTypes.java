@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Finds the layout of Java types while one codec is made; records may contain themselves. */
+/** Resolves the layouts of Java types, including recursive records, while a codec is created. */
 final class BinaryTypes {
   private final Map<Class<?>, BinaryType> known = new HashMap<>();
 
@@ -19,10 +19,10 @@ final class BinaryTypes {
   }
 
   /**
-   * The layout of a type.
+   * Returns the layout of a type.
    *
-   * @param where what has that type, for messages
-   * @throws IllegalArgumentException if there is none
+   * @param where names the component in error messages
+   * @throws IllegalArgumentException if the type is not supported
    */
   BinaryType of(Type type, String where) {
     return switch (type) {

@@ -3,7 +3,7 @@ package io.blipmq.codecs;
 import io.blipmq.api.codec.MalformedPayloadException;
 import org.jspecify.annotations.Nullable;
 
-/** A sealed interface: the place of the type among those it permits, from 0, and the value. */
+/** A sealed interface: the index of the value's type in the permits list, then the value. */
 final class BinaryUnion implements BinaryType {
   private final Class<?> type;
   private final Class<?>[] permitted;

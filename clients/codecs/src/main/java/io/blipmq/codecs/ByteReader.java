@@ -7,7 +7,7 @@ import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Reads a part of an array, and never beyond it. One thread. */
+/** Reads a range of an array, with bounds checks. Not thread-safe. */
 final class ByteReader {
   private final byte[] array;
   private int at;
@@ -23,14 +23,14 @@ final class ByteReader {
     return end - at;
   }
 
-  /** Lets the reader see only the next bytes; returns what {@link #widen} takes. */
+  /** Limits reading to the next {@code length} bytes; returns the argument for {@link #widen}. */
   int narrow(int length) {
     int outer = end;
     end = at + checked(length);
     return outer;
   }
 
-  /** Skips what is left of the narrowed part. */
+  /** Skips the rest of the narrowed range, and restores the outer limit. */
   void widen(int outer) {
     at = end;
     end = outer;
@@ -41,7 +41,7 @@ final class ByteReader {
     return array[at++] & 0xFF;
   }
 
-  /** An unsigned integer of so many bytes, the highest first. */
+  /** Reads a big-endian unsigned integer of {@code count} bytes. */
   long next(int count) {
     checked(count);
     long value = 0;
@@ -92,7 +92,7 @@ final class ByteReader {
     return (value >>> 1) ^ -(value & 1);
   }
 
-  /** A varint that counts things of at least a byte each, of which so many must be here. */
+  /** Reads an element count, and checks that at least one byte remains for each element. */
   int count() {
     long count = varint();
     if (count < 0 || count > left()) {

@@ -3,7 +3,7 @@ package io.blipmq.codecs;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Bytes that grow, big-endian. One thread. */
+/** A growing, big-endian byte buffer. Not thread-safe. */
 final class ByteWriter {
   private byte[] bytes = new byte[256];
   private int size;
@@ -27,7 +27,7 @@ final class ByteWriter {
     size += more.length;
   }
 
-  /** The lowest {@code count} bytes of a value, the highest of them first. */
+  /** Appends the lowest {@code count} bytes of a value. */
   void put(long value, int count) {
     room(count);
     set(size, value, count);
@@ -45,7 +45,7 @@ final class ByteWriter {
     }
   }
 
-  /** Moves what is from an index on, and puts the lowest {@code count} bytes of a value there. */
+  /** Inserts the lowest {@code count} bytes of a value at an index. */
   void insert(int index, long value, int count) {
     open(index, count);
     set(index, value, count);
@@ -57,7 +57,7 @@ final class ByteWriter {
     size += count;
   }
 
-  /** An unsigned LEB128 integer: seven bits a byte, the lowest first, the top bit says "more". */
+  /** Appends an unsigned LEB128 integer. */
   void putVarint(long value) {
     long rest = value;
     while ((rest & ~0x7FL) != 0) {
@@ -67,12 +67,12 @@ final class ByteWriter {
     put((int) rest);
   }
 
-  /** A signed integer as a varint: 0, −1, 1, −2 … become 0, 1, 2, 3 … */
+  /** Appends a signed integer in zigzag encoding: 0, −1, 1, −2 become 0, 1, 2, 3. */
   void putZigzag(long value) {
     putVarint((value << 1) ^ (value >> 63));
   }
 
-  /** A varint length, and the bytes. */
+  /** Appends the length as a varint, and then the bytes. */
   void putSized(byte[] more) {
     putVarint(more.length);
     put(more);
@@ -82,7 +82,7 @@ final class ByteWriter {
     putSized(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Puts a varint in front of everything from an index on, which says how much that is. */
+  /** Inserts, at an index, the number of bytes after it as a varint. */
   void sizeFrom(int index) {
     int length = size - index;
     int count = 1;

@@ -10,7 +10,7 @@ import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 
-/** Values as Jackson maps them, in one of three syntaxes. */
+/** A codec that uses Jackson's data binding, for JSON, CBOR or MessagePack. */
 final class MappedCodec<T> implements Codec<T> {
   private final Syntax syntax;
   private final Type type;
@@ -49,7 +49,7 @@ final class MappedCodec<T> implements Codec<T> {
     }
   }
 
-  /** Jackson's own message goes over several lines, and says that its source is not shown. */
+  /** Jackson's own message has several lines, and a note that the source is redacted. */
   private static String inOneLine(JacksonException malformed) {
     TokenStreamLocation at = malformed.getLocation();
     String what = String.valueOf(malformed.getOriginalMessage());

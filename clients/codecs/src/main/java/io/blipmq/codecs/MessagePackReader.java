@@ -7,11 +7,11 @@ import java.time.Instant;
 import tools.jackson.databind.util.TokenBuffer;
 
 /**
- * Reads one MessagePack value into Jackson's tokens. Keys of maps may be texts or integers; the
- * timestamp extension becomes a text in ISO 8601, other extensions are refused.
+ * Parses one MessagePack value into Jackson's tokens. Map keys may be strings or integers. The
+ * timestamp extension becomes an ISO 8601 string; other extensions are refused.
  */
 final class MessagePackReader {
-  /** As deep as Jackson's own parsers go. */
+  /** The same nesting limit as in Jackson's own parsers. */
   private static final int MAX_DEPTH = 500;
 
   private static final int TIMESTAMP = -1;
@@ -23,7 +23,7 @@ final class MessagePackReader {
     this.in = in;
   }
 
-  /** The one value in those bytes. */
+  /** Parses a range that holds exactly one value. */
   static TokenBuffer read(byte[] array, int start, int length) {
     var reader = new MessagePackReader(new ByteReader(array, start, length));
     reader.value(0);

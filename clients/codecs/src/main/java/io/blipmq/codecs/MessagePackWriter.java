@@ -9,9 +9,9 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
 /**
- * Writes Jackson's tokens as MessagePack, each in its shortest form. What MessagePack has no type
- * for, integers of more than 64 bits and decimals, becomes text, which loses nothing and which
- * Jackson reads back.
+ * Writes Jackson's tokens as MessagePack, each in its shortest form. MessagePack has no type for
+ * decimals or for integers of more than 64 bits. They become strings, which Jackson reads back
+ * without loss.
  *
  * <p>{@code jackson-dataformat-msgpack} is not used, because msgpack-core fails where {@code
  * sun.misc.Unsafe} is denied, and only a property for the whole process turns that off. A generator
@@ -29,7 +29,7 @@ final class MessagePackWriter {
     this.tokens = tokens;
   }
 
-  /** Everything that the parser gives. */
+  /** Encodes all of the parser's tokens. */
   static byte[] write(JsonParser tokens) {
     return new MessagePackWriter(tokens).write();
   }
@@ -61,7 +61,7 @@ final class MessagePackWriter {
     }
   }
 
-  /** A byte for the header, which {@link #end} fills in when the count is known. */
+  /** Reserves a header byte, which {@link #end} fills in when the count is known. */
   private void begin(boolean map) {
     open.push(new Container(map, out.size()));
     out.put(0);
@@ -91,7 +91,7 @@ final class MessagePackWriter {
     out.put(utf8);
   }
 
-  /** A length in 1, 2 or 4 bytes; the type codes of the three follow each other. */
+  /** Writes a type code and a length of 1, 2 or 4 bytes. The three codes are consecutive. */
   private void sized(int typeOfOneByte, int length) {
     int bytes = length < 1 << 8 ? 1 : length < 1 << 16 ? 2 : 4;
     out.put(typeOfOneByte + (bytes == 4 ? 2 : bytes - 1));

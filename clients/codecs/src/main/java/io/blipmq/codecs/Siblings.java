@@ -8,8 +8,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The codecs of one Java type in the formats that this module has, each made when the first message
- * says that it is in it, and kept. No more are kept than there are formats, whatever messages say.
+ * Caches the codecs of one Java type for the other formats that messages declare. Only supported
+ * formats are cached, so messages cannot make the cache grow.
  */
 final class Siblings<T> {
   private final Type type;
@@ -19,7 +19,7 @@ final class Siblings<T> {
     this.type = type;
   }
 
-  /** The codec of a media type, or empty if there is none for this Java type. */
+  /** Returns the codec for a media type, or empty if there is none for this Java type. */
   Optional<Codec<T>> of(String contentType) {
     Codec<T> codec = made.get(contentType);
     if (codec == null) {

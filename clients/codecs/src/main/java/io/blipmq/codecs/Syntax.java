@@ -10,8 +10,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.dataformat.cbor.CBORMapper;
 
 /**
- * How what Jackson has mapped is written: in a format that Jackson knows, by the mapper itself, or
- * in MessagePack, by way of its tokens.
+ * The wire format of a {@link MappedCodec}. The mapper writes its own format directly; MessagePack
+ * is converted from the mapper's tokens.
  *
  * @param contentType the media type
  * @param mapper maps values, and writes them unless {@code tokens}
@@ -26,7 +26,7 @@ record Syntax(String contentType, ObjectMapper mapper, boolean tokens) {
       new Syntax("application/cbor", strict(CBORMapper.builder()).build(), false);
   private static final Syntax MESSAGE_PACK_OF_JSON = new Syntax(MESSAGE_PACK, JSON.mapper(), true);
 
-  /** The syntax of that media type with this module's own mapper, if it has one. */
+  /** Returns the syntax for a media type, with the standard mapper; empty if it is unsupported. */
   static Optional<Syntax> of(String contentType) {
     return switch (contentType) {
       case "application/json" -> Optional.of(JSON);
@@ -36,7 +36,7 @@ record Syntax(String contentType, ObjectMapper mapper, boolean tokens) {
     };
   }
 
-  /** Properties that are not known are skipped, bytes behind the value are not. */
+  /** Ignores unknown properties, and refuses bytes after the value. */
   private static <B extends MapperBuilder<?, B>> B strict(B builder) {
     return builder
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -7,15 +7,15 @@ import io.blipmq.api.codec.MalformedPayloadException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 
-/** Zstandard (RFC 8878) with zstd-jni. The size is in each frame that is written here. */
+/** Zstandard (RFC 8878) with zstd-jni. Each frame that it writes declares its content size. */
 record ZstdCoding(int level) implements ContentCoding {
-  /** A reader needs no more memory than this for its window, however large the frame asks for. */
+  /** Limits the decoder's window, and so its memory, whatever a frame asks for. */
   private static final int MAX_WINDOW_LOG = 27;
 
   /**
-   * The coding of a level.
+   * Returns the coding for a compression level.
    *
-   * @throws LinkageError if zstd-jni is not there, or not for this machine
+   * @throws LinkageError if zstd-jni is missing or does not support this platform
    */
   static ZstdCoding ofLevel(int level) {
     var ignored = Zstd.defaultCompressionLevel();
@@ -47,7 +47,7 @@ record ZstdCoding(int level) implements ContentCoding {
     return decodeStream(bytes, maxBytes);
   }
 
-  /** Frames that do not say their size, several in a row, and the exact error of a bad one. */
+  /** Decodes frames without a declared size and concatenated frames, and reports exact errors. */
   private static byte[] decodeStream(byte[] bytes, int maxBytes) {
     try (var zstd = new ZstdInputStreamNoFinalizer(new ByteArrayInputStream(bytes))) {
       zstd.setLongMax(windowLog(maxBytes));
@@ -61,7 +61,7 @@ record ZstdCoding(int level) implements ContentCoding {
     }
   }
 
-  /** A frame needs no larger window than its content, rounded up to what zstd can say. */
+  /** A frame needs no larger window than its content, rounded up to a power of two. */
   private static int windowLog(int maxBytes) {
     int log = Integer.SIZE - Integer.numberOfLeadingZeros(maxBytes);
     return Math.clamp(log, 23, MAX_WINDOW_LOG);

@@ -55,7 +55,7 @@ public final class BlipMQExtension implements ParameterResolver {
     return type == TestClock.class ? broker.clock() : broker.address();
   }
 
-  /** Looks at everything that runs for the test: the broker opens before all of it has asked. */
+  /** Checks all methods that run for the test, because the broker opens before some of them. */
   private static boolean asksForClock(ExtensionContext test) {
     Stream<Executable> around =
         Stream.concat(

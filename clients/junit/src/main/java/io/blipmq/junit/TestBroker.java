@@ -16,14 +16,14 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The broker of one test; JUnit closes it with the test. Listens once somebody asks where. */
+/** The broker of one test, which JUnit closes. It opens a port when its address is requested. */
 final class TestBroker implements AutoCloseable {
   private final TestClock clock = new TestClock(this::runTimers);
   private final Broker broker;
   private final BlipMQ blipmq;
   private @Nullable Gateway gateway;
 
-  /** Opens it; its time stands still, or is the machine's. */
+  /** Opens the broker, with a manual clock or with the system clock. */
   TestBroker(boolean standsStill) {
     long memory = EmbeddedOptions.inMemory().memoryLimitBytes();
     broker =

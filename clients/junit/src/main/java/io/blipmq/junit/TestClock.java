@@ -15,7 +15,7 @@ import java.util.random.RandomGenerator;
  * thread-safe.
  */
 public final class TestClock {
-  /** Longer moves take longer steps instead of more of them. */
+  /** A longer advance takes longer steps instead of more of them. */
   private static final int MOST_STEPS = 10_000;
 
   private static final long START_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -24,9 +24,9 @@ public final class TestClock {
   private final Runnable timers;
 
   /**
-   * A clock that stands.
+   * Creates a stopped clock.
    *
-   * @param timers runs what is due in the broker
+   * @param timers runs the broker's due timers
    */
   TestClock(Runnable timers) {
     this.timers = timers;
@@ -54,7 +54,7 @@ public final class TestClock {
     }
   }
 
-  /** Messages get their creation time from the machine, so the wall clock runs on from there. */
+  /** Messages get their creation time from the system clock, so this wall clock builds on it. */
   Environment environment() {
     return new Environment(
         () -> START_NANOS + TimeUnit.MILLISECONDS.toNanos(movedMillis.get()),
@@ -63,7 +63,7 @@ public final class TestClock {
         true);
   }
 
-  /** Random numbers, but no jitter: a retry is due exactly when its backoff says. */
+  /** Random numbers without jitter, so that a retry is due exactly after its backoff. */
   private static final class WithoutJitter implements RandomGenerator {
     @Override
     public long nextLong() {

@@ -35,7 +35,7 @@ public final class BlipMetrics implements MeterBinder {
   private final List<Group> groups;
   private final LongSupplier nanos;
 
-  /** A consumer group of a topic; a group of a pattern is one of each topic that matches. */
+  /** A consumer group on one topic. A group with a pattern counts once for each matching topic. */
   private record Group(String topic, String name) {}
 
   private BlipMetrics(

@@ -13,7 +13,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The meters of one thing that the broker has figures of. Any thread. */
+/** Registers the meters for one broker, topic or group. Thread-safe. */
 final class Meters<T> {
   private static final double NANOS = 1e9;
 
@@ -155,7 +155,7 @@ final class Meters<T> {
   }
 
   private Meters<T> counter(String name, String help, Tags more, ToLongFunction<T> value) {
-    // It refers to the figures weakly; the gauges hold them.
+    // A function counter refers to the cache weakly; the gauges keep it alive.
     var ignored =
         FunctionCounter.builder(name, statsCache, new Count(value))
             .description(help)
@@ -180,7 +180,7 @@ final class Meters<T> {
     return answer == null ? null : part.apply(answer);
   }
 
-  /** A figure that stays where it was while it is not known. */
+  /** A counter that keeps its last value while the broker's statistics are unavailable. */
   private final class Count implements ToDoubleFunction<StatsCache> {
     private final ToLongFunction<T> value;
     private volatile double last;

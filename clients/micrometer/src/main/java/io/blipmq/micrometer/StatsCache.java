@@ -15,7 +15,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the broker has said last, asked anew when that is more than a second old. Any thread. */
+/** Caches the broker's statistics for one second. Thread-safe. */
 final class StatsCache {
   static final long FRESH_NANOS = 1_000_000_000;
   private static final long PATIENCE_NANOS = 2_000_000_000;
@@ -24,7 +24,7 @@ final class StatsCache {
   private final List<String> topics;
   private final LongSupplier nanos;
 
-  /** The rest is guarded by this. */
+  /** This field and those below are guarded by this object's monitor. */
   private @Nullable CompletableFuture<Answer> asked;
 
   private @Nullable Answer last;
@@ -38,7 +38,7 @@ final class StatsCache {
     this.nanos = nanos;
   }
 
-  /** Everything at one time; null for what is not there, or the key may not see. */
+  /** A snapshot. A part is null if it does not exist or the API key may not see it. */
   record Answer(@Nullable BrokerStats broker, Map<String, TopicStats> topics) {
     @Nullable TopicStats topic(String name) {
       return topics.get(name);
@@ -57,7 +57,7 @@ final class StatsCache {
     }
   }
 
-  /** What it says now; null where it does not answer. */
+  /** Returns fresh statistics, or null if the broker does not respond. */
   synchronized @Nullable Answer now() {
     refresh();
     return current ? last : null;
@@ -80,7 +80,7 @@ final class StatsCache {
       current = true;
       asked = null;
     } catch (TimeoutException e) {
-      current = false; // and the question stays asked
+      current = false; // the request stays pending
     } catch (InterruptedException e) {
       current = false;
       Thread.currentThread().interrupt();
@@ -97,7 +97,7 @@ final class StatsCache {
       try {
         answers.put(topic, broker.topics().describe(topic));
       } catch (BlipException.TopicNotFound | BlipException.NotPermitted e) {
-        // The broker has answered all the same.
+        // The broker has responded, so it counts as reachable.
       }
     }
     try {

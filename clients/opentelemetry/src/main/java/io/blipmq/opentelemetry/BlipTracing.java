@@ -139,7 +139,7 @@ public final class BlipTracing {
             .setAllAttributes(place(delivery.partition(), delivery.offset()));
     Context creation =
         propagator.extract(Context.root(), delivery.headers(), HeadersGetter.INSTANCE);
-    // It ignores the invalid context of a message without a trace.
+    // addLink ignores the invalid context of a message without a trace.
     span.addLink(Span.fromContext(creation).getSpanContext());
     if (!group.isEmpty()) {
       span.setAttribute("messaging.consumer.group.name", group);
@@ -147,7 +147,7 @@ public final class BlipTracing {
     return span.startSpan();
   }
 
-  /** Each partition counts its offsets from 0, so an id names any partition but the first. */
+  /** Offsets are per partition, so the message id includes the partition unless it is 0. */
   private static Attributes place(int partition, long offset) {
     return Attributes.builder()
         .put("messaging.destination.partition.id", Integer.toString(partition))
@@ -180,7 +180,7 @@ public final class BlipTracing {
   private enum HeadersGetter implements TextMapGetter<Headers> {
     INSTANCE;
 
-    // Deprecated since 1.68; before, propagators need it.
+    // Deprecated since OpenTelemetry 1.68, but older propagators need it.
     @Override
     @SuppressWarnings("deprecation")
     public Iterable<String> keys(Headers headers) {

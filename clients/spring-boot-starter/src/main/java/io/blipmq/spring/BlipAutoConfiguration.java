@@ -50,7 +50,7 @@ public final class BlipAutoConfiguration {
         properties.enabled(), () -> registries.getIfUnique(() -> ObservationRegistry.NOOP));
   }
 
-  /** The broker of the connection details, unless the application has its own. */
+  /** Opens the broker from the connection details, unless the application defines its own. */
   @Bean(destroyMethod = "close")
   @ConditionalOnMissingBean
   BlipMQ blipmq(
@@ -70,7 +70,7 @@ public final class BlipAutoConfiguration {
         BrokerConnection.listen(hasUrl ? details.url() : "mem:", port.get()));
   }
 
-  /** Static, so that it is there before the beans that it looks at. */
+  /** Static, so that the post-processor exists before the beans that it inspects. */
   @Bean
   static BlipListeners blipListeners(
       ConfigurableListableBeanFactory beans, Environment environment) {
@@ -90,7 +90,7 @@ public final class BlipAutoConfiguration {
     return BlipMetrics.of(broker);
   }
 
-  /** With Actuator. */
+  /** Applies only if Actuator's health support is on the class path. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(name = "org.springframework.boot.health.contributor.HealthIndicator")
   static class WithHealth {

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 
-/** Whether the broker answers within two seconds, and has refused no listener. */
+/** Reports up if the broker responds within two seconds and has refused no listener. */
 final class BlipHealth extends AbstractHealthIndicator {
   private static final long SECONDS = 2;
 
@@ -25,7 +25,7 @@ final class BlipHealth extends AbstractHealthIndicator {
     this.listeners = listeners;
   }
 
-  // What it throws is what is wrong, as the class above has it.
+  // The superclass reports an exception as down.
   @Override
   protected void doHealthCheck(Health.Builder builder) throws Exception {
     Optional<String> problem = listeners.failures().stream().findFirst().or(connection::outage);
@@ -46,7 +46,7 @@ final class BlipHealth extends AbstractHealthIndicator {
     try {
       builder.withDetail("topics", answer.get(SECONDS, TimeUnit.SECONDS).topics());
     } catch (ExecutionException e) {
-      // A key that may not see the statistics has got an answer all the same.
+      // A key that may not see the statistics has still reached the broker.
       if (!(e.getCause() instanceof BlipException.NotPermitted)) {
         throw e;
       }

@@ -18,7 +18,7 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
 
-/** Opens the application's broker, and knows and logs when it is out of reach. Any thread. */
+/** Opens the application's broker, and tracks and logs its outages. Thread-safe. */
 final class BrokerConnection {
   private static final Log LOG = LogFactory.getLog(BrokerConnection.class);
 
@@ -51,7 +51,7 @@ final class BrokerConnection {
     return BlipMQ.open(EmbeddedOptions.journaled(Path.of(folder)), settings);
   }
 
-  /** Returns why there is no connection; empty too if the application opened the broker itself. */
+  /** Returns the reason for an outage; always empty if the application opened its own broker. */
   Optional<String> outage() {
     return outage;
   }

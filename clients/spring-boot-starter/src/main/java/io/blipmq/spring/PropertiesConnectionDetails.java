@@ -7,7 +7,7 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 
-/** The connection as the properties describe it. Any thread. */
+/** The connection details from the application's properties. Thread-safe. */
 final class PropertiesConnectionDetails implements BlipConnectionDetails {
   private final BlipProperties properties;
   private final SslProperties ssl;

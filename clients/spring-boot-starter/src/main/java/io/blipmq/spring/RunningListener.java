@@ -11,7 +11,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
-/** A method that listens, or waits for the broker in order to, until it is closed. Any thread. */
+/** The subscription of one listener method. It retries while the broker is down. Thread-safe. */
 final class RunningListener implements AutoCloseable {
   private static final Log LOG = LogFactory.getLog(RunningListener.class);
   private static final long RETRY_SECONDS = 1;
@@ -21,7 +21,7 @@ final class RunningListener implements AutoCloseable {
   private final ListenerHandler handler;
   private volatile Optional<String> failure = Optional.empty();
 
-  /** The rest is guarded by this. */
+  /** This field and those below are guarded by this object's monitor. */
   private @Nullable Subscribed subscribed;
 
   private @Nullable Thread waiter;
@@ -114,7 +114,7 @@ final class RunningListener implements AutoCloseable {
     return true;
   }
 
-  /** For example because the topic was deleted; a lost connection is not the end. */
+  /** Logs an abnormal end, such as a deleted topic. A lost connection does not end a listener. */
   private void ended(@Nullable Throwable reason) {
     if (reason != null) {
       LOG.error("event=listener_ended method=" + method.name(), reason);

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class Listening implements AutoCloseable {
   private static final int MOST_WAITING = 64;
 
-  /** Deliveries that have waited this long behind another get their ack deadline anew. */
+  /** Limits how often the ack deadlines of waiting deliveries are restarted. */
   private static final long RESTART_NANOS = 10_000_000;
 
   private static final long SLOW_NANOS = 1_000_000_000;
@@ -50,7 +50,7 @@ public final class Listening implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition quiet = lock.newCondition();
 
-  /** What waits behind a delivery that is being handled, by key or partition. */
+  /** The keys or partitions that have a running delivery. */
   private final Map<Object, Lane> busy = new HashMap<>();
 
   private final Set<Thread> handlers = new HashSet<>();
@@ -121,7 +121,7 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  /** What the subscription brings; its calls come one at a time. */
+  /** Pulls deliveries from the consumer. Its methods are called one at a time. */
   private final class Intake extends Puller {
     Intake() {
       super(Listening.this.consumer, Runnable::run);
@@ -257,7 +257,7 @@ public final class Listening implements AutoCloseable {
     /** Whether a delivery that waits has been extended until its start. */
     boolean extended;
 
-    /** When the running one began. */
+    /** When the running delivery started. */
     long beganNanos = System.nanoTime();
 
     Lane(Delivery running) {
@@ -309,7 +309,7 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  /** Handles a delivery, and what waits behind it. On the executor. */
+  /** Handles a delivery, and then those that wait behind it. Runs on the executor. */
   private void handle(Delivery first) {
     enter(true);
     Delivery delivery = first;
@@ -390,9 +390,7 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  /**
-   * Calls the listener; returns the broker's answer to a failure, if the key has to wait for it.
-   */
+  /** Calls the listener. After a failure that blocks the key, returns the future of the retry. */
   private @Nullable CompletableFuture<Void> call(Delivery delivery) {
     try {
       listener.handle(delivery);
@@ -429,7 +427,7 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  /** The next one of the same key or partition; null if there is none, and then it is free. */
+  /** Returns the next delivery of the same lane. If there is none, frees the lane. */
   private @Nullable Delivery successor(Delivery delivery) {
     Object lane = lane(delivery);
     lock.lock();
@@ -449,7 +447,7 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  /** Forgets what waits behind a delivery, and returns it. */
+  /** Removes and returns the deliveries that wait behind a delivery. */
   private List<Delivery> forgetThoseBehind(Delivery delivery) {
     Object lane = lane(delivery);
     lock.lock();

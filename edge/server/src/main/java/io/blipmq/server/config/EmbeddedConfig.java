@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The configuration of a broker inside a program. From the lowest layer up: the daemon's defaults,
- * the few that differ for a program, the file, and what the program sets. The environment belongs
- * to the program and is not read. Stateless.
+ * The configuration of an embedded broker. From the lowest layer up: the daemon's defaults, the
+ * defaults for embedding, the file, and the program's settings. Environment variables belong to the
+ * program and are not read. Stateless.
  */
 public final class EmbeddedConfig {
-  /** The origin of what the program sets. */
+  /** Names the program's settings as the origin in error messages. */
   static final String PROGRAM = "program";
 
-  /** Opening a port takes no second one, and does not limit the program's messages to 1 MiB. */
+  /** Opening a port must not open a second one for metrics, or limit messages to 1 MiB. */
   private static final Map<String, String> DEFAULTS =
       Map.of(
           METRICS_ENABLED.path(),
@@ -34,7 +34,7 @@ public final class EmbeddedConfig {
    * Reads the configuration.
    *
    * @param listen a port on loopback, or an address
-   * @throws ConfigException with all that is wrong
+   * @throws ConfigException with every problem found
    */
   public static ServerConfig load(String listen, EmbeddedOptions options, BrokerSettings settings)
       throws ConfigException {
@@ -110,7 +110,7 @@ public final class EmbeddedConfig {
             keys.put("delivery." + name, value);
           }
         });
-    // The engine takes a first backoff above the longest one as the longest; the keys do not.
+    // The engine raises the maximum backoff to the first one; the configuration would refuse it.
     settings
         .groups()
         .retryBackoff()

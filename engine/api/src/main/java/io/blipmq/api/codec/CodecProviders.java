@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Looks providers up, and says which artifact to add where there is none. */
+/** Finds codecs and content codings, and names the artifact to add if one is missing. */
 final class CodecProviders {
   private static final String HINT = "; add io.blipmq:blipmq-codecs to the class or module path";
 
@@ -25,7 +25,7 @@ final class CodecProviders {
         .orElseThrow(() -> new IllegalStateException("no " + name + " found" + HINT));
   }
 
-  /** For consumers: looked up once, as a level does not matter to them. */
+  /** Returns the zstd coding for consumers. It is looked up once, because they need no level. */
   static ContentCoding readingZstd() {
     return ReadingZstd.CODING;
   }
@@ -46,7 +46,7 @@ final class CodecProviders {
     }
   }
 
-  /** Stands where zstd is not, and says so. */
+  /** Stands in for a missing zstd library, and fails with the reason when it is used. */
   private record Missing(String why) implements ContentCoding {
     @Override
     public String name() {

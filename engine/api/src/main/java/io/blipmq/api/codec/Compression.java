@@ -82,7 +82,7 @@ public final class Compression implements ContentCoding {
     return name() + " from " + thresholdBytes + " bytes";
   }
 
-  /** The compression of that name for reading, if it is one of the two. */
+  /** Returns the decoder for {@code gzip} or {@code zstd}; empty for any other name. */
   static Optional<ContentCoding> reading(String name) {
     return switch (name) {
       case GZIP, "x-gzip" -> Optional.of(Reading.GZIP);

@@ -5,12 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An envelope as it was read: what it says, and where the payload begins in the same array.
+ * A parsed envelope: the declared format, and where the payload begins in the same array.
  *
  * @param bodyStart the index of the payload's first byte
  */
 record Envelope(String contentType, List<String> codings, int bodyStart) {
-  /** A payload with its envelope in front. */
+  /** Returns the payload with an envelope in front. */
   static byte[] wrap(String contentType, List<String> codings, byte[] body) {
     int head = EnvelopeDescriptor.FORMAT_OFFSET + 1 + nameLength(contentType, true) + 1;
     for (String coding : codings) {
@@ -49,7 +49,7 @@ record Envelope(String contentType, List<String> codings, int bodyStart) {
   /**
    * Reads the envelope that begins at {@code start}.
    *
-   * @throws MalformedPayloadException if it is cut off or says what this version does not know
+   * @throws MalformedPayloadException if it is truncated, or has an unknown version or code
    */
   static Envelope read(byte[] array, int start, int length) {
     return new Reader(array, start, start + length).read();

@@ -24,7 +24,7 @@ final class EnvelopeDescriptor {
   static final int VERSION_OFFSET = 2;
   static final int FORMAT_OFFSET = 3;
 
-  /** Format or coding 0: its name follows. */
+  /** The code of a format or coding that is followed by its name. */
   static final int NAMED = 0;
 
   static final int MAX_NAME_LENGTH = 255;
@@ -43,7 +43,7 @@ final class EnvelopeDescriptor {
 
   private EnvelopeDescriptor() {}
 
-  /** Whether a payload begins as an envelope does. */
+  /** Returns whether a payload starts with the envelope's magic bytes. */
   static boolean begins(byte[] array, int start, int length) {
     return length >= 2 && array[start] == MAGIC_0 && array[start + 1] == MAGIC_1;
   }
@@ -56,12 +56,12 @@ final class EnvelopeDescriptor {
     return code(CODINGS, name);
   }
 
-  /** The media type of a code, empty if there is none. */
+  /** Returns the media type of a code, or an empty string if the code is unknown. */
   static String format(int code) {
     return code < FORMATS.length ? FORMATS[code] : "";
   }
 
-  /** The coding of a code, empty if there is none. */
+  /** Returns the coding of a code, or an empty string if the code is unknown. */
   static String coding(int code) {
     return code < CODINGS.length ? CODINGS[code] : "";
   }

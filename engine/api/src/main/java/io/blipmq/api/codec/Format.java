@@ -113,7 +113,7 @@ public final class Format<T> {
     if (description == Description.HEADERS) {
       return new Encoded(bytes, codec.contentType(), String.join(", ", applied));
     }
-    // A payload that happens to begin as an envelope does gets one, or it would be taken for one.
+    // Wrap a payload that happens to start like an envelope, or consumers would misread it.
     if (description == Description.ENVELOPE || EnvelopeDescriptor.begins(bytes, 0, bytes.length)) {
       bytes = Envelope.wrap(codec.contentType(), applied, bytes);
     }
@@ -192,7 +192,7 @@ public final class Format<T> {
                 "the payload is " + type + ", this consumer reads " + codec.contentType()));
   }
 
-  @SuppressWarnings("ConstantValue") // a codec of somebody else's may not keep its promise
+  @SuppressWarnings("ConstantValue") // a third-party codec may return null
   private static <T> T present(@Nullable T value) {
     if (value == null) {
       throw new MalformedPayloadException("the payload is null");
@@ -221,7 +221,7 @@ public final class Format<T> {
             "the payload is coded with " + name + "; add that coding to the consumer's format"));
   }
 
-  /** [RFC 9110, 8.4]: names in the order in which they were applied; identity says nothing. */
+  /** [RFC 9110, 8.4]: lists the codings in the order of application, without {@code identity}. */
   private List<String> split(String contentEncoding) {
     List<String> names = new ArrayList<>();
     for (String part : contentEncoding.split(",", EnvelopeDescriptor.MAX_CODINGS + 1)) {

@@ -8,7 +8,7 @@ import java.io.UncheckedIOException;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
-/** gzip (RFC 1952) with what the JDK has. */
+/** gzip (RFC 1952), as implemented by the JDK. */
 record GzipCoding(int level) implements ContentCoding {
   @Override
   public String name() {

@@ -14,14 +14,14 @@ final class MediaTypes {
 
   private MediaTypes() {}
 
-  /** In lower case and without parameters. */
+  /** Returns the media type in lower case and without parameters. */
   static String bare(String mediaType) {
     int parameters = mediaType.indexOf(';');
     String bare = parameters < 0 ? mediaType : mediaType.substring(0, parameters);
     return bare.strip().toLowerCase(Locale.ROOT);
   }
 
-  /** The name used here for what others call by another, or that is a kind of it. */
+  /** Maps an alias or a more specific media type to the name that this package uses. */
   static String known(String bare) {
     return switch (bare) {
       case "application/msgpack", "application/x-msgpack" -> MESSAGE_PACK;

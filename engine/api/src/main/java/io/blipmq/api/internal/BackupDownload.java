@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Brings a folder up to a broker's backup, and loads only what is not there yet: from an earlier
- * backup, or from one that was interrupted. One thread.
+ * Downloads a broker's backup into a folder. It skips the data that an earlier or interrupted
+ * backup left there. Not thread-safe.
  */
 public final class BackupDownload {
   private final Consumer<BackupDownload> progress;
@@ -25,22 +25,22 @@ public final class BackupDownload {
   private long done;
   private long total;
 
-  /** Creates one that reports each time that {@link #done} has changed. */
+  /** Creates a download that calls {@code progress} whenever {@link #done} changes. */
   public BackupDownload(Consumer<BackupDownload> progress) {
     this.progress = progress;
   }
 
-  /** How many bytes have come from the broker, in all runs. */
+  /** Returns the number of bytes downloaded, in all runs. */
   public long loaded() {
     return loaded;
   }
 
-  /** How many bytes the backup has. */
+  /** Returns the size of the backup in bytes. */
   public long total() {
     return total;
   }
 
-  /** How many of them were there when it ended, whether it went well or not. */
+  /** Returns the number of the backup's bytes that are in the folder, also after a failure. */
   public long done() {
     return done;
   }
@@ -85,7 +85,7 @@ public final class BackupDownload {
   /** Opens the folder of a backup, once the broker has agreed to it. */
   @FunctionalInterface
   public interface Target {
-    /** Returns what {@link BackupDownload#open} does. */
+    /** Opens the folder, usually with {@link BackupDownload#open}. */
     IncomingJournal open() throws IOException;
   }
 
@@ -142,7 +142,7 @@ public final class BackupDownload {
     target.deleteReplaced();
   }
 
-  /** Sees to it that a file is there; says its checksum. */
+  /** Downloads a file unless the folder has it, and returns its checksum. */
   private String fetch(RemoteFile file, IncomingJournal target) throws IOException {
     Path incoming = target.incoming(file.name());
     Path current = target.current(file.name());
@@ -167,7 +167,7 @@ public final class BackupDownload {
       if (sum.equals(IncomingJournal.sha256(incoming))) {
         return sum;
       }
-      // The beginning was of another broker's journal, say.
+      // The resumed part did not match; it may be from another broker's journal.
       done -= Files.size(incoming);
       Files.delete(incoming);
     }

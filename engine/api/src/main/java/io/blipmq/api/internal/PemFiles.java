@@ -48,7 +48,7 @@ public final class PemFiles {
 
   private PemFiles() {}
 
-  /** A private key with its certificate, which the certificates of its issuers follow in order. */
+  /** A private key and its certificate chain, starting with the key's own certificate. */
   public record Identity(PrivateKey key, List<X509Certificate> chain) {
     @Override
     public String toString() {
@@ -60,7 +60,7 @@ public final class PemFiles {
   private record Block(String label, String body) {
     byte[] decode(Path file) throws IOException {
       try {
-        // A copy from JSON has its line ends written out.
+        // A block copied from JSON has escaped line breaks.
         return Base64.getDecoder().decode(body.replaceAll("\\\\[nr]|[\\s\\u00a0]", ""));
       } catch (IllegalArgumentException e) {
         throw new IOException(file + ": the " + label + " block is not Base64; copy it again", e);
@@ -68,7 +68,7 @@ public final class PemFiles {
     }
   }
 
-  /** The certificates of a file in its order, at least one. */
+  /** Returns the certificates of a file in their order, at least one. */
   public static List<X509Certificate> certificates(Path file) throws IOException {
     byte[] bytes = read(file);
     List<Block> blocks = blocks(file, bytes);
@@ -105,7 +105,7 @@ public final class PemFiles {
         .toList();
   }
 
-  /** The first private key of a file. */
+  /** Returns the first private key of a file. */
   public static PrivateKey privateKey(Path file) throws IOException {
     byte[] bytes = read(file);
     Optional<Block> found =
@@ -143,7 +143,7 @@ public final class PemFiles {
         PKCS8EncodedKeySpec spec = new PKCS8EncodedKeySpec(KeyEncodings.toPkcs8(der));
         return Optional.of(KeyFactory.getInstance(algorithm).generatePrivate(spec));
       } catch (GeneralSecurityException e) {
-        // Of another algorithm, or of none.
+        // Try the next algorithm.
       }
     }
     return Optional.empty();

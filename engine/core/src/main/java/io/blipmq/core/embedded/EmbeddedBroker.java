@@ -27,12 +27,12 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
   private final OptionalInt port;
   private final Runnable close;
 
-  /** Takes over the broker, and closes it with itself. */
+  /** Takes ownership of the broker, and closes it when this instance is closed. */
   public EmbeddedBroker(Broker broker) {
     this(broker, null);
   }
 
-  /** For a program whose unclean ends count against the messages that it was running. */
+  /** With a worker, a crash of the program counts against the messages that it was handling. */
   EmbeddedBroker(Broker broker, @Nullable Worker worker) {
     this(broker, worker, OptionalInt.empty(), broker::close);
   }

@@ -31,25 +31,23 @@ import org.jspecify.annotations.Nullable;
 
 // style: one lock orders all styles of receiving; splitting it would hide who wakes whom
 /**
- * A consumer in this process. Messages are taken from the subscription only when somebody asks, so
- * nothing waits here while another consumer of the group is idle; an unnamed subscription, which
- * has no other consumers, takes some ahead of those that need no settling and do not expire.
+ * A consumer of an embedded broker. It takes messages from the subscription only on demand, so no
+ * message waits here while another consumer of the group is idle. An unnamed subscription has no
+ * other consumers, so it prefetches QoS 0 messages that do not expire.
  *
- * <p>A receiver that finds nothing looks again for some microseconds before it parks: waking a
- * thread costs its publisher more than that.
+ * <p>A receiver that finds nothing spins for some microseconds before it parks, because waking a
+ * thread costs the publisher more than that.
  *
- * <p>The lock orders receivers; the engine's signal takes it too, but does not wait for it. It is
- * never held while the engine is told anything but to poll.
+ * <p>The lock orders the receivers. The engine's signal takes it too, but never waits for it. While
+ * it is held, the engine is only polled.
  */
 final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Delivery> {
   private static final int MOST_AHEAD = 256;
 
-  /** Whether another processor can write while a receiver waits without parking. */
+  /** Spinning helps only if another processor can run the publisher meanwhile. */
   private static final boolean SPINS = Runtime.getRuntime().availableProcessors() > 1;
 
-  /**
-   * Pauses, of some twenty nanoseconds each, before a receiver parks; several looks at the least.
-   */
+  /** Spin-wait hints, of about 20 ns each, before a receiver parks; more if its polls are few. */
   private static final int MOST_PAUSES = 384;
 
   private static final int LEAST_LOOKS = 4;
@@ -57,7 +55,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   private static final int LONGEST_PAUSE = 256;
   private static final int ENOUGH_AT_ONCE = 64;
 
-  /** How many more {@link #receiveMatching} looks at before it waits for the next. */
+  /** How many more messages {@link #receiveMatching} fetches in one step. */
   private static final int LOOKED_AT_ONCE = 64;
 
   private final Broker broker;
@@ -66,32 +64,32 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   private final boolean takesAhead;
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** Where receivers wait that take whatever comes; one is woken for each thing that comes. */
+  /** Wakes one receiver for each arrival. Used by receivers that take any message. */
   private final Condition arrived = lock.newCondition();
 
-  /** Where those wait that choose; all are woken, for what one leaves may be what another wants. */
+  /** Wakes all receivers with a predicate, because one may want a message that another skips. */
   private final Condition looked = lock.newCondition();
 
   private final ArrayDeque<Delivery> taken = new ArrayDeque<>();
   private final ArrayDeque<CompletableFuture<Delivery>> futures = new ArrayDeque<>();
   private int unsettledByNature;
 
-  /** How many messages the poll that is under way has to take at the least. */
+  /** How many more messages the current poll must accept; any beyond those are prefetched. */
   private int wanted;
 
-  /** Whether the engine does not say when there is more: the last poll was full, or lingers. */
+  /** Whether the engine will not signal new messages, because the last poll was full or lingers. */
   private boolean mayHaveMore;
 
   /**
-   * Whether the engine has said that there is something since the last poll began: the thread that
-   * polls may be told so itself, in the middle of it, when it does not wait yet.
+   * Whether the engine has signalled since the last poll began. The polling thread may receive that
+   * signal itself during the poll, before it waits.
    */
   private boolean told;
 
-  /** How long a receiver waits before it looks again, in pauses. */
+  /** The number of spin-wait hints between two polls. */
   private int pause = SHORTEST_PAUSE;
 
-  /** What the limit leaves. */
+  /** How many more deliveries the consumer's limit allows. */
   private long left;
 
   private EmbeddedConsumer(Broker broker, String pattern, SubscribeOptions options) {
@@ -127,13 +125,13 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     return options;
   }
 
-  /** Waits until the journal has what a restart needs to know if this program dies now. */
+  /** Waits until the journal has recorded the state that counts a crash of this program. */
   private void awaitJournal() {
     RecordedFuture recorded = afterRecorded(new RecordedFuture());
     try {
       recorded.await();
     } catch (BlipException | IllegalStateException e) {
-      // The journal is full or closed, or this is its own thread. The work goes on uncounted.
+      // The journal is full or closed, or this is its own thread. A crash then goes uncounted.
     }
   }
 
@@ -243,7 +241,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     return future;
   }
 
-  /** Waits until something has been taken; the lock is held. */
+  /** Waits until {@code taken} has a delivery; returns false on timeout. Requires the lock. */
   private boolean await(int max, long timeoutNanos) throws InterruptedException {
     long nanos = timeoutNanos;
     int pauses = nanos > 0 && SPINS ? Math.max(MOST_PAUSES, LEAST_LOOKS * pause) : 0;
@@ -271,7 +269,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     return true;
   }
 
-  /** Lets others have the lock, and the publisher write some more. */
+  /** Spins without the lock, so that other receivers and the publisher can proceed. */
   private void pause() {
     int pauses = pause;
     lock.unlock();
@@ -285,9 +283,9 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   }
 
   /**
-   * Looking costs the publisher as much as the receiver, for what one writes the other reads. So
-   * where a pause brought several messages, the next one is longer, until it brings many; where it
-   * brought one, which may be all that is sent until that one is answered, it is shorter.
+   * Adapts the pause. A poll slows the publisher too, because both touch the same memory. So the
+   * pause grows while it yields several messages but not yet many. It shrinks if it yields one,
+   * because that publisher may be waiting for a reply.
    */
   private void adapt(int arrived) {
     if (arrived == 1) {
@@ -301,7 +299,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     return timeout.compareTo(Duration.ofDays(365)) > 0 ? Long.MAX_VALUE : timeout.toNanos();
   }
 
-  /** Sees to it that something has been taken, if there is anything; the lock is held. */
+  /** Refills {@code taken} if necessary; returns whether it has a delivery. Requires the lock. */
   private boolean poll(int max, boolean lookingAgain) {
     if (taken.isEmpty() || consumer.wasRevoked()) {
       take(max, lookingAgain);
@@ -324,13 +322,13 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     return got;
   }
 
-  /** The first one taken goes to a receiver. */
+  /** Hands the first taken delivery to a receiver. */
   private Delivery give() {
     left--;
     return taken.removeFirst();
   }
 
-  /** Also tells the other receivers, which wait for the same. */
+  /** Also wakes the other receivers, so that they fail too. */
   private void throwIfEnded() {
     BlipException reason = ended();
     if (reason != null) {
@@ -372,9 +370,9 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   }
 
   /**
-   * The engine has something. Called without its locks, but perhaps by a receiver of another
-   * consumer, which holds that one's lock: so it does not wait for this one's, or two consumers
-   * that tell each other would wait for ever.
+   * Handles the engine's signal that messages are available. The caller holds no engine lock, but
+   * may be a receiver that holds another consumer's lock. So this must not wait for the lock, or
+   * two consumers that signal each other would deadlock.
    */
   private void ready() {
     if (lock.tryLock()) {
@@ -389,7 +387,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     }
   }
 
-  /** Tells receivers and futures; the lock is held, and free afterwards. */
+  /** Wakes receivers and serves futures. Requires the lock, and releases it. */
   private void told() {
     try {
       signal();
@@ -482,7 +480,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     }
   }
 
-  /** Lets the next receiver look, and gives back the credit of what needs no settling. */
+  /** Wakes the next receiver, releases the lock, and returns the credit of QoS 0 deliveries. */
   private void release() {
     int credit = 0;
     if (unsettledByNature > options.prefetch() / 2) {
@@ -496,7 +494,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     }
   }
 
-  /** Wakes the next receiver if there is or may be something for it. */
+  /** Wakes the next receiver if a message may be available. */
   private void passOn() {
     if (left <= 0) {
       signalAll();
@@ -507,7 +505,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     }
   }
 
-  /** Whether there is or may be something for a future, or the last one is out. */
+  /** Returns whether a waiting future may now get a message, or must fail at the limit. */
   private boolean futuresWantTaken() {
     return !futures.isEmpty() && (!taken.isEmpty() || mayHaveMore || left <= 0);
   }
@@ -578,7 +576,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   public CompletableFuture<Void> seek(StartPosition position) {
     lock.lock();
     try {
-      // What is to be settled leaves with the next poll, see revoked.
+      // QoS 1 deliveries are removed by the next poll; see revoked().
       taken.removeIf(delivery -> !needsSettling(delivery));
     } finally {
       lock.unlock();

@@ -43,7 +43,7 @@ public final class EmbeddedProvider implements BrokerProvider {
     }
   }
 
-  /** Returns the engine's configuration for what a program asks for. */
+  /** Returns the engine's configuration for a program's options. */
   public static BrokerConfig config(EmbeddedOptions options, BrokerSettings settings) {
     BrokerConfig config =
         BrokerConfig.defaults(options.memoryLimitBytes()).withDedupWindow(options.dedupWindow());

@@ -134,7 +134,7 @@ final class EmbeddedTopic implements Topic {
 
   /** A future that the engine completes. */
   abstract static class Answer<T> extends CompletableFuture<T> implements PublishListener {
-    /** Room is often made within microseconds, when parking would take longer than waiting. */
+    /** Space often frees up within microseconds, sooner than a parked thread would wake. */
     private static final int SPINS = 64;
 
     final T await() throws InterruptedException {
