@@ -34,11 +34,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Attachment {
   /** A revoked range cannot be longer than the largest possible number of deliveries in flight. */
-  private static final long MOST_REVOKED = Integer.MAX_VALUE;
+  private static final long MAX_REVOKED = Integer.MAX_VALUE;
 
   private static final Logger LOG = Logger.of(Attachment.class);
   private static final long REPORT_NANOS = 10_000_000;
-  private static final long SIGN_OF_LIFE_NANOS = 1_000_000_000;
+  private static final long HEARTBEAT_NANOS = 1_000_000_000;
 
   private final String pattern;
   private final SubscribeOptions options;
@@ -93,12 +93,12 @@ final class Attachment {
     creditKept = options.prefetch();
     boolean adapts = to.isTagged() && options.group().isPresent() && !options.hasFixedPrefetch();
     prefetch = adapts ? new Prefetch(options.prefetch()) : null;
-    inbox.onTheWay(Long.MAX_VALUE);
+    inbox.brokerCredit(Long.MAX_VALUE);
     inbox.noteStarts(to.isTagged());
     int credit = grant();
     boolean resumes = to.isTagged() && options.group().isEmpty() && inbox.hasBegun();
     to.ask(
-        new ClientFrame.Subscribe(pattern, startingWhereItWas(), credit, 0, to.isTagged(), resumes),
+        new ClientFrame.Subscribe(pattern, resumeOptions(), credit, 0, to.isTagged(), resumes),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {
@@ -114,7 +114,7 @@ final class Attachment {
         });
   }
 
-  private SubscribeOptions startingWhereItWas() {
+  private SubscribeOptions resumeOptions() {
     StartPosition moved = sought;
     SubscribeOptions asked = moved == null ? options : options.from(moved);
     if (options.group().isPresent()) {
@@ -124,9 +124,9 @@ final class Attachment {
       return asked;
     }
     OptionalLong resumeAt = inbox.resumeAt();
-    boolean onePlace = resumeAt.isPresent() && !TopicName.isPattern(pattern);
+    boolean onePartition = resumeAt.isPresent() && !TopicName.isPattern(pattern);
     return options.from(
-        onePlace ? new StartPosition.Offset(resumeAt.getAsLong()) : new StartPosition.Latest());
+        onePartition ? new StartPosition.Offset(resumeAt.getAsLong()) : new StartPosition.Latest());
   }
 
   private void attached(Connection to, int subscription) {
@@ -167,8 +167,8 @@ final class Attachment {
   }
 
   /** Returns the state of a cursor, or null if the broker has not announced it. */
-  @Nullable CursorState place(int cursor) {
-    return unacked.place(cursor);
+  @Nullable CursorState cursorState(int cursor) {
+    return unacked.cursorState(cursor);
   }
 
   /** Handles a DELIVER frame; returns false if the broker has exceeded its credit. */
@@ -183,7 +183,7 @@ final class Attachment {
     }
     if (prefetch != null) {
       prefetch.arrived(deliveries.size(), session.nanoTime());
-      inbox.onTheWay(creditLeft);
+      inbox.brokerCredit(creditLeft);
     }
     inbox.add(deliveries);
     if (prefetch != null && creditLeft == 0) {
@@ -215,7 +215,7 @@ final class Attachment {
     }
     inbox.tellNextStart();
     reportStarts();
-    if (now - reportedNanos >= SIGN_OF_LIFE_NANOS && !extendUpTo.isZero()) {
+    if (now - reportedNanos >= HEARTBEAT_NANOS && !extendUpTo.isZero()) {
       tellStarted(to, new Ranges());
     }
     if (stale) {
@@ -223,7 +223,7 @@ final class Attachment {
     }
     to.flush();
     if (unacked.count() > 0 && (buffered > 0 || !extendUpTo.isZero())) {
-      setTimer(buffered > 0 ? REPORT_NANOS : SIGN_OF_LIFE_NANOS);
+      setTimer(buffered > 0 ? REPORT_NANOS : HEARTBEAT_NANOS);
     }
   }
 
@@ -295,9 +295,9 @@ final class Attachment {
   boolean revoked(ServerFrame.Revoked revoked) {
     List<Inbox.RevokedRange> ranges = new ArrayList<>();
     for (ClientFrame.Range range : revoked.ranges()) {
-      CursorState cursorState = unacked.place(range.cursor());
+      CursorState cursorState = unacked.cursorState(range.cursor());
       long count = range.to() - range.from() + 1;
-      if (cursorState == null || count < 1 || count > MOST_REVOKED) {
+      if (cursorState == null || count < 1 || count > MAX_REVOKED) {
         return false;
       }
       ranges.add(new Inbox.RevokedRange(cursorState, range.from(), range.to()));
@@ -315,8 +315,8 @@ final class Attachment {
       return;
     }
     UnackedDeliveries.Batch batch = unacked.drain();
-    for (PendingRequests what : batch.outgoing()) {
-      say(to, what);
+    for (PendingRequests request : batch.outgoing()) {
+      send(to, request);
     }
     creditKept += batch.credit();
     int credit = releasing ? 0 : grant();
@@ -338,19 +338,19 @@ final class Attachment {
     creditKept -= credit;
     creditLeft += credit;
     if (prefetch != null) {
-      inbox.onTheWay(creditLeft);
+      inbox.brokerCredit(creditLeft);
     }
     return credit;
   }
 
-  private void say(Connection to, PendingRequests what) {
-    ClientFrame frame = what.frame(number);
+  private void send(Connection to, PendingRequests request) {
+    ClientFrame frame = request.frame(number);
     if (!to.isTagged() && frame instanceof ClientFrame.Return back) {
       // An older broker would refuse the reason, and the settlement with it.
       frame = new ClientFrame.Return(number, back.action(), back.ranges());
     }
-    Optional<? extends ReplyHandler> reply = what.reply();
-    if (what instanceof PendingRequests.Move move) {
+    Optional<? extends ReplyHandler> reply = request.reply();
+    if (request instanceof PendingRequests.Move move) {
       to.ask(frame, move.answer(() -> sought = move.position()));
     } else if (reply.isPresent()) {
       to.ask(frame, reply.get());

@@ -10,17 +10,17 @@ import java.util.random.RandomGenerator;
  * takes. Not thread-safe.
  */
 final class Backoff {
-  private static final long SOON_NANOS = 10_000_000_000L;
-  private static final long LONGEST_SOON_NANOS = 250_000_000;
+  private static final long EARLY_PERIOD_NANOS = 10_000_000_000L;
+  private static final long MAX_EARLY_DELAY_NANOS = 250_000_000;
 
   private final long firstNanos;
-  private final long longestNanos;
+  private final long maxNanos;
   private final RandomGenerator random;
   private long nextNanos;
 
   Backoff(Duration first, Duration longest, RandomGenerator random) {
     firstNanos = first.toNanos();
-    longestNanos = longest.toNanos();
+    maxNanos = longest.toNanos();
     this.random = random;
     nextNanos = firstNanos;
   }
@@ -31,8 +31,9 @@ final class Backoff {
    * @param downNanos how long the client has been disconnected
    */
   long nextNanos(long downNanos) {
-    long nanos = downNanos < SOON_NANOS ? Math.min(nextNanos, LONGEST_SOON_NANOS) : nextNanos;
-    nextNanos = Math.min(longestNanos, 2 * nextNanos);
+    long nanos =
+        downNanos < EARLY_PERIOD_NANOS ? Math.min(nextNanos, MAX_EARLY_DELAY_NANOS) : nextNanos;
+    nextNanos = Math.min(maxNanos, 2 * nextNanos);
     return nanos / 2 + random.nextLong(nanos / 2 + 1);
   }
 

@@ -32,7 +32,7 @@ public final class BrokerHttp {
           ErrorCode.SHUTTING_DOWN.number(),
           307 /* Temporary Redirect, to the leader */);
 
-  private static final int MOST_ATTEMPTS = 32;
+  private static final int MAX_ATTEMPTS = 32;
 
   private final ConnectOptions options;
   private final List<Address> hosts;
@@ -82,7 +82,7 @@ public final class BrokerHttp {
     Set<Address> tried = new HashSet<>();
     @Nullable HttpURLConnection answer = null;
     @Nullable IOException failure = null;
-    while (!next.isEmpty() && tried.size() < MOST_ATTEMPTS) {
+    while (!next.isEmpty() && tried.size() < MAX_ATTEMPTS) {
       Address host = next.remove();
       if (!tried.add(host)) {
         continue;

@@ -9,31 +9,31 @@ import java.util.Optional;
  * @param keepAlive how long the broker may be silent before the client sends a PING
  * @param unanswered replaces {@code keepAlive} if the client has sent data since it last received
  *     any
- * @param graceOfDead how long to wait for a response to a PING before closing the connection
+ * @param pingTimeout how long to wait for a response to a PING before closing the connection
  * @param handshake how long one attempt to connect may take, including HELLO and AUTH
  * @param firstBackoff the delay after the first failed attempt; doubles with each further one
- * @param longestBackoff the maximum of that delay
+ * @param maxBackoff the maximum of that delay
  * @param request how long a request other than a publish may wait for its response
  * @param closing how long {@code close()} waits for pending publishes and requests
  * @param batchBytes the size at which a PUBLISH frame takes no more messages
- * @param framesOnTheWay while this many frames of a topic are unconfirmed, its open frame collects
+ * @param framesInFlight while this many frames of a topic are unconfirmed, its open frame collects
  *     messages instead of being sent
- * @param bytesOnTheWay no frame is sent while this many bytes are unconfirmed; below the limit at
+ * @param bytesInFlight no frame is sent while this many bytes are unconfirmed; below the limit at
  *     which a broker stops reading from a connection
  * @param timing the clock, or empty for the event loop's own
  */
 record ClientConfig(
     Duration keepAlive,
     Duration unanswered,
-    Duration graceOfDead,
+    Duration pingTimeout,
     Duration handshake,
     Duration firstBackoff,
-    Duration longestBackoff,
+    Duration maxBackoff,
     Duration request,
     Duration closing,
     int batchBytes,
-    int framesOnTheWay,
-    int bytesOnTheWay,
+    int framesInFlight,
+    int bytesInFlight,
     Optional<Timing> timing) {
 
   static ClientConfig defaults() {
@@ -63,12 +63,12 @@ record ClientConfig(
         Duration.ofSeconds(2),
         handshake,
         firstBackoff,
-        longestBackoff,
+        maxBackoff,
         request,
         closing,
         batchBytes,
-        framesOnTheWay,
-        bytesOnTheWay,
+        framesInFlight,
+        bytesInFlight,
         timing);
   }
 
@@ -76,15 +76,15 @@ record ClientConfig(
     return new ClientConfig(
         keepAlive,
         unanswered,
-        graceOfDead,
+        pingTimeout,
         handshake,
         firstBackoff,
-        longestBackoff,
+        maxBackoff,
         request,
         closing,
         batchBytes,
-        framesOnTheWay,
-        bytesOnTheWay,
+        framesInFlight,
+        bytesInFlight,
         Optional.of(timing));
   }
 }

@@ -40,12 +40,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientSession implements ConnectionListener {
   private static final Logger LOG = Logger.of(ClientSession.class);
-  private static final long LEAST_ATTEMPT_NANOS = 250_000_000;
+  private static final long MIN_ATTEMPT_NANOS = 250_000_000;
 
   /** Only a connection that lasted this long resets the backoff. */
-  private static final long OF_USE_NANOS = 1_000_000_000;
+  private static final long STABLE_NANOS = 1_000_000_000;
 
-  private static final int MOST_FAILURES = 16;
+  private static final int MAX_FAILURES = 16;
 
   private final EventLoop loop;
   private final Timing timing;
@@ -87,7 +87,7 @@ final class ClientSession implements ConnectionListener {
     report = new ConnectionReport(options.listener());
     dialer = new Dialer(loop, hosts, tls);
     relayFallback = new RelayFallback(hosts);
-    backoff = new Backoff(config.firstBackoff(), config.longestBackoff(), random);
+    backoff = new Backoff(config.firstBackoff(), config.maxBackoff(), random);
     SendQuota quota = new SendQuota(options.bufferBytes());
     publisher = new Publisher(loop, timing, config, quota, random);
     requests = new Requests(loop, timing, config);
@@ -201,14 +201,14 @@ final class ClientSession implements ConnectionListener {
     if (ended != null) {
       return;
     }
-    long most = Math.min(config.handshake().toNanos(), Math.max(leftNanos(), 1_000_000));
+    long maxNanos = Math.min(config.handshake().toNanos(), Math.max(leftNanos(), 1_000_000));
     dialer.dial(
-        most,
+        maxNanos,
         new Dialer.Outcome() {
           @Override
           public void connected(Channel channel) {
             // A host that accepted the connection gets more time, because a new leader is busy.
-            greet(channel, Math.min(most, 3 * dialer.attemptNanos(most)));
+            greet(channel, Math.min(maxNanos, 3 * dialer.attemptNanos(maxNanos)));
           }
 
           @Override
@@ -311,7 +311,7 @@ final class ClientSession implements ConnectionListener {
     if (up) {
       up = false;
       downSinceNanos = timing.nanoTime();
-      if (downSinceNanos - upSinceNanos >= OF_USE_NANOS) {
+      if (downSinceNanos - upSinceNanos >= STABLE_NANOS) {
         backoff.reset();
         dialer.beginElsewhere();
       }
@@ -338,14 +338,14 @@ final class ClientSession implements ConnectionListener {
     }
     failures.remove(dialer.host());
     failures.put(dialer.host(), why);
-    if (failures.size() > MOST_FAILURES) {
+    if (failures.size() > MAX_FAILURES) {
       failures.pollFirstEntry();
     }
     if (everUp) {
       report.disconnected(dialer.host(), why);
     }
     // A shorter attempt would only time out and hide why the earlier ones failed.
-    if (leftNanos() <= LEAST_ATTEMPT_NANOS) {
+    if (leftNanos() <= MIN_ATTEMPT_NANOS) {
       String all = String.join("; ", failures.values());
       end(new BlipException.Disconnected(everUp ? notRestored(all) : all));
     } else {
@@ -356,7 +356,7 @@ final class ClientSession implements ConnectionListener {
   /** Backs off after all hosts have failed. */
   private void waitForNextRound() {
     long downNanos = timing.nanoTime() - downSinceNanos;
-    long wait = Math.min(leftNanos() - LEAST_ATTEMPT_NANOS, backoff.nextNanos(downNanos));
+    long wait = Math.min(leftNanos() - MIN_ATTEMPT_NANOS, backoff.nextNanos(downNanos));
     timing.after(
         loop,
         wait,
@@ -452,7 +452,7 @@ final class ClientSession implements ConnectionListener {
   }
 
   private void finishIfQuiet() {
-    if (publisher.isIdle() && !(up && connection != null && connection.hasQuestions())) {
+    if (publisher.isIdle() && !(up && connection != null && connection.hasPendingRequests())) {
       finish(false);
     }
   }

@@ -139,7 +139,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   /** Returns whether any request is waiting for its response. */
-  boolean hasQuestions() {
+  boolean hasPendingRequests() {
     return !answers.isEmpty();
   }
 

@@ -96,7 +96,7 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
   @Override
   public void begin(int subscription, int cursor, int count) {
     receiver = byNumber.get(subscription);
-    cursorState = receiver == null ? null : receiver.place(cursor);
+    cursorState = receiver == null ? null : receiver.cursorState(cursor);
     batch = new ArrayList<>(count);
     expected = count;
     if (receiver != null && cursorState == null) {

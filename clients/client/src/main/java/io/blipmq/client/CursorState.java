@@ -7,7 +7,7 @@ import java.util.Map;
 /** A cursor of the current connection: its partition and its unsettled deliveries. */
 final class CursorState {
   /** The number of revoked offsets to remember for late acknowledgements. */
-  private static final int MOST_REVOKED = 4_096;
+  private static final int MAX_REVOKED = 4_096;
 
   private final int cursor;
   private final String topic;
@@ -81,7 +81,7 @@ final class CursorState {
     if (!remove(offset)) {
       return false;
     }
-    if (revoked.size() == MOST_REVOKED) {
+    if (revoked.size() == MAX_REVOKED) {
       revoked = new OffsetSet();
     }
     revoked.add(offset);

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class Dialer {
   private static final WriteBufferWaterMark WATER_MARK =
       new WriteBufferWaterMark(256 * 1024, 1024 * 1024);
-  private static final int MOST_NAMED = 8;
+  private static final int MAX_REDIRECTS = 8;
   private static final long FIRST_ATTEMPT_NANOS = 1_000_000_000;
 
   private final EventLoop loop;
@@ -52,8 +52,8 @@ final class Dialer {
   private @Nullable InetSocketAddress target;
   private @Nullable Address named;
   private long namedNanos;
-  private boolean hostWasNamed;
-  private int timesNamed;
+  private boolean redirected;
+  private int redirects;
   private int rounds;
   private boolean several;
 
@@ -92,7 +92,7 @@ final class Dialer {
     addresses.clear();
     round.clear();
     round.addAll(hosts);
-    timesNamed = 0;
+    redirects = 0;
     rounds++;
   }
 
@@ -107,10 +107,10 @@ final class Dialer {
   }
 
   /** Follows a redirect: tries the leader next, with the given connect timeout. */
-  void name(Address leader, long mostNanos) {
-    if (timesNamed++ < MOST_NAMED) {
+  void name(Address leader, long maxNanos) {
+    if (redirects++ < MAX_REDIRECTS) {
       named = leader;
-      namedNanos = mostNanos;
+      namedNanos = maxNanos;
     }
   }
 
@@ -118,37 +118,37 @@ final class Dialer {
    * Returns the timeout of an attempt. With several hosts it starts short, so that a dead machine
    * does not delay the others.
    */
-  long attemptNanos(long mostNanos) {
+  long attemptNanos(long maxNanos) {
     return several
-        ? Math.min(mostNanos, FIRST_ATTEMPT_NANOS << Math.clamp(rounds - 1, 0, 8))
-        : mostNanos;
+        ? Math.min(maxNanos, FIRST_ATTEMPT_NANOS << Math.clamp(rounds - 1, 0, 8))
+        : maxNanos;
   }
 
   /** Tries the next address, within the given time. */
-  void dial(long mostNanos, Outcome outcome) {
+  void dial(long maxNanos, Outcome outcome) {
     Address next = named == null ? round.peek() : named;
     if (named == null && !addresses.isEmpty()) {
-      connect(addresses.remove(), mostNanos, outcome);
+      connect(addresses.remove(), maxNanos, outcome);
     } else if (next == null) {
       outcome.roundIsOver();
     } else {
-      hostWasNamed = named != null;
-      if (!hostWasNamed) {
+      redirected = named != null;
+      if (!redirected) {
         round.remove();
       }
       named = null;
       host = next;
       if (next.isLiteral()) {
-        resolve(next, mostNanos, outcome);
+        resolve(next, maxNanos, outcome);
       } else {
         Thread.ofVirtual()
             .name("blipmq-client-resolve")
-            .start(() -> resolve(next, mostNanos, outcome));
+            .start(() -> resolve(next, maxNanos, outcome));
       }
     }
   }
 
-  private void resolve(Address name, long mostNanos, Outcome outcome) {
+  private void resolve(Address name, long maxNanos, Outcome outcome) {
     try {
       List<InetSocketAddress> all =
           name.resolve().stream().map(each -> new InetSocketAddress(each, name.port())).toList();
@@ -156,7 +156,7 @@ final class Dialer {
         several = hosts.size() > 1 || (all.size() > 1 && !name.isLiteral());
         addresses.clear();
         all.stream().filter(tried::add).forEach(addresses::add);
-        dial(mostNanos, outcome);
+        dial(maxNanos, outcome);
       });
     } catch (UnknownHostException e) {
       onLoop(() -> outcome.failed("cannot resolve the host " + name.host() + "; check the name"));
@@ -171,11 +171,11 @@ final class Dialer {
     }
   }
 
-  private void connect(InetSocketAddress to, long mostNanos, Outcome outcome) {
+  private void connect(InetSocketAddress to, long maxNanos, Outcome outcome) {
     target = to;
-    int timeoutMillis = (int) (attemptNanos(mostNanos) / 1_000_000);
+    int timeoutMillis = (int) (attemptNanos(maxNanos) / 1_000_000);
     int socketMillis =
-        hostWasNamed ? (int) Math.min(timeoutMillis, namedNanos / 1_000_000) : timeoutMillis;
+        redirected ? (int) Math.min(timeoutMillis, namedNanos / 1_000_000) : timeoutMillis;
     Bootstrap bootstrap =
         new Bootstrap()
             .group(loop)

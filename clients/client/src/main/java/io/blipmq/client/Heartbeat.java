@@ -22,8 +22,8 @@ final class Heartbeat {
   private final long graceNanos;
   private long lastReceived;
   private boolean unanswered;
-  private boolean asked;
-  private boolean lookingSoon;
+  private boolean pinged;
+  private boolean checkingSoon;
   private @Nullable Runnable cancel;
 
   Heartbeat(Connection connection, EventLoop loop, Timing timing, ClientConfig config) {
@@ -32,27 +32,27 @@ final class Heartbeat {
     this.timing = timing;
     idleNanos = config.keepAlive().toNanos();
     unansweredNanos = config.unanswered().toNanos();
-    graceNanos = config.graceOfDead().toNanos();
+    graceNanos = config.pingTimeout().toNanos();
   }
 
   void start() {
     received();
-    lookAfter(idleNanos);
+    checkAfter(idleNanos);
   }
 
   void received() {
     lastReceived = timing.nanoTime();
     unanswered = false;
-    asked = false;
+    pinged = false;
   }
 
   /** Notes that data was sent, whether or not it needs a response. */
   void sent() {
     unanswered = true;
-    if (cancel != null && !lookingSoon && unansweredNanos < idleNanos) {
+    if (cancel != null && !checkingSoon && unansweredNanos < idleNanos) {
       cancel.run();
-      lookingSoon = true;
-      lookAfter(unansweredNanos);
+      checkingSoon = true;
+      checkAfter(unansweredNanos);
     }
   }
 
@@ -63,23 +63,23 @@ final class Heartbeat {
     }
   }
 
-  private void lookAfter(long nanos) {
-    cancel = timing.after(loop, nanos, this::look);
+  private void checkAfter(long nanos) {
+    cancel = timing.after(loop, nanos, this::check);
   }
 
-  private void look() {
+  private void check() {
     long quiet = timing.nanoTime() - lastReceived;
     long enough = unanswered ? unansweredNanos : idleNanos;
-    if (asked) {
+    if (pinged) {
       connection.close("received nothing from the broker for " + quiet / 1_000_000 + " ms");
     } else if (quiet >= enough) {
-      lookingSoon = true;
-      asked = true;
-      lookAfter(graceNanos);
+      checkingSoon = true;
+      pinged = true;
+      checkAfter(graceNanos);
       connection.ping();
     } else {
-      lookingSoon = unanswered;
-      lookAfter(enough - quiet);
+      checkingSoon = unanswered;
+      checkAfter(enough - quiet);
     }
   }
 }

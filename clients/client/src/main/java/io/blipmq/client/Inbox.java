@@ -57,7 +57,7 @@ final class Inbox {
   private Style style = Style.UNKNOWN;
 
   /** The credit that the broker has left, as last published by the event loop. */
-  private volatile long onTheWay = Long.MAX_VALUE;
+  private volatile long brokerCredit = Long.MAX_VALUE;
 
   /**
    * Deliveries removed from the buffer, and those handed to a receiver. They differ only briefly.
@@ -67,7 +67,7 @@ final class Inbox {
   private long takenInAll;
   private @Nullable BlipException ended;
   private long resumeAt = -1;
-  private boolean severalPlaces;
+  private boolean severalPartitions;
 
   /**
    * Creates an empty inbox.
@@ -128,8 +128,8 @@ final class Inbox {
   }
 
   /** Sets the credit that the broker has left. Event loop. */
-  void onTheWay(long count) {
-    onTheWay = count;
+  void brokerCredit(long count) {
+    brokerCredit = count;
   }
 
   /** Records a receive call, and asks for more credit if it is needed. Requires the lock. */
@@ -137,8 +137,8 @@ final class Inbox {
     style = style == Style.PICKS ? style : how;
     if (deliveries.isEmpty() || how == Style.PICKS) {
       ranDry = true;
-      if (Math.max(1, demand + waiters.size()) > onTheWay
-          || (how == Style.PICKS && onTheWay < Long.MAX_VALUE)) {
+      if (Math.max(1, demand + waiters.size()) > brokerCredit
+          || (how == Style.PICKS && brokerCredit < Long.MAX_VALUE)) {
         wantsMore.run();
       }
     }
@@ -231,7 +231,7 @@ final class Inbox {
         return;
       }
       deliveries.addAll(batch);
-      severalPlaces |= batch.stream().anyMatch(delivery -> delivery.partition() != 0);
+      severalPartitions |= batch.stream().anyMatch(delivery -> delivery.partition() != 0);
       changed.signalAll();
     } finally {
       lock.unlock();
@@ -514,7 +514,7 @@ final class Inbox {
   OptionalLong resumeAt() {
     lock.lock();
     try {
-      return resumeAt < 0 || severalPlaces ? OptionalLong.empty() : OptionalLong.of(resumeAt);
+      return resumeAt < 0 || severalPartitions ? OptionalLong.empty() : OptionalLong.of(resumeAt);
     } finally {
       lock.unlock();
     }

@@ -47,7 +47,7 @@ final class Prefetch {
   }
 
   /** Returns how much credit to grant now, given the credit that the broker has left. */
-  long credit(Inbox.Demand demand, long onTheWay, long now) {
+  long credit(Inbox.Demand demand, long brokerCredit, long now) {
     if (demand.style() == Inbox.Style.PICKS) {
       return max;
     }
@@ -62,7 +62,7 @@ final class Prefetch {
       long needed = Math.min(4L * window + 1, 2 * (arrived - arrivedBeforePeriod) - 1);
       window = Math.clamp(needed, window, max);
     }
-    long has = demand.buffered() + onTheWay;
+    long has = demand.buffered() + brokerCredit;
     long missing = window + demand.wanted() - has;
     return demand.wanted() > has || missing >= Math.max(1, window / 2) ? missing : 0;
   }

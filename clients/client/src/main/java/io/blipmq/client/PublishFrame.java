@@ -25,7 +25,7 @@ final class PublishFrame {
   /** Messages share their frame's deadline, so a frame stays open for at most 1/20 of it. */
   private static final int DEADLINE_PARTS = 20;
 
-  private static final int ROOM_AT_FIRST = 256;
+  private static final int INITIAL_SPARE_BYTES = 256;
 
   private final PublishLane lane;
   private final Kind kind;
@@ -33,9 +33,9 @@ final class PublishFrame {
   private final ByteBuf bytes;
   private final List<PublishWaiter> waiters = new ArrayList<>();
   private int count;
-  private long roomBytes;
+  private long quotaBytes;
   private long id;
-  private boolean givenUp;
+  private boolean expired;
 
   /** The properties that all messages of a frame share. A {@code unit} is an atomic batch. */
   record Kind(PublishTerms terms, QoS qos, boolean unit) {}
@@ -44,7 +44,7 @@ final class PublishFrame {
     this.lane = lane;
     this.kind = kind;
     begunNanos = nowNanos;
-    bytes = ByteBufAllocator.DEFAULT.directBuffer(expectedBytes + ROOM_AT_FIRST);
+    bytes = ByteBufAllocator.DEFAULT.directBuffer(expectedBytes + INITIAL_SPARE_BYTES);
     writeHeader(0, 0, 0);
   }
 
@@ -78,7 +78,7 @@ final class PublishFrame {
   /** Registers the waiter and the quota of the messages appended since the last call. */
   void waits(PublishWaiter waiter, long room) {
     waiters.add(waiter);
-    roomBytes += room;
+    quotaBytes += room;
   }
 
   /**
@@ -177,7 +177,7 @@ final class PublishFrame {
 
   /** Fails the waiters because the deadline has passed. */
   void expire() {
-    givenUp = true;
+    expired = true;
     fail(
         new BlipException.TimedOut(
             "no confirmation from topic "
@@ -188,8 +188,8 @@ final class PublishFrame {
   }
 
   /** Returns whether the frame has expired, so that its confirmation no longer matters. */
-  boolean isGivenUp() {
-    return givenUp;
+  boolean isExpired() {
+    return expired;
   }
 
   long deadlineNanos() {
@@ -222,7 +222,7 @@ final class PublishFrame {
     return bytes.writerIndex();
   }
 
-  long roomBytes() {
-    return roomBytes;
+  long quotaBytes() {
+    return quotaBytes;
   }
 }

@@ -35,7 +35,7 @@ final class PublishLane {
   private int lastBytes;
 
   // Event loop only.
-  private int onTheWay;
+  private int inFlight;
   private long lastSequence;
 
   PublishLane(Publisher publisher, String topic, long producer) {
@@ -186,17 +186,17 @@ final class PublishLane {
   }
 
   /** Returns the number of frames that are sent and unconfirmed. Event loop. */
-  int onTheWay() {
-    return onTheWay;
+  int inFlight() {
+    return inFlight;
   }
 
   /** Counts a frame as sent (+1) or confirmed (−1). Event loop. */
-  void countOnTheWay(int change) {
-    onTheWay += change;
+  void countInFlight(int change) {
+    inFlight += change;
   }
 
   /** Resets that count after the connection is lost. Event loop. */
-  void nothingOnTheWay() {
-    onTheWay = 0;
+  void resetInFlight() {
+    inFlight = 0;
   }
 }

@@ -18,12 +18,12 @@ import io.blipmq.api.Routing;
  */
 record PublishTerms(
     long deadlineNanos, int deadlineMillis, Durability atLeast, Routing routing, boolean waits) {
-  private static final long LONGEST_NANOS = Long.MAX_VALUE / 4;
+  private static final long MAX_NANOS = Long.MAX_VALUE / 4;
 
   static PublishTerms of(PublishOptions options) {
     long nanos =
-        options.deadline().toSeconds() > LONGEST_NANOS / 1_000_000_000
-            ? LONGEST_NANOS
+        options.deadline().toSeconds() > MAX_NANOS / 1_000_000_000
+            ? MAX_NANOS
             : options.deadline().toNanos();
     long millis = Math.clamp((nanos + 999_999) / 1_000_000, 1, Integer.MAX_VALUE);
     return new PublishTerms(

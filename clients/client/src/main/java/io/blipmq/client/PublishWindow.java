@@ -30,7 +30,7 @@ final class PublishWindow {
   private final Set<PublishLane> waiting = new LinkedHashSet<>();
   private @Nullable Connection connection;
   private long lastId;
-  private long bytesOnTheWay;
+  private long bytesInFlight;
   private boolean heldBack;
   private @Nullable Runnable cancelTimer;
   private long timerNanos;
@@ -49,7 +49,7 @@ final class PublishWindow {
     connection = fresh;
     List<PublishFrame> again = new ArrayList<>(unconfirmed.values());
     for (PublishFrame frame : again) {
-      if (frame.isGivenUp()) {
+      if (frame.isExpired()) {
         unconfirmed.remove(frame.id());
         release(frame);
       } else {
@@ -63,8 +63,8 @@ final class PublishWindow {
   /** Stops sending. Unconfirmed frames wait for the next connection. */
   void disconnected() {
     connection = null;
-    bytesOnTheWay = 0;
-    unconfirmed.values().forEach(frame -> frame.lane().nothingOnTheWay());
+    bytesInFlight = 0;
+    unconfirmed.values().forEach(frame -> frame.lane().resetInFlight());
   }
 
   /** Sends queued frames of all lanes, as far as the socket and the limits allow. */
@@ -88,11 +88,11 @@ final class PublishWindow {
     Connection to = connection;
     boolean wrote = false;
     while (to != null && to.isWritable()) {
-      heldBack = bytesOnTheWay >= config.bytesOnTheWay();
+      heldBack = bytesInFlight >= config.bytesInFlight();
       if (heldBack) {
         break;
       }
-      PublishFrame frame = lane.take(lane.onTheWay() < config.framesOnTheWay());
+      PublishFrame frame = lane.take(lane.inFlight() < config.framesInFlight());
       if (frame == null) {
         break;
       }
@@ -110,7 +110,7 @@ final class PublishWindow {
   private void write(Connection to, PublishFrame frame) {
     if (frame.qos() == QoS.AT_MOST_ONCE) {
       frame.number(0, 0);
-      to.write(frame.bytes(), () -> quota.give(frame.roomBytes()));
+      to.write(frame.bytes(), () -> quota.give(frame.quotaBytes()));
       frame.handedOver();
       return;
     }
@@ -121,8 +121,8 @@ final class PublishWindow {
   }
 
   private void writeUnconfirmed(Connection to, PublishFrame frame) {
-    frame.lane().countOnTheWay(1);
-    bytesOnTheWay += frame.size();
+    frame.lane().countInFlight(1);
+    bytesInFlight += frame.size();
     to.write(frame.bytes().retainedDuplicate());
   }
 
@@ -156,8 +156,8 @@ final class PublishWindow {
 
   private void settled(PublishFrame frame) {
     if (connection != null) {
-      frame.lane().countOnTheWay(-1);
-      bytesOnTheWay -= frame.size();
+      frame.lane().countInFlight(-1);
+      bytesInFlight -= frame.size();
     }
     release(frame);
   }
@@ -173,7 +173,7 @@ final class PublishWindow {
 
   private void release(PublishFrame frame) {
     frame.bytes().release();
-    quota.give(frame.roomBytes());
+    quota.give(frame.quotaBytes());
   }
 
   private void expireBy(long deadlineNanos) {
@@ -193,9 +193,9 @@ final class PublishWindow {
     long never = now + Long.MAX_VALUE / 2;
     long next = never;
     for (PublishFrame frame : List.copyOf(unconfirmed.values())) {
-      if (!frame.isGivenUp() && frame.deadlineNanos() - now <= 0) {
+      if (!frame.isExpired() && frame.deadlineNanos() - now <= 0) {
         frame.expire();
-      } else if (!frame.isGivenUp() && frame.deadlineNanos() - next < 0) {
+      } else if (!frame.isExpired() && frame.deadlineNanos() - next < 0) {
         next = frame.deadlineNanos();
       }
     }
@@ -242,6 +242,6 @@ final class PublishWindow {
 
   /** Returns whether no publisher is waiting for a queued or sent frame. */
   boolean isEmpty() {
-    return waiting.isEmpty() && unconfirmed.values().stream().allMatch(PublishFrame::isGivenUp);
+    return waiting.isEmpty() && unconfirmed.values().stream().allMatch(PublishFrame::isExpired);
   }
 }

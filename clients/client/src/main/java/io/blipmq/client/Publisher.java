@@ -126,7 +126,7 @@ final class Publisher {
         return;
       }
     } else {
-      BlipException noRoom = takeRoom(bytes, kind.terms());
+      BlipException noRoom = takeQuota(bytes, kind.terms());
       if (noRoom != null) {
         waiter.failed(noRoom);
         return;
@@ -149,7 +149,7 @@ final class Publisher {
             + ": split it, or raise max_message_size_bytes there");
   }
 
-  private @Nullable BlipException takeRoom(long bytes, PublishTerms terms) {
+  private @Nullable BlipException takeQuota(long bytes, PublishTerms terms) {
     if (loop.inEventLoop()) {
       return quota.takeAtOnce(bytes)
           ? null
@@ -183,11 +183,11 @@ final class Publisher {
   void wake(PublishLane lane) {
     wakened.add(lane);
     if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
-      loop.execute(this::lookAtWakened);
+      loop.execute(this::sendWakened);
     }
   }
 
-  private void lookAtWakened() {
+  private void sendWakened() {
     scheduled.set(false);
     boolean wrote = false;
     for (PublishLane lane = wakened.poll(); lane != null; lane = wakened.poll()) {

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
  * call a blocking method, because it runs on the event loop.
  */
 final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
-  private static final long LONGEST_NANOS = Long.MAX_VALUE / 2;
+  private static final long MAX_NANOS = Long.MAX_VALUE / 2;
 
   private final String pattern;
   private final SubscribeOptions options;
@@ -95,7 +95,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
       return 0;
     }
     clientSession.checkMayWait();
-    return timeout.toSeconds() >= LONGEST_NANOS / 1_000_000_000 ? LONGEST_NANOS : timeout.toNanos();
+    return timeout.toSeconds() >= MAX_NANOS / 1_000_000_000 ? MAX_NANOS : timeout.toNanos();
   }
 
   @Override
@@ -148,7 +148,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
     if (ranges.isEmpty()) {
       reply.complete(delivery.message().qos() == QoS.AT_MOST_ONCE ? 0 : 1);
     } else {
-      unacked.say(
+      unacked.enqueue(
           new PendingRequests.Report(
               ClientFrame.Progress.Kind.EXTEND, time, ranges.getFirst(), Optional.of(reply)));
     }
@@ -163,7 +163,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   @Override
   public void restart(List<Delivery> deliveries) {
     for (Ranges ranges : unacked.inFlight(deliveries)) {
-      unacked.say(
+      unacked.enqueue(
           new PendingRequests.Report(
               ClientFrame.Progress.Kind.RESTART, Duration.ZERO, ranges, Optional.empty()));
     }
@@ -187,7 +187,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   @Override
   public CompletableFuture<Void> seek(StartPosition position) {
     var future = new CompletableFuture<Void>();
-    unacked.say(new PendingRequests.Move(position, new PendingRequests.Reply(future, 0)));
+    unacked.enqueue(new PendingRequests.Move(position, new PendingRequests.Reply(future, 0)));
     return future;
   }
 
@@ -195,7 +195,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   public List<Position> positions() {
     clientSession.checkMayWait();
     var answer = new PendingRequests.Positions(new CompletableFuture<>(), new ArrayList<>());
-    unacked.say(new PendingRequests.Ask(answer));
+    unacked.enqueue(new PendingRequests.Ask(answer));
     return clientSession.await(answer.future());
   }
 

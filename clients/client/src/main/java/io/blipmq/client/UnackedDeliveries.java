@@ -96,7 +96,7 @@ final class UnackedDeliveries {
   }
 
   /** Returns the state of a cursor, or null if the broker has not announced it. Event loop. */
-  synchronized @Nullable CursorState place(int cursor) {
+  synchronized @Nullable CursorState cursorState(int cursor) {
     return byCursor.get(cursor);
   }
 
@@ -175,7 +175,7 @@ final class UnackedDeliveries {
     PendingRequests.Reply atOnce = null;
     boolean first = false;
     if (settlement instanceof Settlement.Commit commit) {
-      say(new PendingRequests.Commit(commit, new PendingRequests.Reply(future, 0)));
+      enqueue(new PendingRequests.Commit(commit, new PendingRequests.Reply(future, 0)));
       return future;
     }
     synchronized (this) {
@@ -224,7 +224,7 @@ final class UnackedDeliveries {
 
   /** Returns whether this attempt of a message is in flight. */
   synchronized boolean isInFlight(Delivery delivery) {
-    CursorState cursor = placeOf(delivery);
+    CursorState cursor = cursorOf(delivery);
     return cursor != null
         && cursor.offsets().contains(delivery.offset())
         && cursor.attempt(delivery.offset()) == delivery.attempt();
@@ -234,7 +234,7 @@ final class UnackedDeliveries {
   synchronized List<Ranges> inFlight(List<Delivery> deliveries) {
     List<Ranges> frames = new ArrayList<>(0);
     for (Delivery delivery : deliveries) {
-      CursorState cursor = placeOf(delivery);
+      CursorState cursor = cursorOf(delivery);
       if (cursor != null && cursor.offsets().contains(delivery.offset())) {
         if (frames.isEmpty() || frames.getLast().size() >= MAX_RANGES) {
           frames.add(new Ranges());
@@ -251,7 +251,7 @@ final class UnackedDeliveries {
   }
 
   /** Queues any other request, such as a seek, in order with the settlements. */
-  void say(PendingRequests what) {
+  void enqueue(PendingRequests what) {
     boolean first = false;
     BlipException reason;
     synchronized (this) {
@@ -285,7 +285,7 @@ final class UnackedDeliveries {
       if (delivery.message().qos() == QoS.AT_MOST_ONCE) {
         continue;
       }
-      CursorState cursor = placeOf(delivery);
+      CursorState cursor = cursorOf(delivery);
       if (cursor != null && cursor.attempt(delivery.offset()) > delivery.attempt()) {
         if (how == Removal.RETRY) {
           // The broker has already counted this attempt as failed, and delivered the next one.
@@ -325,7 +325,7 @@ final class UnackedDeliveries {
     if (last.message().qos() == QoS.AT_MOST_ONCE) {
       return 0;
     }
-    CursorState cursor = placeOf(last);
+    CursorState cursor = cursorOf(last);
     boolean there = cursor != null && cursor.offsets().contains(last.offset());
     int count = cursor == null ? 0 : cursor.removeThrough(last.offset());
     if (cursor != null && count > 0) {
@@ -336,7 +336,7 @@ final class UnackedDeliveries {
     return there ? 0 : 1;
   }
 
-  private @Nullable CursorState placeOf(Delivery delivery) {
+  private @Nullable CursorState cursorOf(Delivery delivery) {
     CursorState cursor = lastUsed;
     if (cursor != null && cursor.holds(delivery.topic(), delivery.partition())) {
       return cursor;

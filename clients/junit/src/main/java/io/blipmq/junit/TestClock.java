@@ -16,7 +16,7 @@ import java.util.random.RandomGenerator;
  */
 public final class TestClock {
   /** A longer advance takes longer steps instead of more of them. */
-  private static final int MOST_STEPS = 10_000;
+  private static final int MAX_STEPS = 10_000;
 
   private static final long START_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -45,7 +45,7 @@ public final class TestClock {
     if (left < 1) {
       throw new IllegalArgumentException("can't advance by " + by + "; use 1 ms or more");
     }
-    long step = Math.ceilDiv(left, MOST_STEPS);
+    long step = Math.ceilDiv(left, MAX_STEPS);
     while (left > 0) {
       long next = Math.min(step, left);
       movedMillis.addAndGet(next);

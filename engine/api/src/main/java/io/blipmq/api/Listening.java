@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
  * consumer ends. Instances are thread-safe.
  *
  * <p>The listener takes only as many deliveries as it can handle concurrently, plus up to {@value
- * #MOST_WAITING} that wait behind an earlier delivery with the same key or partition. If the
+ * #MAX_WAITING} that wait behind an earlier delivery with the same key or partition. If the
  * executor rejects a task, the affected deliveries return to the subscription and the listener
  * stops.
  */
 public final class Listening implements AutoCloseable {
-  private static final int MOST_WAITING = 64;
+  private static final int MAX_WAITING = 64;
 
   /** Limits how often the ack deadlines of waiting deliveries are restarted. */
   private static final long RESTART_NANOS = 10_000_000;
@@ -131,7 +131,7 @@ public final class Listening implements AutoCloseable {
     boolean wants() {
       lock.lock();
       try {
-        return running < options.concurrency() && waiting < MOST_WAITING;
+        return running < options.concurrency() && waiting < MAX_WAITING;
       } finally {
         lock.unlock();
       }
@@ -163,10 +163,10 @@ public final class Listening implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    tellIfQuiet();
+    completeIfIdle();
   }
 
-  private void tellIfQuiet() {
+  private void completeIfIdle() {
     Throwable reason;
     lock.lock();
     try {
@@ -302,10 +302,10 @@ public final class Listening implements AutoCloseable {
       }
       intake.stop();
       List<Delivery> refused = new ArrayList<>(List.of(delivery));
-      refused.addAll(forgetThoseBehind(delivery));
+      refused.addAll(removeWaiting(delivery));
       var ignored = consumer.settle(Settlement.Retry.now(refused));
       successor(delivery);
-      tellIfQuiet();
+      completeIfIdle();
     }
   }
 
@@ -331,7 +331,7 @@ public final class Listening implements AutoCloseable {
       }
     }
     enter(false);
-    tellIfQuiet();
+    completeIfIdle();
     intake.pull();
   }
 
@@ -341,7 +341,7 @@ public final class Listening implements AutoCloseable {
       restart(next);
       start(next);
     } else {
-      tellIfQuiet();
+      completeIfIdle();
       intake.pull();
     }
   }
@@ -405,7 +405,7 @@ public final class Listening implements AutoCloseable {
       boolean takesBackKey =
           grouped && delivery.message().keyOrNull() != null && lane(delivery) != null;
       if (takesBackKey && tracker == null && options.order() == ListenOptions.Order.KEY) {
-        forgetThoseBehind(delivery);
+        removeWaiting(delivery);
       }
       var answer = consumer.settle(Settlement.Retry.withBackoff(List.of(delivery)), reason(e));
       tell(delivery, e);
@@ -448,7 +448,7 @@ public final class Listening implements AutoCloseable {
   }
 
   /** Removes and returns the deliveries that wait behind a delivery. */
-  private List<Delivery> forgetThoseBehind(Delivery delivery) {
+  private List<Delivery> removeWaiting(Delivery delivery) {
     Object lane = lane(delivery);
     lock.lock();
     try {

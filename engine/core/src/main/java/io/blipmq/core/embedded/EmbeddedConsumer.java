@@ -42,21 +42,21 @@ import org.jspecify.annotations.Nullable;
  * it is held, the engine is only polled.
  */
 final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Delivery> {
-  private static final int MOST_AHEAD = 256;
+  private static final int MAX_PREFETCH = 256;
 
   /** Spinning helps only if another processor can run the publisher meanwhile. */
   private static final boolean SPINS = Runtime.getRuntime().availableProcessors() > 1;
 
   /** Spin-wait hints, of about 20 ns each, before a receiver parks; more if its polls are few. */
-  private static final int MOST_PAUSES = 384;
+  private static final int MAX_SPINS = 384;
 
-  private static final int LEAST_LOOKS = 4;
-  private static final int SHORTEST_PAUSE = 8;
-  private static final int LONGEST_PAUSE = 256;
-  private static final int ENOUGH_AT_ONCE = 64;
+  private static final int MIN_POLLS = 4;
+  private static final int MIN_PAUSE = 8;
+  private static final int MAX_PAUSE = 256;
+  private static final int FULL_BATCH = 64;
 
   /** How many more messages {@link #receiveMatching} fetches in one step. */
-  private static final int LOOKED_AT_ONCE = 64;
+  private static final int MATCH_BATCH = 64;
 
   private final Broker broker;
   private final ConsumerState consumer;
@@ -72,7 +72,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
 
   private final ArrayDeque<Delivery> taken = new ArrayDeque<>();
   private final ArrayDeque<CompletableFuture<Delivery>> futures = new ArrayDeque<>();
-  private int unsettledByNature;
+  private int atMostOnceTaken;
 
   /** How many more messages the current poll must accept; any beyond those are prefetched. */
   private int wanted;
@@ -84,10 +84,10 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
    * Whether the engine has signalled since the last poll began. The polling thread may receive that
    * signal itself during the poll, before it waits.
    */
-  private boolean told;
+  private boolean signalled;
 
   /** The number of spin-wait hints between two polls. */
-  private int pause = SHORTEST_PAUSE;
+  private int pause = MIN_PAUSE;
 
   /** How many more deliveries the consumer's limit allows. */
   private long left;
@@ -198,12 +198,12 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
           left--;
           return Optional.of(found);
         }
-        if (take(LOOKED_AT_ONCE, false) == 0) {
+        if (take(MATCH_BATCH, false) == 0) {
           throwIfEnded();
           if (nanos <= 0) {
             return Optional.empty();
           }
-          if (!told && !futuresWantTaken()) {
+          if (!signalled && !futuresWantTaken()) {
             if (!taken.isEmpty()) {
               arrived.signal();
             }
@@ -244,14 +244,14 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   /** Waits until {@code taken} has a delivery; returns false on timeout. Requires the lock. */
   private boolean await(int max, long timeoutNanos) throws InterruptedException {
     long nanos = timeoutNanos;
-    int pauses = nanos > 0 && SPINS ? Math.max(MOST_PAUSES, LEAST_LOOKS * pause) : 0;
+    int pauses = nanos > 0 && SPINS ? Math.max(MAX_SPINS, MIN_POLLS * pause) : 0;
     boolean paused = false;
     while (!poll(max, pauses > 0)) {
       throwIfEnded();
       if (nanos <= 0) {
         return false;
       }
-      if (told) {
+      if (signalled) {
         continue;
       }
       if (pauses > 0) {
@@ -289,9 +289,9 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
    */
   private void adapt(int arrived) {
     if (arrived == 1) {
-      pause = Math.max(SHORTEST_PAUSE, pause / 2);
-    } else if (arrived < ENOUGH_AT_ONCE) {
-      pause = Math.min(LONGEST_PAUSE, pause * 2);
+      pause = Math.max(MIN_PAUSE, pause / 2);
+    } else if (arrived < FULL_BATCH) {
+      pause = Math.min(MAX_PAUSE, pause * 2);
     }
   }
 
@@ -300,25 +300,25 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   }
 
   /** Refills {@code taken} if necessary; returns whether it has a delivery. Requires the lock. */
-  private boolean poll(int max, boolean lookingAgain) {
+  private boolean poll(int max, boolean spinning) {
     if (taken.isEmpty() || consumer.wasRevoked()) {
-      take(max, lookingAgain);
+      take(max, spinning);
     }
     return !taken.isEmpty();
   }
 
   /** Takes more from the subscription, as far as the limit allows. */
-  private int take(int max, boolean lookingAgain) {
-    told = false;
+  private int take(int max, boolean spinning) {
+    signalled = false;
     long allowed = left - taken.size();
     if (allowed <= 0) {
       return 0;
     }
     wanted = (int) Math.min(max, allowed);
-    int most = takesAhead ? (int) Math.min(Math.max(max, MOST_AHEAD), allowed) : wanted;
-    mayHaveMore = lookingAgain;
-    int got = lookingAgain ? consumer.pollAndLinger(this, most) : consumer.poll(this, most);
-    mayHaveMore |= got == most;
+    int count = takesAhead ? (int) Math.min(Math.max(max, MAX_PREFETCH), allowed) : wanted;
+    mayHaveMore = spinning;
+    int got = spinning ? consumer.pollAndLinger(this, count) : consumer.poll(this, count);
+    mayHaveMore |= got == count;
     return got;
   }
 
@@ -354,7 +354,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     wanted--;
     taken.add(new Delivery(cursor.topic(), cursor.partitionIndex(), offset, attempt, message));
     if (settled) {
-      unsettledByNature++;
+      atMostOnceTaken++;
     }
     return true;
   }
@@ -376,19 +376,19 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
    */
   private void ready() {
     if (lock.tryLock()) {
-      told();
+      signalled();
     } else {
       Thread.ofVirtual()
           .name("blipmq-ready")
           .start(() -> {
             lock.lock();
-            told();
+            signalled();
           });
     }
   }
 
   /** Wakes receivers and serves futures. Requires the lock, and releases it. */
-  private void told() {
+  private void signalled() {
     try {
       signal();
     } finally {
@@ -403,7 +403,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   }
 
   private void signal() {
-    told = true;
+    signalled = true;
     arrived.signal();
     looked.signalAll();
   }
@@ -483,9 +483,9 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   /** Wakes the next receiver, releases the lock, and returns the credit of QoS 0 deliveries. */
   private void release() {
     int credit = 0;
-    if (unsettledByNature > options.prefetch() / 2) {
-      credit = unsettledByNature;
-      unsettledByNature = 0;
+    if (atMostOnceTaken > options.prefetch() / 2) {
+      credit = atMostOnceTaken;
+      atMostOnceTaken = 0;
     }
     passOn();
     lock.unlock();
