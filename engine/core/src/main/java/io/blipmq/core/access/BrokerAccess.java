@@ -59,6 +59,14 @@ public final class BrokerAccess {
     target.publish(target.partitions().getFirst(), Publication.of(messages), listener);
   }
 
+  // ---- reading
+
+  /** Returns a topic's messages by offset, for reading without a group. */
+  public TopicLog log(BrokerTopic topic) {
+    caller.checkSubscribe(topic.name());
+    return new TopicLog(registry, topic);
+  }
+
   // ---- groups
 
   /** Returns a group of exactly this topic. */
