@@ -8,6 +8,7 @@ import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Leases;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.Partition;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,6 +97,26 @@ public final class GroupAccess {
   /** Settles a range, whoever holds its messages; returns how many were not settled before. */
   public long discard(long from, long to) {
     return group.discard(partition, from, to);
+  }
+
+  /** Returns the offsets that are neither settled nor in flight, as rising pairs of from and to. */
+  public List<Long> waitingRanges() {
+    return group.waitingRanges(partition);
+  }
+
+  /** Returns the highest offset of a range that is neither settled nor in flight, or -1. */
+  public long lastWaiting(long from, long to) {
+    return group.lastWaiting(partition, from, to);
+  }
+
+  /** Settles a range, except for messages in flight; returns how many it has settled. */
+  public long discardWaiting(long from, long to) {
+    return group.discardWaiting(partition, from, to);
+  }
+
+  /** Returns how many separate ranges are settled above {@link #committed}; each takes memory. */
+  public int settledRanges() {
+    return group.settledRanges(partition);
   }
 
   /** Moves the group, and ends all its leases. */

@@ -16,6 +16,9 @@ public final class SettledRanges {
   /** From (inclusive) to to (exclusive); they neither touch one another nor the floor. */
   private final TreeMap<Long, Long> ranges = new TreeMap<>();
 
+  /** How many offsets the ranges have. */
+  private long covered;
+
   /** Everything below an offset. */
   public SettledRanges(long floor) {
     this.floor = floor;
@@ -43,7 +46,27 @@ public final class SettledRanges {
 
   /** Takes the first range beyond the floor for not settled. */
   public void forgetFirst() {
-    ranges.pollFirstEntry();
+    Map.Entry<Long, Long> first = ranges.pollFirstEntry();
+    covered -= first == null ? 0 : first.getValue() - first.getKey();
+  }
+
+  /** The last offset up to one that is not settled; negative if there is none. */
+  public long lastUnsettled(long offset) {
+    Map.Entry<Long, Long> range = ranges.floorEntry(offset);
+    long last = range != null && offset < range.getValue() ? range.getKey() - 1 : offset;
+    return last < floor ? -1 : last;
+  }
+
+  /** The first settled offset behind one that is not; {@code Long.MAX_VALUE} if there is none. */
+  public long nextSettled(long offset) {
+    Long next = ranges.higherKey(offset);
+    return next == null ? Long.MAX_VALUE : next;
+  }
+
+  /** Like {@link #missing}, but looks only at the ranges outside. */
+  public long missingOfTail(long from, long to) {
+    long end = Math.max(to, end());
+    return end - floor - covered - missing(floor, from) - missing(to, end);
   }
 
   /** Whether an offset is settled. */
@@ -105,7 +128,7 @@ public final class SettledRanges {
     Map.Entry<Long, Long> first = ranges.firstEntry();
     while (first != null && first.getKey() <= floor) {
       floor = Math.max(floor, first.getValue());
-      ranges.pollFirstEntry();
+      forgetFirst();
       first = ranges.firstEntry();
     }
   }
@@ -121,10 +144,12 @@ public final class SettledRanges {
     Map.Entry<Long, Long> after = ranges.ceilingEntry(start);
     while (after != null && after.getKey() <= end) {
       end = Math.max(end, after.getValue());
+      covered -= after.getValue() - after.getKey();
       ranges.remove(after.getKey());
       after = ranges.ceilingEntry(start);
     }
     ranges.put(start, end);
+    covered += end - start;
   }
 
   /** Takes over what a record says. */
@@ -134,6 +159,7 @@ public final class SettledRanges {
     if (record.whole() || record.floor() < floor) {
       floor = record.floor();
       ranges.clear();
+      covered = 0;
     }
     add(0, record.floor());
     List<Long> more = record.ranges();

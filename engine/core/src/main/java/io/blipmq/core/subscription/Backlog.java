@@ -152,11 +152,12 @@ final class Backlog {
         cursor.passOverGap(walker.offset, ++walker.offset);
         continue;
       }
-      if (message == null || expired || !wants(message)) {
+      boolean ahead = cursor.taken.isAhead(walker.offset);
+      if (!ahead && (message == null || expired || !wants(message))) {
         cursor.passOver(walker.offset++, expired);
         continue;
       }
-      if (cursor.taken.restore(walker.offset, message, deadline)) {
+      if (ahead || message == null || cursor.taken.restore(walker.offset, message, deadline)) {
         walker.offset++;
         break;
       }
@@ -407,6 +408,7 @@ final class Backlog {
     }
     chunk = memory;
     position = walker.offset;
+    cursor.taken.reached(position);
     if (partition.publishersWait()) {
       subscription.lock.later(roomMade);
     }

@@ -14,8 +14,6 @@ import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionReader;
 import io.blipmq.core.topic.ReadPosition;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Cursor extends PartitionReader {
   private static final Logger LOG = Logger.of(Cursor.class);
+  private static final long RANGE_BYTES = 96;
+  private static final int RANGES_COUNTED_TOGETHER = 256;
 
   final Subscription subscription;
   final CursorCounters counters = new CursorCounters();
@@ -46,8 +46,9 @@ public final class Cursor extends PartitionReader {
   private final AtomicReference<@Nullable MemoryPressure> toEnforce = new AtomicReference<>();
   private final Runnable enforceLeft = this::enforceLeft;
   private SettledOffsets settledOffsets;
+  private int countedRanges;
 
-  /** Offsets below may have been settled before a restart, or a move back. */
+  /** Offsets below may have been settled before a restart or a move back, or out of turn. */
   private long recoveredEnd;
 
   /** It has read nothing that lies before, and why. */
@@ -198,7 +199,32 @@ public final class Cursor extends PartitionReader {
         settledTo = settledOffsets.floor();
       }
       subscription.changed(this);
+      countRanges(settledOffsets.rangeCount());
+    } else if (to > backlog.position() && from < recoveredEnd) {
+      // Without a journal nothing else notes them, and wants() has to pass over them.
+      settledOffsets.add(0, backlog.position());
+      settledOffsets.add(from, to);
+      countRanges(settledOffsets.rangeCount());
     }
+  }
+
+  /** Counts settled ranges as state, since a restart needs them too. A few are not worth it. */
+  private void countRanges(int ranges) {
+    int rounded = ranges - ranges % RANGES_COUNTED_TOGETHER;
+    if (rounded != countedRanges) {
+      subscription.services().budget().takeState((rounded - countedRanges) * RANGE_BYTES);
+      countedRanges = rounded;
+    }
+  }
+
+  /** An offset has been delivered before the backlog came to it. */
+  void takenAhead(long offset) {
+    recoveredEnd = Math.max(recoveredEnd, offset + 1);
+  }
+
+  /** Whether an offset may have been taken or settled before the backlog came to it. */
+  boolean isOutOfTurn(long offset) {
+    return offset < recoveredEnd;
   }
 
   /** Whether it stands for the operators who resend and discard dead letters. */
@@ -208,8 +234,8 @@ public final class Cursor extends PartitionReader {
 
   /** Settles a part of what it has not come to yet; the rest stays. */
   void settleAhead(long from, long to) {
-    settleOffsets(from, to);
     recoveredEnd = Math.max(recoveredEnd, to);
+    settleOffsets(from, to);
     if (settledOffsets.floor() > backlog.position()) {
       backlog.skipTo(settledOffsets.floor());
     }
@@ -218,17 +244,11 @@ public final class Cursor extends PartitionReader {
 
   /** Settles offsets wherever they are; returns how many were not settled before. */
   long discard(long from, long to) {
-    long position = backlog.position();
-    long count = taken.discard(from, Math.min(to, position));
-    long first = Math.max(from, position);
+    long count = taken.discard(from, to);
+    long first = Math.max(from, backlog.position());
     long end = Math.min(to, partition.visible());
     if (first < end) {
       count += settledOffsets.missing(first, end);
-      if (!keepsSettled) {
-        // Without a journal nothing else notes them, and wants() has to pass over them.
-        settledOffsets.add(0, position);
-        settledOffsets.add(first, end);
-      }
       AttemptStore attempts = subscription.attempts();
       if (attempts != null) {
         attempts.discard(this, first, end);
@@ -428,6 +448,7 @@ public final class Cursor extends PartitionReader {
       subscription.services().budget().release(PassedOver.BYTES);
     }
     backlog.close();
+    countRanges(0);
     recoveredEnd = 0;
   }
 
@@ -440,6 +461,7 @@ public final class Cursor extends PartitionReader {
   void recover(LogRecord.Settle record) {
     start = placed ? record.floor() : Math.min(start, record.floor());
     recoveredEnd = settledOffsets.recover(record);
+    countRanges(settledOffsets.rangeCount());
     beforeOrigin = MessageStatus.Reason.FORGOTTEN;
     settledTo = settledOffsets.floor();
     partition.skipTo(recoveredEnd);
@@ -510,33 +532,20 @@ public final class Cursor extends PartitionReader {
 
   /** Messages that are not settled, those in flight included. */
   long lag() {
-    return backlog.count() + taken.count();
+    return backlog.position() < recoveredEnd
+        ? unsettledBefore(Long.MAX_VALUE)
+        : backlog.count() + taken.count();
   }
 
   /** The lag up to an offset, without what is unconfirmed or was settled ahead before a restart. */
   long unsettledBefore(long end) {
     long from = backlog.position();
     long to = Math.max(from, Math.min(end, partition.visible()));
-    long unread = from < recoveredEnd && from < to ? settledOffsets.missing(from, to) : to - from;
+    long unread = to - from;
+    if (from < recoveredEnd && from < to) {
+      unread = settledOffsets.missingOfTail(from, to) - taken.aheadBefore(to);
+    }
     return taken.count() + Math.min(unread, backlog.count());
-  }
-
-  /** See {@link Subscription#waitingRanges}. */
-  List<Long> waitingRanges() {
-    List<Long> ranges = new ArrayList<>();
-    for (long offset : taken.waitingOffsets()) {
-      ranges.addAll(List.of(offset, offset + 1));
-    }
-    long from = backlog.position();
-    List<Long> settled = from < recoveredEnd ? settledOffsets.ranges() : List.of();
-    for (int i = 0; i < settled.size(); i += 2) {
-      if (settled.get(i) > from) {
-        ranges.addAll(List.of(from, settled.get(i)));
-      }
-      from = Math.max(from, settled.get(i + 1));
-    }
-    ranges.addAll(List.of(from, Math.max(from, partition.visible())));
-    return ranges;
   }
 
   /** When the oldest unsettled message was created, in milliseconds since 1970; 0 if none is. */

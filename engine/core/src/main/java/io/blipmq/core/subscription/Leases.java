@@ -113,6 +113,38 @@ public final class Leases {
   }
 
   /**
+   * Takes one given message, regardless of its turn, its key and its backoff. If it comes back, it
+   * has its old place again.
+   *
+   * @param message the message at that offset, which the caller has read
+   * @return null if it does not wait (any more), if the group is paused, or if the group's
+   *     unsettled messages take its share of the memory limit
+   */
+  public @Nullable Lease takeAt(String owner, long offset, Message message) {
+    List<Lease> taken = new ArrayList<>(1);
+    subscription.lock.run(() -> {
+      LeaseOwner taker = owner(owner);
+      for (Cursor cursor : subscription.isPaused() ? List.<Cursor>of() : subscription.cursors()) {
+        if (cursor.partitionIndex() == 0
+            && !(cursor.taken.isFull() && cursor.taken.isBeyondShare())
+            && cursor.taken.takeAt(
+                offset, message, taker.consumer, taker.sink(Filter.ALL, taken))) {
+          subscription.services().tally().delivered(1);
+        }
+      }
+    });
+    return taken.isEmpty() ? null : taken.getFirst();
+  }
+
+  /** Detaches the owners that have neither leases nor waiters. */
+  public void detachIdle() {
+    subscription.lock.run(() ->
+        List.copyOf(owners.values()).stream()
+            .filter(LeaseOwner::isIdle)
+            .forEach(idle -> idle.consumer.close()));
+  }
+
+  /**
    * Returns a waiter that takes for an owner. Close it when its client stops waiting.
    *
    * @param ready run when a take may find something, or the group has ended; by any thread, and
@@ -172,9 +204,7 @@ public final class Leases {
       return owner;
     }
     if (owners.size() >= crowded) {
-      List.copyOf(owners.values()).stream()
-          .filter(LeaseOwner::isIdle)
-          .forEach(idle -> idle.consumer.close());
+      detachIdle();
       crowded = Math.max(MAX_IDLE_OWNERS, 2 * owners.size());
     }
     if (subscription.hasConsumers()) {

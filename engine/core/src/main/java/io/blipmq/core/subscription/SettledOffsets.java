@@ -52,9 +52,24 @@ final class SettledOffsets {
     return all.missing(from, to);
   }
 
-  /** What is settled above the floor, as pairs of from (inclusive) and to (exclusive). */
-  List<Long> ranges() {
-    return all.toList();
+  /** Like {@link #missing}, but quick if few settled ranges lie outside. */
+  long missingOfTail(long from, long to) {
+    return all.missingOfTail(from, to);
+  }
+
+  /** The last offset up to one that is not settled; negative if there is none. */
+  long lastUnsettled(long offset) {
+    return all.lastUnsettled(offset);
+  }
+
+  /** The first settled offset behind one that is not; {@code Long.MAX_VALUE} if there is none. */
+  long nextSettled(long offset) {
+    return all.nextSettled(offset);
+  }
+
+  /** How many ranges there are above the floor. */
+  int rangeCount() {
+    return all.size();
   }
 
   /** Settles from an offset (inclusive) to another (exclusive). */

@@ -746,7 +746,36 @@ public final class Subscription {
   public List<Long> waitingRanges(Partition partition) {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
-      return cursor == null ? List.of() : cursor.waitingRanges();
+      return cursor == null ? List.of() : new WaitingOffsets(cursor).ranges(0, Long.MAX_VALUE);
+    });
+  }
+
+  /** The highest of these offsets from one (inclusive) to another (exclusive), or -1. */
+  public long lastWaiting(Partition partition, long from, long to) {
+    return lock.call(() -> {
+      Cursor cursor = cursors.of(partition);
+      if (cursor == null) {
+        return -1L;
+      }
+      cursor.backlog().applyPolicies();
+      look(cursor);
+      return new WaitingOffsets(cursor).last(from, to);
+    });
+  }
+
+  /** Settles these offsets from one (inclusive) to another (exclusive); returns how many. */
+  public long discardWaiting(Partition partition, long from, long to) {
+    return lock.call(() -> {
+      Cursor cursor = cursors.of(partition);
+      return cursor == null ? 0L : new WaitingOffsets(cursor).discard(from, to);
+    });
+  }
+
+  /** How many separate ranges it has settled above its first unsettled offset. */
+  public int settledRanges(Partition partition) {
+    return lock.call(() -> {
+      Cursor cursor = cursors.of(partition);
+      return cursor == null ? 0 : cursor.settled().rangeCount();
     });
   }
 

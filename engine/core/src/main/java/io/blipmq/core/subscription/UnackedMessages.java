@@ -8,9 +8,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -25,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * letters. {@code unsettled} has everything that was ever delivered. What is to be delivered goes
  * out lowest offset first. An entry that is accepted while it is in {@code returned} stays there as
  * settled, and is passed over.
+ *
+ * <p>An entry that was taken before the backlog came to it is also in {@code ahead}. If it comes
+ * back, it is to be delivered only once the backlog has reached it, so that it overtakes nothing.
  */
 final class UnackedMessages {
   /** The most keyed messages that may wait for their consumer while others overtake them. */
@@ -50,6 +56,9 @@ final class UnackedMessages {
   private final ArrayDeque<UnackedMessage> held = new ArrayDeque<>(1);
   private final PriorityQueue<UnackedMessage> returned =
       new PriorityQueue<>(1, (a, b) -> Long.compare(a.offset, b.offset));
+
+  /** Null while there are none. */
+  private @Nullable NavigableMap<Long, UnackedMessage> ahead;
 
   UnackedMessages(Cursor cursor, Subscription subscription) {
     this.cursor = cursor;
@@ -185,7 +194,7 @@ final class UnackedMessages {
         return null;
       }
       boolean settled = best.state == UnackedMessage.State.SETTLED;
-      if (!settled && !best.expired(subscription.services().nanos())) {
+      if (!settled && !hasExpired(best)) {
         return best;
       }
       remove(best);
@@ -194,6 +203,13 @@ final class UnackedMessages {
         settle(best);
       }
     }
+  }
+
+  /** An entry that was taken ahead has no deadline of its own. */
+  private boolean hasExpired(UnackedMessage unacked) {
+    return unacked.deadlineNanos == 0
+        ? cursor.isOutOfTurn(unacked.offset) && cursor.brokerTopic().isExpired(unacked.message)
+        : unacked.expired(subscription.services().nanos());
   }
 
   private static @Nullable UnackedMessage lower(
@@ -235,15 +251,120 @@ final class UnackedMessages {
     return true;
   }
 
-  /** Takes an entry out of whatever has it to be delivered; it is the first there. */
+  /** Takes an entry out of whatever has it to be delivered; it is usually the first there. */
   private void remove(UnackedMessage unacked) {
     if (held.peekFirst() == unacked) {
       held.removeFirst();
     } else if (returned.peek() == unacked) {
       returned.poll();
-    } else {
+    } else if (unacked.lane != null) {
       lanes.leave(unacked, false);
+    } else if (!isAhead(unacked.offset) && !returned.remove(unacked)) {
+      held.remove(unacked);
     }
+  }
+
+  // ---- out of turn
+
+  /**
+   * Delivers one given message, regardless of its turn, its key and its backoff.
+   *
+   * @param sink must accept it
+   * @return false if it is settled or in flight, has expired, or is not for this subscription
+   */
+  boolean takeAt(long offset, Message message, ConsumerState consumer, DeliverySink sink) {
+    boolean unread = offset >= cursor.position();
+    UnackedMessage unacked = unread ? unsettled.get(offset) : find(offset);
+    if (unacked == null
+        ? !unread || offset >= cursor.partition().visible() || cursor.settled().contains(offset)
+        : !isWaiting(unacked)) {
+      return false;
+    }
+    if (cursor.brokerTopic().isExpired(message)) {
+      cursor.expired(offset);
+      cursor.discard(offset, offset + 1);
+      return false;
+    }
+    if (unacked == null && !cursor.wants(offset, message)) {
+      cursor.discard(offset, offset + 1);
+      return false;
+    }
+    if (unacked == null) {
+      unacked = enterAhead(offset, message);
+    } else if (unacked.state == UnackedMessage.State.WAITING) {
+      withdraw(unacked, false);
+      unacked.lane = null;
+    }
+    return offer(unacked, consumer, sink);
+  }
+
+  private UnackedMessage enterAhead(long offset, Message message) {
+    var unacked = new UnackedMessage(cursor, offset, message, 0);
+    AttemptStore store = subscription.attempts();
+    AttemptStore.Restored entry = store == null ? null : store.take(cursor, offset);
+    if (entry != null) {
+      unacked.attempt = entry.attempt();
+      unacked.history = entry.attempts();
+    }
+    if (ahead == null) {
+      ahead = new TreeMap<>();
+    }
+    ahead.put(offset, unacked);
+    enter(unacked);
+    cursor.takenAhead(offset);
+    return unacked;
+  }
+
+  private static boolean isWaiting(UnackedMessage unacked) {
+    return unacked.state == UnackedMessage.State.PENDING
+        || unacked.state == UnackedMessage.State.WAITING;
+  }
+
+  /** Whether an offset was taken before the backlog came to it, and is not settled. */
+  boolean isAhead(long offset) {
+    return ahead != null && ahead.containsKey(offset);
+  }
+
+  /** How many of those lie before an offset. */
+  int aheadBefore(long offset) {
+    return ahead == null ? 0 : ahead.size() - ahead.tailMap(offset, true).size();
+  }
+
+  /** The first offset of a range that was taken ahead and has not come back; else its end. */
+  long firstHeldAhead(long from, long to) {
+    if (ahead != null) {
+      for (UnackedMessage unacked : ahead.subMap(from, to).values()) {
+        if (!isWaiting(unacked)) {
+          return unacked.offset;
+        }
+      }
+    }
+    return to;
+  }
+
+  /** The backlog has passed everything before an offset: those entries take their turn. */
+  void reached(long position) {
+    while (ahead != null && ahead.firstKey() < position) {
+      UnackedMessage unacked = ahead.firstEntry().getValue();
+      leaveAhead(unacked);
+      if (unacked.state != UnackedMessage.State.PENDING) {
+        continue;
+      }
+      String key = subscription.laneKey(unacked.message);
+      if (key == null) {
+        returned.add(unacked);
+      } else {
+        lanes.add(unacked, key);
+      }
+    }
+  }
+
+  private boolean leaveAhead(UnackedMessage unacked) {
+    if (ahead == null || ahead.remove(unacked.offset) == null) {
+      return false;
+    }
+    ahead = ahead.isEmpty() ? null : ahead;
+    return true;
   }
 
   /** An entry goes to a consumer. */
@@ -523,7 +644,9 @@ final class UnackedMessages {
       return;
     }
     unacked.state = UnackedMessage.State.PENDING;
-    if (unacked.lane != null) {
+    if (isAhead(unacked.offset)) {
+      unacked.lane = null;
+    } else if (unacked.lane != null) {
       lanes.add(unacked, unacked.lane.key);
     } else {
       returned.add(unacked);
@@ -548,7 +671,11 @@ final class UnackedMessages {
     }
     giveBackMemory(unacked);
     unacked.state = UnackedMessage.State.SETTLED;
-    cursor.settleOffset(unacked.offset);
+    if (leaveAhead(unacked)) {
+      cursor.settleAhead(unacked.offset, unacked.offset + 1);
+    } else {
+      cursor.settleOffset(unacked.offset);
+    }
     if (unacked.isSuspect()) {
       subscription.suspectLeftQueue();
     }
@@ -599,9 +726,16 @@ final class UnackedMessages {
   /** Settles offsets, the last one exclusive, whoever has them; returns how many there were. */
   long discard(long from, long to) {
     long count = 0;
-    for (long offset = from; offset < to; offset++) {
-      UnackedMessage unacked = find(offset);
-      if (unacked != null && unacked.state != UnackedMessage.State.DEAD) {
+    List<UnackedMessage> found = new ArrayList<>();
+    for (long offset = from; offset < Math.min(to, cursor.position()); offset++) {
+      Optional.ofNullable(find(offset)).ifPresent(found::add);
+    }
+    if (ahead != null && from < to) {
+      found.addAll(ahead.subMap(from, to).values());
+    }
+    for (UnackedMessage unacked : found) {
+      if (unacked.state != UnackedMessage.State.SETTLED
+          && unacked.state != UnackedMessage.State.DEAD) {
         if (!held.remove(unacked)) {
           withdraw(unacked, false);
         }
@@ -690,6 +824,7 @@ final class UnackedMessages {
     held.forEach(this::giveBackMemory);
     lanes.clear();
     returned.clear();
+    ahead = null;
     held.clear();
     subscription.forgetAttempts(cursor);
     subscription.suspectLeftQueue();
@@ -719,18 +854,20 @@ final class UnackedMessages {
     return ENTRY_BYTES + lane + unacked.message.memoryBytes();
   }
 
-  /** The offsets of the entries that are to be delivered, now or after a backoff, rising. */
-  SortedSet<Long> waitingOffsets() {
+  /** The offsets of a range whose entries are to be delivered, now or after a backoff. */
+  SortedSet<Long> waitingOffsets(long from, long to) {
     SortedSet<Long> offsets = new TreeSet<>();
-    for (UnackedMessage unacked : delivered()) {
-      if (unacked.state == UnackedMessage.State.PENDING
-          || unacked.state == UnackedMessage.State.WAITING) {
+    if (from >= to) {
+      return offsets;
+    }
+    for (UnackedMessage unacked : unsettled.between(from, to - 1)) {
+      if (isWaiting(unacked)) {
         offsets.add(unacked.offset);
       }
     }
     held.forEach(unacked -> offsets.add(unacked.offset));
     lanes.forEachPending(unacked -> offsets.add(unacked.offset));
-    return offsets;
+    return offsets.subSet(from, to);
   }
 
   /** How many. */

@@ -1,0 +1,61 @@
+package io.blipmq.core.subscription;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+
+/**
+ * The offsets of a cursor that are neither settled nor in flight. Below the backlog's position,
+ * these are entries of {@link UnackedMessages}. From there on, they are all offsets except those
+ * that were settled or taken ahead. Ranges exclude their end. Guarded by the subscription's lock.
+ */
+record WaitingOffsets(Cursor cursor) {
+  /** Returns those within a range, as rising pairs of from and to. */
+  List<Long> ranges(long from, long to) {
+    List<Long> ranges = new ArrayList<>();
+    for (long offset : read(from, to)) {
+      ranges.addAll(List.of(offset, offset + 1));
+    }
+    SettledOffsets settled = cursor.settled();
+    long end = Math.min(to, cursor.partition().visible());
+    long at = settled.firstUnsettled(Math.max(from, cursor.position()));
+    while (at < end) {
+      long stop = Math.min(end, settled.nextSettled(at));
+      long held = cursor.taken.firstHeldAhead(at, stop);
+      if (held > at) {
+        ranges.addAll(List.of(at, held));
+      }
+      at = settled.firstUnsettled(held < stop ? held + 1 : stop);
+    }
+    return ranges;
+  }
+
+  /** Returns the highest one within a range, or -1. */
+  long last(long from, long to) {
+    SettledOffsets settled = cursor.settled();
+    long lowest = Math.max(from, cursor.position());
+    long at = settled.lastUnsettled(Math.min(to, cursor.partition().visible()) - 1);
+    while (at >= lowest) {
+      if (cursor.taken.firstHeldAhead(at, at + 1) > at) {
+        return at;
+      }
+      at = settled.lastUnsettled(at - 1);
+    }
+    SortedSet<Long> read = read(from, to);
+    return read.isEmpty() ? -1 : read.last();
+  }
+
+  /** Settles those within a range; returns how many. */
+  long discard(long from, long to) {
+    List<Long> ranges = ranges(from, to);
+    long count = 0;
+    for (int i = 0; i < ranges.size(); i += 2) {
+      count += cursor.discard(ranges.get(i), ranges.get(i + 1));
+    }
+    return count;
+  }
+
+  private SortedSet<Long> read(long from, long to) {
+    return cursor.taken.waitingOffsets(from, Math.min(to, cursor.position()));
+  }
+}
