@@ -1,6 +1,6 @@
-/*
- * Examples: what a modular program says. Brokers and codecs are found at run time; it is open, so
- * that codecs can look into its records.
+/**
+ * The examples as a modular program. Brokers and codecs are found at run time. The module is open,
+ * so that codecs can access its records.
  */
 open module io.blipmq.examples {
   requires io.blipmq.api;

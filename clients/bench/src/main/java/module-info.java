@@ -1,4 +1,4 @@
-/** Load for brokers, and how they bear it. */
+/** A load generator for BlipMQ and other brokers. */
 @SuppressWarnings("module") // internal: exported only to modules that are compiled later
 module io.blipmq.bench {
   requires transitive io.blipmq.api;

@@ -1,4 +1,4 @@
-/** The broker's interface over a socket. */
+/** The client for a remote broker. */
 @SuppressWarnings("module") // internal: exported only to modules that are compiled later
 module io.blipmq.client {
   requires transitive io.blipmq.api;

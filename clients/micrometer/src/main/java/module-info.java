@@ -1,4 +1,4 @@
-/** A broker's figures as meters of Micrometer. */
+/** A broker's statistics as Micrometer meters. */
 module io.blipmq.micrometer {
   requires transitive io.blipmq.api;
   requires transitive micrometer.core;

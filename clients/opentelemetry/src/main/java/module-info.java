@@ -1,4 +1,4 @@
-/** Traces that go through a broker, on the API of OpenTelemetry alone. */
+/** Tracing across a broker. It needs only the OpenTelemetry API. */
 module io.blipmq.opentelemetry {
   requires transitive io.blipmq.api;
   requires transitive io.opentelemetry.api;

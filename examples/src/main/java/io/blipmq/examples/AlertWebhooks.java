@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class AlertWebhooks {
   private AlertWebhooks() {}
 
-  @SuppressWarnings("try") // the webhooks work by themselves until they are closed
+  @SuppressWarnings("try") // the webhooks run in the background until they are closed
   public static void main(String[] args) throws InterruptedException, IOException {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);

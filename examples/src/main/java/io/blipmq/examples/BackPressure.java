@@ -12,8 +12,8 @@ import io.blipmq.api.Topic;
 import java.time.Duration;
 
 /**
- * A reader that is slower than its publisher, and may fall two messages behind. What a publisher
- * then sees is its own choice: it waits, it waits for a while, or it is told at once.
+ * A slow consumer that may fall two messages behind. The publisher chooses what happens then: it
+ * waits, it waits with a timeout, or it is refused at once.
  */
 final class BackPressure {
   private static final SubscribeOptions SLOW =

@@ -11,14 +11,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Fan-out: each of three nodes keeps a copy of what it has read, and forgets what has changed. A
- * node that is away needs no old news, its copy is empty when it comes back: so the subscriptions
- * are unnamed, and the messages live in memory only.
+ * Fan-out: three nodes each cache what they have read, and evict the entries that change. A node
+ * that restarts has an empty cache and needs no old invalidations. So the subscriptions are
+ * unnamed, and the messages stay in memory.
  */
 final class CacheInvalidation {
   private CacheInvalidation() {}
 
-  /** A node with its copy, and its own subscription to all that changes below "changed". */
+  /** A node with its cache, and its own subscription to all topics below "changed". */
   private record Node(String name, Map<String, String> copy, Consumer changes)
       implements AutoCloseable {
     static Node start(String name, BlipMQ blip) {
@@ -45,7 +45,7 @@ final class CacheInvalidation {
       for (String name : List.of("north", "south", "west")) {
         nodes.add(Node.start(name, blip));
       }
-      // Somebody changes the price of shoes. The topic's name says all; there is no payload.
+      // The price of shoes changes. The topic names the entry, so the message needs no payload.
       Message changed = Message.builder(new byte[0]).qos(QoS.AT_MOST_ONCE).build();
       blip.topic("changed/price/shoes").publish(changed);
       for (Node node : nodes) {

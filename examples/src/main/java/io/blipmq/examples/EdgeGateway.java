@@ -28,7 +28,7 @@ final class EdgeGateway {
         EmbeddedOptions.journaled(Files.createTempDirectory("blipmq-example"));
 
     try (BlipMQ gateway = BlipMQ.open(journal);
-        Bridge bridge = bridge(gateway, "blip://localhost:1")) { // nobody listens there
+        Bridge bridge = bridge(gateway, "blip://localhost:1")) { // no broker listens there
       gateway.topic("farm/readings/soil").publish("31% at noon");
       gateway.topic("farm/readings/soil").publish("24% at dusk");
       System.out.println("two readings stored; online: " + bridge.stats().connected());

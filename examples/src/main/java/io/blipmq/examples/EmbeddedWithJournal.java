@@ -12,7 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A broker inside the program whose messages are still there when the program starts again. */
+/** An embedded broker whose messages survive a restart of the program. */
 final class EmbeddedWithJournal {
   private EmbeddedWithJournal() {}
 

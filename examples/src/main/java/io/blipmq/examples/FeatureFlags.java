@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What every node must know, such as feature flags, settings or the newest model: a node that
- * starts gets what has been set, and then each change as it is made, without asking.
+ * State that every node needs, such as feature flags or settings. A new node first receives the
+ * earlier changes, and then each new change without polling.
  */
 final class FeatureFlags {
   private FeatureFlags() {}

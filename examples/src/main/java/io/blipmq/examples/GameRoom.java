@@ -6,8 +6,8 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Topic;
 
 /**
- * A room whose players each have a queue of their own, which is a group with one consumer. Who
- * loses the connection gets what happened in the meantime, in order. A chat works the same way.
+ * A game room in which each player has a queue: a group with one consumer. A player who reconnects
+ * receives the missed events in order. A chat works the same way.
  */
 final class GameRoom {
   private GameRoom() {}

@@ -9,11 +9,11 @@ import io.blipmq.api.Topic;
 import java.time.Duration;
 
 /**
- * Jobs that are done once by whoever of a group is free, tried again when they fail, put aside when
- * they fail too often, and sent back once the reason is mended.
+ * A job queue. Each job goes to one free worker of a group, and is retried if it fails. After too
+ * many failures it becomes a dead letter, which is resent once the cause is fixed.
  */
 final class JobQueue {
-  /** What all consumers of the group "workers" say; the first one decides. */
+  /** The options of all consumers in the group "workers". */
   private static final SubscribeOptions WORKERS =
       SubscribeOptions.group("workers")
           .withMaxRetries(2)
@@ -47,7 +47,7 @@ final class JobQueue {
     }
   }
 
-  /** Takes so many jobs, failed ones counted each time. */
+  /** Takes the given number of deliveries, including retries. */
   private static void work(Consumer worker, int count, boolean knowsNobody)
       throws InterruptedException {
     for (int i = 0; i < count; i++) {
@@ -58,7 +58,7 @@ final class JobQueue {
       if (done) {
         worker.ack(job);
       } else {
-        worker.nack(job); // again after the backoff, and longer the next time
+        worker.nack(job); // retried after a backoff that grows each time
       }
     }
   }

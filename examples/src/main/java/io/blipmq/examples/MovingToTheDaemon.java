@@ -7,8 +7,8 @@ import io.blipmq.api.TypedTopic;
 import io.blipmq.api.codec.Codec;
 
 /**
- * The same program with its broker inside, inside with a journal, or in a daemon: which one is a
- * setting.
+ * The same program with an in-memory broker, an embedded journal, or a daemon. One setting chooses
+ * between them.
  *
  * <pre>
  *   MovingToTheDaemon                          in memory
@@ -24,7 +24,7 @@ final class MovingToTheDaemon {
   public static void main(String[] args) throws InterruptedException {
     String uri = args.length > 0 ? args[0] : "mem:";
 
-    try (BlipMQ blip = BlipMQ.at(uri)) { // the one line
+    try (BlipMQ blip = BlipMQ.at(uri)) { // the only line that depends on the broker
       TypedTopic<Order> orders = blip.topic("shop/payments", Codec.json(Order.class));
       try (TypedConsumer<Order> billing = orders.subscribe("billing")) {
         orders.publish(new Order("ann", 4_990));

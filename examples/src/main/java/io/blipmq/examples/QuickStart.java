@@ -5,13 +5,13 @@ import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Topic;
 
-/** A broker inside the program, a topic, two readers that each get everything. */
+/** An embedded broker, one topic, and two groups that each receive every message. */
 final class QuickStart {
   private QuickStart() {}
 
   public static void main(String[] args) throws InterruptedException {
     try (BlipMQ blip = BlipMQ.at(args.length > 0 ? args[0] : "mem:")) {
-      Topic orders = blip.topic("shop/orders"); // made by its first message
+      Topic orders = blip.topic("shop/orders"); // the first message creates the topic
 
       try (Consumer billing = orders.subscribe("billing");
           Consumer shipping = orders.subscribe("shipping")) {
@@ -21,14 +21,14 @@ final class QuickStart {
         for (int i = 0; i < 2; i++) {
           Delivery delivery = billing.receive();
           System.out.println("billing got " + delivery.text());
-          billing.ack(delivery); // not acknowledged, it would be delivered again
+          billing.ack(delivery); // otherwise it would be delivered again
         }
         Delivery delivery = shipping.receive();
         System.out.println("shipping got " + delivery.text());
         shipping.ack(delivery);
       }
 
-      // A named subscription remembers where it was, also while nobody reads.
+      // A group remembers its position, even while it has no consumers.
       try (Consumer shipping = orders.subscribe("shipping")) {
         System.out.println("shipping goes on with " + shipping.receive().text());
       }

@@ -26,7 +26,7 @@ final class ReplayFromTime {
       Topic sensor = blip.topic("sensor");
       Instant now = Instant.now();
       for (int hoursAgo : new int[] {4, 3, 2, 1}) {
-        // Usually the time of publishing; here as if we had been at it for hours.
+        // The default is the time of publishing; this example pretends to have run for hours.
         Instant created = now.minus(Duration.ofHours(hoursAgo));
         sensor.publish(
             Message.builder("measured " + hoursAgo + " hours ago")

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.ForkJoinPool;
 
 /**
- * Questions and answers: a thermometer is asked for its temperature. It could as well be a device
- * with MQTT 5, which has the same two headers as properties.
+ * Request and reply: a thermometer is asked for its temperature. It could also be an MQTT 5 device,
+ * which has the same two headers as properties.
  */
 final class RequestAndReply {
   private RequestAndReply() {}
@@ -34,7 +34,7 @@ final class RequestAndReply {
             requester.request("thermometer", Message.of(room), Duration.ofSeconds(10)).text();
         System.out.println(room + ": " + answer);
       }
-      // Who is not there does not answer, and the request does not wait for him.
+      // Without a responder, the request times out.
       thermometer.close();
       try {
         requester.request("thermometer", Message.of("kitchen"), Duration.ofMillis(100));

@@ -11,11 +11,11 @@ import io.blipmq.api.codec.Format;
 import java.util.Collections;
 import java.util.List;
 
-/** Events as records, compact and compressed; readers that find out by themselves how. */
+/** Events as records in a compact, compressed format, which consumers detect by themselves. */
 final class TypedEvents {
   private TypedEvents() {}
 
-  /** All that happens to an order. New kinds go to the end. */
+  /** The events of an order. Add new types at the end. */
   sealed interface OrderEvent permits Placed, Shipped {
     String customer();
   }

@@ -1,7 +1,4 @@
-/**
- * Programs to read and to run, one class each, none of which needs another. README.md in the folder
- * of this module says what each of them shows.
- */
+/** Example programs, each in one self-contained class. This module's README.md describes them. */
 @NullMarked
 package io.blipmq.examples;
 

@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.locks.LockSupport;
 
-/** Wakes a selector when messages are due, because it waits by the millisecond at best. */
+/** Wakes a selector when messages are due, because its own timeout has millisecond precision. */
 final class Alarm implements AutoCloseable {
   private static final double LEAST_NANOS = 50_000;
 
@@ -21,7 +21,7 @@ final class Alarm implements AutoCloseable {
             .unstarted(() -> run(selector, intervalNanos));
   }
 
-  /** One that rings so often a second; never for 0. */
+  /** Returns an alarm that fires at the given rate, or never if the rate is 0. */
   static Alarm every(Selector selector, double perSecond) {
     Alarm alarm = new Alarm(selector, Math.max(LEAST_NANOS, 1e9 / perSecond));
     if (perSecond > 0) {
@@ -44,13 +44,13 @@ final class Alarm implements AutoCloseable {
     }
   }
 
-  /** Linux lets a sleep last 50 µs longer than asked for, unless told that it matters. */
+  /** Turns off Linux's timer slack, which lengthens each sleep by 50 µs. */
   private static void wakeOnTime() {
     try {
       String thread = Files.readSymbolicLink(Path.of("/proc/thread-self")).getFileName().toString();
       Files.writeString(Path.of("/proc", thread, "timerslack_ns"), "1");
     } catch (IOException | UnsupportedOperationException e) {
-      // Then sleeps last longer.
+      // Keep the default slack.
     }
   }
 

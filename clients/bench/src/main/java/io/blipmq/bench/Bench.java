@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.HdrHistogram.Histogram;
 
 /**
- * One run of a plan. The thread that calls {@link #run} does everything: it publishes what there is
- * room for, takes what has come, and begins again.
+ * One run of a plan. The thread that calls {@link #run} does all the work: it alternates between
+ * publishing as much as the window allows and reading what has arrived.
  */
 public final class Bench implements AutoCloseable {
   private static final int ALL_BUFFERS_BYTES = 256 << 20;
@@ -36,13 +36,13 @@ public final class Bench implements AutoCloseable {
   private boolean stopped;
   private long sent;
 
-  /** Of what was sent: so many will not come any more, it seems. */
+  /** The number of sent messages that are presumed lost. */
   private long missing;
 
-  /** When something came last. */
+  /** When data last arrived. */
   private long heardNanos;
 
-  /** What the watcher knows, and since when. */
+  /** The received count in the last progress report. */
   private long told;
 
   private long toldNanos = System.nanoTime();
@@ -54,17 +54,17 @@ public final class Bench implements AutoCloseable {
     this.watcher = watcher;
   }
 
-  /** How far a run has come: messages so far, the warm-up included, and received a second. */
+  /** The messages sent and received so far, including the warm-up, and the receive rate. */
   public record Progress(long sent, long received, double perSecond) {}
 
   /**
-   * Runs a plan. An interrupt ends it early, with the figures so far.
+   * Runs a plan. An interrupt ends it early, with the results so far.
    *
-   * @param watcher is told twice a second how far it is
-   * @throws ProtocolException if a broker that is not ours refuses, or answers something else
+   * @param watcher receives the progress twice a second
+   * @throws ProtocolException if another kind of broker refuses a request or responds unexpectedly
    * @throws IOException if the broker cannot be reached, or a connection is lost
-   * @throws InterruptedException if the interrupt comes before everybody is connected
-   * @throws BlipException if the broker refuses what the plan asks of it
+   * @throws InterruptedException if interrupted before all connections are open
+   * @throws BlipException if BlipMQ refuses a request
    */
   public static Result run(Plan plan, Consumer<Progress> watcher)
       throws IOException, InterruptedException {
@@ -104,7 +104,7 @@ public final class Bench implements AutoCloseable {
       loadSubscriber.close();
     }
     if (!publishers.isEmpty()) {
-      stopped |= Thread.interrupted(); // which would close the connection that this makes
+      stopped |= Thread.interrupted(); // an interrupt would close the cleanup connection
       dialect.end();
     }
   }
@@ -136,10 +136,10 @@ public final class Bench implements AutoCloseable {
   }
 
   /**
-   * Publishes, and waits until everything has come that was published.
+   * Publishes, and waits until all messages have arrived.
    *
-   * @param messages how many; 0 for any number
-   * @param duration for how long; zero for any time
+   * @param messages the number of messages; 0 for no limit
+   * @param duration how long to publish; zero for no limit
    */
   private void publish(long messages, Duration duration) throws IOException {
     long most = messages == 0 ? Long.MAX_VALUE : sent + messages;
@@ -162,7 +162,9 @@ public final class Bench implements AutoCloseable {
     drain();
   }
 
-  /** How many messages a publisher may send until subscribers at QoS 0 are too far behind. */
+  /**
+   * Returns how many messages a publisher may send before QoS 0 subscribers fall too far behind.
+   */
   private long room(long nowNanos) {
     int window = plan.flow().window();
     if (dialect.confirms() || window == 0 || subscribers.isEmpty()) {
@@ -179,7 +181,7 @@ public final class Bench implements AutoCloseable {
     return Math.min(left, window);
   }
 
-  /** Takes what has come, or waits for something. */
+  /** Reads from all ready connections, waiting up to the given time for one. */
   private void receive(int waitMillis) throws IOException {
     int ready = waitMillis == 0 ? selector.selectNow() : selector.select(waitMillis);
     if (ready > 0) {
@@ -205,12 +207,12 @@ public final class Bench implements AutoCloseable {
     }
   }
 
-  /** Waits for what is on its way, until it has come or nothing comes any more. */
+  /** Waits until all messages and confirmations have arrived, or the broker stays silent. */
   private void drain() throws IOException {
     heardNanos = System.nanoTime();
     while (received() < sent * subscribers.size() || confirmed() < sent) {
       long patience = stopped ? SHORT_PATIENCE_NANOS : PATIENCE_NANOS;
-      // What came while this process stood still counts.
+      // Read the clock first, so that a pause of this process does not count as silence.
       long now = System.nanoTime();
       receive(MOST_WAIT_MILLIS);
       if (now - heardNanos > patience) {

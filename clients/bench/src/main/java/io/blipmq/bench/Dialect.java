@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 
-/** How a kind of broker is spoken to. It looks at packets where they lie, and makes no objects. */
+/** The protocol of one kind of broker. It parses packets in place, without allocating. */
 abstract class Dialect {
   private final Plan plan;
   private final InetSocketAddress address;
   private final List<String> topics;
 
-  /** For the plan's target; the port is for one that names none. */
+  /** Takes the address from the plan's target, which may omit the port. */
   Dialect(Plan plan, int defaultPort) {
     URI target = plan.target();
     if (target.getHost() == null) {
@@ -33,9 +33,9 @@ abstract class Dialect {
   }
 
   /**
-   * The protocol of a plan's target.
+   * Returns the dialect for the scheme of a plan's target.
    *
-   * @throws BlipException.InvalidRequest if it has no address of one
+   * @throws BlipException.InvalidRequest if the scheme is unknown or the host is missing
    */
   static Dialect of(Plan plan) {
     return switch (String.valueOf(plan.target().getScheme())) {
@@ -58,12 +58,12 @@ abstract class Dialect {
     return address;
   }
 
-  /** Their names are of one length, and have the same first level. */
+  /** Returns the topic names, which have equal lengths and the same first level. */
   final List<String> topics() {
     return topics;
   }
 
-  /** The topic if there is one, else a pattern that matches all, with that wildcard. */
+  /** Returns the only topic, or else a pattern with the given wildcard that matches all. */
   final String allTopics(String wildcard) {
     String first = topics.getFirst();
     return topics.size() == 1 ? first : first.substring(0, first.indexOf('/') + 1) + wildcard;
@@ -73,27 +73,27 @@ abstract class Dialect {
     return plan.shape().qos() > 0;
   }
 
-  /** Says hello, and has a subscriber get all topics. */
+  /** Performs the handshake, and subscribes a subscriber to all topics. */
   abstract void open(LoadConnection loadConnection, int index) throws IOException;
 
-  /** A whole packet that publishes to a topic; those of one publisher are of one length. */
+  /** Returns a complete publish packet. All packets of one publisher have the same length. */
   abstract byte[] packet(int publisher, String topic);
 
-  /** What stands behind the payload in a packet. */
+  /** Returns the number of bytes after the payload in a packet. */
   int trailerBytes() {
     return 0;
   }
 
-  /** Where confirmations have numbers: writes that of a message into its packet. */
+  /** Writes a message's number into its packet, if the protocol numbers confirmations. */
   void number(ByteBuffer packets, int payload, long number) {}
 
   /**
-   * Takes whole packets, and leaves what is not whole.
+   * Consumes the complete packets in the buffer, and leaves a partial one.
    *
-   * @throws IOException if the broker refuses something, or speaks another language
+   * @throws IOException if the broker refuses a request or speaks another protocol
    */
   abstract void parse(ByteBuffer in, LoadConnection from) throws IOException;
 
-  /** Has the broker forget what was made for the load. */
+  /** Deletes the topics or streams that the run created. */
   void end() throws IOException {}
 }

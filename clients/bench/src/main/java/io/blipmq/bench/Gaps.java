@@ -11,7 +11,7 @@ import java.util.TreeMap;
 final class Gaps {
   private static final int MAX_GAPS = 65_536;
 
-  /** From the first missing number to the one after the last, with the stream in the high bits. */
+  /** Maps a gap's first position to its exclusive end. The high bits hold the stream. */
   private final TreeMap<Long, Long> gaps = new TreeMap<>();
 
   /**

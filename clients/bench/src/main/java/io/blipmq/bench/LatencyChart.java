@@ -5,9 +5,9 @@ import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
 /**
- * The distribution of latencies as a picture: the share of messages that were faster, from left to
- * right, so that each mark has ten times fewer messages behind it than the one before; the latency
- * upwards, by powers of ten.
+ * Draws a latency distribution. The horizontal axis shows percentiles, with ten times fewer
+ * messages beyond each mark than beyond the previous one. The vertical axis shows the latency on a
+ * logarithmic scale.
  */
 public final class LatencyChart {
   private static final int WIDTH = 860;
@@ -42,14 +42,14 @@ public final class LatencyChart {
     this.highest = Math.max(lowest + 1, (int) Math.ceil(Math.log10((double) largest)));
   }
 
-  /** An SVG document. */
+  /** Returns the chart as an SVG document. */
   public static String svg(String title, Result result) {
     LatencyChart chart = new LatencyChart(title, result.latency(), result.confirmLatency());
     chart.draw(result);
     return chart.svg.toString();
   }
 
-  /** An HTML page with the picture and the lines of a report below it. */
+  /** Returns an HTML page with the chart and the report below it. */
   public static String html(String title, Result result, String report) {
     return """
     <!DOCTYPE html>

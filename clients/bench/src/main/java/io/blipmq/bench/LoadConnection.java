@@ -11,8 +11,8 @@ import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A socket to a broker, with a buffer for each direction. It blocks while it is set up, and no
- * longer once it is {@link #register registered}. The generator's thread.
+ * A socket to a broker, with a buffer for each direction. It blocks during setup, and is
+ * non-blocking once it is {@link #register registered}. Used only by the generator's thread.
  */
 class LoadConnection implements AutoCloseable {
   private final Dialect dialect;
@@ -24,9 +24,9 @@ class LoadConnection implements AutoCloseable {
   private long readNanos;
 
   /**
-   * Connects.
+   * Connects to the broker.
    *
-   * @param bufferBytes what one read brings at most
+   * @param bufferBytes the initial size of the read buffer
    */
   LoadConnection(Dialect dialect, int bufferBytes) throws IOException {
     this.dialect = dialect;
@@ -45,7 +45,7 @@ class LoadConnection implements AutoCloseable {
     }
   }
 
-  /** While it is set up: sends that, and waits for so many answers. */
+  /** Sends a setup request, and waits for the given number of responses. */
   final void ask(byte[] request, int wanted) throws IOException {
     answers = 0;
     out(request.length).put(request);
@@ -55,18 +55,18 @@ class LoadConnection implements AutoCloseable {
     }
   }
 
-  /** The broker has answered the oldest request that it had not. */
+  /** Counts the response to the oldest pending request. */
   void answered() {
     answers++;
   }
 
-  /** From now on the selector tells when there is something to {@link #receive}. */
+  /** Switches to non-blocking mode, and registers for reads. */
   final void register(Selector selector) throws IOException {
     socket.configureBlocking(false);
     key = socket.register(selector, SelectionKey.OP_READ, this);
   }
 
-  /** Where to put what the next {@link #flush} is to send, with room for so many bytes. */
+  /** Returns the buffer for the next {@link #flush}, with space for the given number of bytes. */
   final ByteBuffer out(int bytes) {
     if (out.remaining() < bytes) {
       out = ByteBuffer.allocateDirect(2 * (out.position() + bytes)).put(out.flip());
@@ -74,7 +74,7 @@ class LoadConnection implements AutoCloseable {
     return out;
   }
 
-  /** Takes what the socket has, and sends the answers to it. */
+  /** Reads and parses the available bytes, and sends any responses. */
   void receive() throws IOException {
     if (!in.hasRemaining()) {
       in = ByteBuffer.allocateDirect(2 * in.capacity()).put(in.flip());
@@ -89,12 +89,12 @@ class LoadConnection implements AutoCloseable {
     flush();
   }
 
-  /** When what is being parsed was read. */
+  /** Returns the time of the latest read. */
   final long readNanos() {
     return readNanos;
   }
 
-  /** Sends what waits, as far as the socket takes it. */
+  /** Writes as much of the output buffer as the socket accepts. */
   void flush() throws IOException {
     if (out.position() > 0) {
       write(out.flip());
@@ -102,7 +102,7 @@ class LoadConnection implements AutoCloseable {
     }
   }
 
-  /** Sends as much as the socket takes; the selector tells when it takes more. */
+  /** Writes as much as the socket accepts, and asks the selector to report when it accepts more. */
   final void write(ByteBuffer bytes) throws IOException {
     socket.write(bytes);
     SelectionKey registered = key;

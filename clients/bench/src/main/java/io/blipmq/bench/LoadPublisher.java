@@ -6,15 +6,15 @@ import java.util.List;
 import org.HdrHistogram.Histogram;
 
 /**
- * A connection that publishes. Its packets exist before the load begins, one behind the other, and
- * are sent again and again; only the first bytes of their payloads change:
+ * A connection that publishes. Its packets are built in one buffer before the run, and are sent
+ * repeatedly; only the first bytes of their payloads change:
  *
  * <pre>
  *   u64 when it was sent    u24 publisher, u40 number of the message, from 0
  * </pre>
  */
 final class LoadPublisher extends LoadConnection {
-  /** What a payload begins with. */
+  /** The size of the timestamp and id at the start of each payload. */
   static final int STAMP_BYTES = 16;
 
   static final int NUMBER_BITS = 40;
@@ -28,25 +28,25 @@ final class LoadPublisher extends LoadConnection {
   private final int payload;
   private final int count;
 
-  /** Publisher and number of the next message. */
+  /** The publisher's index and the number of the next message. */
   private long id;
 
   private final boolean confirms;
 
-  /** When the last messages were sent: a ring. */
+  /** A ring buffer of the send times of unconfirmed messages. */
   private final long[] sentNanos;
 
   private int next;
   private long sent;
   private long confirmed;
 
-  /** Between two messages; 0 for as many as there is room for. */
+  /** The time between two messages; 0 for no rate limit. */
   private final double intervalNanos;
 
   private long startNanos;
   private long startSent;
 
-  /** Until when the broker kept it from sending what was due. */
+  /** The last time that backpressure delayed a message that was due. */
   private long heldNanos;
 
   LoadPublisher(Dialect dialect, int bufferBytes, int index, Histogram latency) throws IOException {
@@ -69,7 +69,7 @@ final class LoadPublisher extends LoadConnection {
     }
   }
 
-  /** The next message is due then; if there is a rate, the others at even distances. */
+  /** Sets when the next message is due. With a rate, the others follow at equal intervals. */
   void start(long nowNanos) {
     startNanos = nowNanos;
     startSent = sent;
@@ -77,10 +77,10 @@ final class LoadPublisher extends LoadConnection {
   }
 
   /**
-   * Sends what is due, as far as there is room.
+   * Sends the messages that are due, as far as the window and the socket allow.
    *
-   * @param most how many messages it may send
-   * @return how many it has sent
+   * @param most the maximum number of messages
+   * @return the number of messages sent
    */
   int publish(long nowNanos, long most) throws IOException {
     long room = packets.hasRemaining() ? 0 : Math.min(most, count - next);
@@ -130,11 +130,11 @@ final class LoadPublisher extends LoadConnection {
       latency.recordValue(Math.max(1, readNanos() - from));
       confirmed++;
     } else {
-      super.answered(); // to what sets the connection up
+      super.answered(); // a response during setup
     }
   }
 
-  /** What began goes out before anything else. */
+  /** Finishes a partly written publish before it writes anything else. */
   @Override
   void flush() throws IOException {
     if (packets.hasRemaining()) {
@@ -149,7 +149,7 @@ final class LoadPublisher extends LoadConnection {
     return sent;
   }
 
-  /** How many the broker has confirmed; all at QoS 0. */
+  /** Returns the number of confirmed messages. At QoS 0, all sent messages count. */
   long confirmed() {
     return confirms ? confirmed : sent;
   }

@@ -18,7 +18,7 @@ final class LoadSubscriber extends LoadConnection {
   private long outOfOrder;
   private long duplicates;
 
-  /** What one read brings was often sent with one write, and then counts as one. */
+  /** Consecutive messages often share a send time, and are then recorded with one call. */
   private long sentNanos;
 
   private int sentTogether;
@@ -32,7 +32,7 @@ final class LoadSubscriber extends LoadConnection {
     this.latency = latency;
   }
 
-  /** A message has come, with its payload there. */
+  /** Counts a message whose payload starts at the given index. */
   void arrived(ByteBuffer bytes, int payload) {
     long sent = bytes.getLong(payload);
     long id = bytes.getLong(payload + Long.BYTES);
@@ -64,7 +64,7 @@ final class LoadSubscriber extends LoadConnection {
     }
   }
 
-  /** Uses credit up; returns how much to grant again, which is 0 until it is worth a packet. */
+  /** Consumes credit; returns how much to grant again, which is 0 below {@code worthwhile}. */
   int useCredit(int messages, int worthwhile) {
     usedCredit += messages;
     int granted = usedCredit < worthwhile ? 0 : usedCredit;
@@ -78,7 +78,7 @@ final class LoadSubscriber extends LoadConnection {
     record();
   }
 
-  /** Messages that came, each counted once. */
+  /** Returns the number of messages received, without duplicates. */
   long received() {
     return received - duplicates;
   }
@@ -87,7 +87,7 @@ final class LoadSubscriber extends LoadConnection {
     return duplicates;
   }
 
-  /** Messages that came behind a later one of their publisher and topic, or twice. */
+  /** Returns the number of duplicates and of messages that were overtaken in their stream. */
   long outOfOrder() {
     return outOfOrder;
   }

@@ -40,7 +40,7 @@ final class MqttDialect extends Dialect {
   @Override
   void open(LoadConnection loadConnection, int index) throws IOException {
     ByteBuffer connect = text(ByteBuffer.allocate(12), "MQTT").put((byte) 4).put((byte) 2);
-    // No keep-alive, and an id that the broker makes up.
+    // No keep-alive, and a client id that the broker assigns.
     loadConnection.ask(packet(CONNECT, connect.putInt(0)), 1);
     if (loadConnection instanceof LoadSubscriber) {
       ByteBuffer subscribe = text(ByteBuffer.allocate(64).putShort((short) 1), allTopics("+"));
@@ -111,7 +111,7 @@ final class MqttDialect extends Dialect {
         from.answered();
       }
       default -> {
-        // Nothing else is asked for.
+        // The generator requests no other packets.
       }
     }
   }

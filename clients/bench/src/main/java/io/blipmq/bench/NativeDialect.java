@@ -23,13 +23,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Version 2 of our own protocol, one message a frame; see docs/protocol.md for what stands where.
+ * Version 2 of the native protocol, with one message per frame. docs/protocol.md has the layouts.
  */
 final class NativeDialect extends Dialect {
   private static final PublishHeader PUBLISH =
       new PublishHeader(false, Durability.MEMORY, 0, 0, 0, true, Routing.byKey());
 
-  /** The correlation id of what is to be answered. */
+  /** The correlation id of requests that need a response. */
   private static final long ANSWER = 1;
 
   private static final int CREDIT = 16_384;
@@ -37,7 +37,7 @@ final class NativeDialect extends Dialect {
   /** The flags of a message for TTL, DELAY and CREATED, eight bytes each. */
   private static final int TIMES = 8 | 16 | 32;
 
-  /** Whether a topic may be missing that is to be deleted. */
+  /** Whether topics are being deleted, so that a missing one is no error. */
   private boolean ending;
 
   NativeDialect(Plan plan) {
@@ -129,7 +129,7 @@ final class NativeDialect extends Dialect {
           begin(from.out(PAYLOAD_OFFSET), FrameDescriptor.PONG, 0)
               .putLong(in.getLong(start + FrameDescriptor.CORRELATION_OFFSET));
       default -> {
-        // CURSOR and REVOKED: nothing that a load has to know.
+        // CURSOR and REVOKED do not matter to the generator.
       }
     }
   }
@@ -149,7 +149,7 @@ final class NativeDialect extends Dialect {
     long offset = 0;
     for (int i = 0; i < count; i++) {
       offset = in.getLong(at);
-      // What we publish has neither key nor headers; the broker adds when it was created.
+      // Our messages have neither key nor headers; the broker adds the creation time.
       int extras = Integer.bitCount(in.get(at + 12) & TIMES) * Long.BYTES;
       int message = at + 17 + extras;
       to.arrived(in, message);

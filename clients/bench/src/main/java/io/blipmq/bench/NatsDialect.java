@@ -6,9 +6,9 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * NATS. At QoS 1 with JetStream: a stream in files takes what is published and confirms it, and a
- * consumer pushes it to each subscriber, which acknowledges the last message of what one read
- * brought, and with it all before.
+ * NATS. QoS 1 uses JetStream: a file-backed stream stores and confirms each publish, and a push
+ * consumer delivers it to each subscriber. A subscriber acknowledges the last message of each read,
+ * which covers all earlier ones.
  */
 final class NatsDialect extends TextDialect {
   private static final String HELLO = "CONNECT {\"verbose\":false,\"pedantic\":false}\r\nPING\r\n";
@@ -16,7 +16,7 @@ final class NatsDialect extends TextDialect {
 
   private final String stream = "bench-" + UUID.randomUUID();
 
-  /** What publishers and subscribers get comes by this, with their number behind it. */
+  /** The prefix of the inbox subjects; each connection appends its number. */
   private final String inbox = "_INBOX." + UUID.randomUUID() + ".";
 
   NatsDialect(Plan plan) {
@@ -34,7 +34,7 @@ final class NatsDialect extends TextDialect {
       loadConnection.ask(bytes((subscribes ? "SUB " + subjects() + " 1\r\n" : "") + HELLO), 1);
       return;
     }
-    // One that is there already stays as it is.
+    // An existing stream is left unchanged.
     request(
         "STREAM.CREATE." + stream,
         """
@@ -54,7 +54,7 @@ final class NatsDialect extends TextDialect {
     }
   }
 
-  /** Asks JetStream for something, and waits until it is done. */
+  /** Sends a JetStream API request, and waits for its response. */
   private void request(String what, String json) throws IOException {
     try (LoadConnection loadConnection = new LoadConnection(this, 1 << 16)) {
       loadConnection.ask(bytes("SUB " + inbox + "api 1\r\n" + HELLO), 1);

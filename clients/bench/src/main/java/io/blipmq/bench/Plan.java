@@ -6,12 +6,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a run does: to which broker, who takes part, and how it is sent.
+ * The parameters of a run.
  *
  * @param target the broker's address
- * @param apiKey for a broker of ours that wants one
- * @param shape who takes part and what goes over the connections
- * @param flow how much is sent, and when
+ * @param apiKey the API key, if the target is a BlipMQ broker that requires one
+ * @param shape the connections, topics and messages
+ * @param flow the amount and rate of messages
  */
 public record Plan(URI target, Optional<String> apiKey, Shape shape, Flow flow) {
   private static final int MOST_CONNECTIONS = 10_000;
@@ -19,13 +19,13 @@ public record Plan(URI target, Optional<String> apiKey, Shape shape, Flow flow) 
   private static final int MOST_UNCONFIRMED = 0xFFFF;
 
   /**
-   * Who takes part. Every subscriber gets every message of every topic.
+   * The connections, topics and messages. Every subscriber gets every message of every topic.
    *
-   * @param publishers connections that publish, from 1
-   * @param subscribers connections that read, from 0
-   * @param topics how many; each publisher publishes to all of them in turn
+   * @param publishers the number of publishing connections, at least 1
+   * @param subscribers the number of subscribing connections, at least 0
+   * @param topics the number of topics; each publisher publishes to all of them in turn
    * @param messageBytes the size of each payload, at least 16
-   * @param qos 0, or 1: each publish is confirmed
+   * @param qos 0, or 1 to have each publish confirmed
    */
   public record Shape(int publishers, int subscribers, int topics, int messageBytes, int qos) {
     /** The smallest payload that holds a message's time, publisher and number. */
@@ -51,14 +51,14 @@ public record Plan(URI target, Optional<String> apiKey, Shape shape, Flow flow) 
   }
 
   /**
-   * How it is sent.
+   * The amount and rate of messages.
    *
-   * @param messages how many in all; 0 for as many as go out in the duration
-   * @param duration for how long; zero until all messages are sent
-   * @param rate messages a second, all publishers together; 0 for as fast as it goes
-   * @param window the most messages of a publisher that are not confirmed (QoS 1), or that not all
-   *     subscribers have got (QoS 0); 0 for any number
-   * @param warmup for how long messages are sent first that do not count
+   * @param messages the total number; 0 to send for the whole duration
+   * @param duration how long to send; zero to send all messages
+   * @param rate messages per second, for all publishers together; 0 for no limit
+   * @param window the maximum number of a publisher's messages that are unconfirmed (QoS 1), or
+   *     that some subscriber has not received (QoS 0); 0 for no limit
+   * @param warmup how long to send messages before measuring
    */
   public record Flow(long messages, Duration duration, double rate, int window, Duration warmup) {
     public Flow {

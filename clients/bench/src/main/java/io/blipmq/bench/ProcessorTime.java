@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What the processors have done so far for the broker, for this process, and in all; from Linux's
- * /proc, exact to 10 ms.
+ * The CPU time used by the broker, by this process, and by the whole machine. It comes from Linux's
+ * /proc, with a resolution of 10 ms.
  */
 public record ProcessorTime(long clockNanos, long brokerNanos, long ownNanos, long allNanos) {
   private static final long NANOS_PER_TICK = 10_000_000;
@@ -34,7 +34,7 @@ public record ProcessorTime(long clockNanos, long brokerNanos, long ownNanos, lo
         allNanos - before.allNanos);
   }
 
-  /** How many cores were busy with other programs. */
+  /** Returns the average number of cores that other programs used. */
   public double otherCores() {
     return (double) Math.max(0, allNanos - brokerNanos - ownNanos) / clockNanos;
   }
@@ -54,7 +54,7 @@ public record ProcessorTime(long clockNanos, long brokerNanos, long ownNanos, lo
     }
   }
 
-  /** The process that listens at an address, if that is another one on this machine. */
+  /** Returns the process that listens on an address, if it is another process on this machine. */
   static Optional<ProcessHandle> listener(InetSocketAddress address) throws IOException {
     InetAddress host = InetAddress.getByName(address.getHostString());
     if (NetworkInterface.getByInetAddress(host) == null) {
@@ -70,7 +70,7 @@ public record ProcessorTime(long clockNanos, long brokerNanos, long ownNanos, lo
             .filter(words -> words[1].endsWith(":%04X".formatted(address.getPort())))
             .forEach(words -> sockets.add("socket:[" + words[9] + "]"));
       } catch (IOException e) {
-        // No Linux, or no such kind of address.
+        // This is not Linux, or the address family is disabled.
       }
     }
     return ProcessHandle.allProcesses()
@@ -88,7 +88,7 @@ public record ProcessorTime(long clockNanos, long brokerNanos, long ownNanos, lo
               try {
                 return sockets.contains(Files.readSymbolicLink(files.resolve(name)).toString());
               } catch (IOException e) {
-                return false; // closed since
+                return false; // the descriptor was closed meanwhile
               }
             });
   }

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Redis: its pub/sub; at QoS 1 entries of streams, which nobody reads here. */
+/** Redis pub/sub. QoS 1 appends to streams instead, and has no subscribers. */
 final class RedisDialect extends TextDialect {
   RedisDialect(Plan plan) {
     super(plan, 6379);
@@ -32,7 +32,7 @@ final class RedisDialect extends TextDialect {
       subscribe.addFirst("SUBSCRIBE");
       loadConnection.ask(bytes(command(subscribe)), topics().size());
     } else if (!confirms()) {
-      // Redis answers each PUBLISH, unless told that nobody listens.
+      // Redis replies to each PUBLISH unless replies are turned off.
       loadConnection.ask(bytes(command(List.of("CLIENT", "REPLY", "OFF"))), 0);
     }
   }
@@ -50,7 +50,7 @@ final class RedisDialect extends TextDialect {
 
   @Override
   byte[] packet(int publisher, String topic) {
-    // An entry has an id, which Redis picks, and here one field, named p.
+    // Redis assigns the entry's id. The entry has one field, named p.
     String whole =
         command(confirms() ? List.of("XADD", topic, "*", "p", "") : List.of("PUBLISH", topic, ""));
     String head = whole.substring(0, whole.length() - "0\r\n\r\n".length());
@@ -69,10 +69,9 @@ final class RedisDialect extends TextDialect {
   }
 
   /**
-   * Takes one answer: an array or a single element. Arrays are not nested here, because nothing
-   * that is asked for is.
+   * Consumes one reply: an array or a single element. No command used here returns nested arrays.
    *
-   * @return where the next one begins; 0 if this one is not whole
+   * @return the index of the next reply; 0 if this one is incomplete
    */
   private static int one(ByteBuffer in, int start, LoadConnection from) throws IOException {
     int end = lineEnd(in, start);

@@ -4,15 +4,15 @@ import java.util.Optional;
 import org.HdrHistogram.Histogram;
 
 /**
- * How a run went. Faults are those of the whole run; the rest is without the warm-up.
+ * The result of a run. Faults cover the whole run; the other values exclude the warm-up.
  *
- * @param published messages that were sent
- * @param seconds from the first publish to the last arrival, or the last confirmation
- * @param latency from when a message was sent until it came, in nanoseconds; where the broker held
- *     the publisher back, from when it was due
- * @param confirmLatency the same until it was confirmed; empty at QoS 0
- * @param faults what went wrong
- * @param used processor time; empty unless the broker is another process on this machine
+ * @param published the number of messages sent
+ * @param seconds the time from the first publish to the last arrival or confirmation
+ * @param latency nanoseconds from sending a message to its arrival; if the broker held the
+ *     publisher back, from when the message was due
+ * @param confirmLatency nanoseconds from that start to the confirmation; empty at QoS 0
+ * @param faults the lost, reordered and unconfirmed messages
+ * @param used CPU time; empty unless the broker is another process on this machine
  */
 public record Result(
     long published,
@@ -23,7 +23,7 @@ public record Result(
     Optional<ProcessorTime> used) {
 
   /**
-   * What went wrong.
+   * Counts of delivery faults.
    *
    * @param lost messages that a subscriber should have got and did not
    * @param outOfOrder messages that a subscriber got twice, or behind a later one of the same
@@ -32,23 +32,23 @@ public record Result(
    * @param unconfirmed messages sent at QoS 1 and not confirmed
    */
   public record Faults(long lost, long outOfOrder, long duplicates, long unconfirmed) {
-    /** Whether there was nothing. */
+    /** Returns whether the run had no faults. */
     public boolean none() {
       return lost == 0 && outOfOrder == 0 && unconfirmed == 0;
     }
   }
 
-  /** Messages that came, at all subscribers together. */
+  /** Returns the number of messages received by all subscribers together. */
   public long received() {
     return latency.getTotalCount();
   }
 
-  /** What the figures are about: messages received; published, where nobody subscribes. */
+  /** Returns the number of messages received, or published if none was received. */
   public long messages() {
     return received() == 0 ? published : received();
   }
 
-  /** Messages a second. */
+  /** Returns the messages per second. */
   public double rate() {
     return seconds == 0 ? 0 : messages() / seconds;
   }

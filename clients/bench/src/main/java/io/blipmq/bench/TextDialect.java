@@ -5,7 +5,7 @@ import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** What NATS and Redis have in common: lines of text that say how many bytes follow. */
+/** Parsing shared by NATS and Redis, whose text lines give the length of the bytes that follow. */
 abstract class TextDialect extends Dialect {
   static final int LINE_END = 2;
   private static final int LONGEST_LINE = 1 << 20;
@@ -18,7 +18,7 @@ abstract class TextDialect extends Dialect {
     return text.getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  /** A packet that begins with that and ends with the payload. */
+  /** Returns a packet of the given head, a blank payload and CRLF. */
   final byte[] packet(String head) {
     ByteBuffer packet =
         ByteBuffer.allocate(head.length() + plan().shape().messageBytes() + LINE_END)
@@ -32,9 +32,7 @@ abstract class TextDialect extends Dialect {
     return LINE_END;
   }
 
-  /**
-   * Where the line ends that begins there, with its two last bytes behind; −1 if it is not whole.
-   */
+  /** Returns the index of the CRLF that ends the line at {@code start}; −1 if it is incomplete. */
   static int lineEnd(ByteBuffer in, int start) throws IOException {
     int limit = in.limit();
     for (int i = start; i < limit; i++) {
@@ -48,7 +46,7 @@ abstract class TextDialect extends Dialect {
     return -1;
   }
 
-  /** The number that ends there. */
+  /** Parses the decimal number that ends just before {@code end}. */
   static int number(ByteBuffer in, int end) throws IOException {
     int number = 0;
     int scale = 1;
