@@ -8,7 +8,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Wakes a selector when messages are due, because its own timeout has millisecond precision. */
 final class Alarm implements AutoCloseable {
-  private static final double LEAST_NANOS = 50_000;
+  private static final double MIN_INTERVAL_NANOS = 50_000;
 
   private final Thread thread;
   private volatile boolean over;
@@ -23,7 +23,7 @@ final class Alarm implements AutoCloseable {
 
   /** Returns an alarm that fires at the given rate, or never if the rate is 0. */
   static Alarm every(Selector selector, double perSecond) {
-    Alarm alarm = new Alarm(selector, Math.max(LEAST_NANOS, 1e9 / perSecond));
+    Alarm alarm = new Alarm(selector, Math.max(MIN_INTERVAL_NANOS, 1e9 / perSecond));
     if (perSecond > 0) {
       alarm.thread.start();
     }

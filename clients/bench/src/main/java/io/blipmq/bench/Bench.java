@@ -20,10 +20,10 @@ import org.HdrHistogram.Histogram;
  */
 public final class Bench implements AutoCloseable {
   private static final int ALL_BUFFERS_BYTES = 256 << 20;
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
-  private static final long SHORT_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long SHORT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long PROGRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final int MOST_WAIT_MILLIS = 10;
+  private static final int MAX_WAIT_MILLIS = 10;
 
   private final Plan plan;
   private final Dialect dialect;
@@ -40,12 +40,12 @@ public final class Bench implements AutoCloseable {
   private long missing;
 
   /** When data last arrived. */
-  private long heardNanos;
+  private long lastReadNanos;
 
   /** The received count in the last progress report. */
-  private long told;
+  private long reported;
 
-  private long toldNanos = System.nanoTime();
+  private long reportedNanos = System.nanoTime();
 
   private Bench(Plan plan, Selector selector, Consumer<Progress> watcher) {
     this.plan = plan;
@@ -125,7 +125,7 @@ public final class Bench implements AutoCloseable {
       publish(flow.messages(), flow.duration());
       return new Result(
           sent - sentBefore,
-          (heardNanos - startNanos) / 1e9,
+          (lastReadNanos - startNanos) / 1e9,
           latency,
           confirmLatency,
           faults(),
@@ -142,21 +142,21 @@ public final class Bench implements AutoCloseable {
    * @param duration how long to publish; zero for no limit
    */
   private void publish(long messages, Duration duration) throws IOException {
-    long most = messages == 0 ? Long.MAX_VALUE : sent + messages;
+    long max = messages == 0 ? Long.MAX_VALUE : sent + messages;
     long limitNanos = duration.isZero() ? Long.MAX_VALUE : duration.toNanos();
     double rate = plan.flow().rate();
     long startNanos = System.nanoTime();
     for (int i = 0; i < publishers.size(); i++) {
       publishers.get(i).start(startNanos + (long) (rate == 0 ? 0 : i * 1e9 / rate));
     }
-    heardNanos = startNanos;
+    lastReadNanos = startNanos;
     long now = startNanos;
-    while (!stopped && sent < most && now - startNanos < limitNanos) {
+    while (!stopped && sent < max && now - startNanos < limitNanos) {
       long before = sent;
       for (LoadPublisher loadPublisher : publishers) {
-        sent += loadPublisher.publish(now, Math.min(most - sent, room(now)));
+        sent += loadPublisher.publish(now, Math.min(max - sent, room(now)));
       }
-      receive(sent > before ? 0 : MOST_WAIT_MILLIS);
+      receive(sent > before ? 0 : MAX_WAIT_MILLIS);
       now = System.nanoTime();
     }
     drain();
@@ -175,7 +175,7 @@ public final class Bench implements AutoCloseable {
       slowest = Math.min(slowest, loadSubscriber.received());
     }
     long left = (long) window * publishers.size() - (sent - missing - slowest);
-    if (left <= 0 && nowNanos - heardNanos > SHORT_PATIENCE_NANOS) {
+    if (left <= 0 && nowNanos - lastReadNanos > SHORT_TIMEOUT_NANOS) {
       missing = sent - slowest;
     }
     return Math.min(left, window);
@@ -192,30 +192,30 @@ public final class Bench implements AutoCloseable {
         }
         if (key.isReadable()) {
           loadConnection.receive();
-          heardNanos = loadConnection.readNanos();
+          lastReadNanos = loadConnection.readNanos();
         }
       }
       selector.selectedKeys().clear();
     }
     stopped |= Thread.interrupted();
-    long sinceNanos = System.nanoTime() - toldNanos;
+    long sinceNanos = System.nanoTime() - reportedNanos;
     if (sinceNanos > PROGRESS_NANOS) {
       long received = received();
-      watcher.accept(new Progress(sent, received, (received - told) * 1e9 / sinceNanos));
-      told = received;
-      toldNanos += sinceNanos;
+      watcher.accept(new Progress(sent, received, (received - reported) * 1e9 / sinceNanos));
+      reported = received;
+      reportedNanos += sinceNanos;
     }
   }
 
   /** Waits until all messages and confirmations have arrived, or the broker stays silent. */
   private void drain() throws IOException {
-    heardNanos = System.nanoTime();
+    lastReadNanos = System.nanoTime();
     while (received() < sent * subscribers.size() || confirmed() < sent) {
-      long patience = stopped ? SHORT_PATIENCE_NANOS : PATIENCE_NANOS;
+      long timeoutNanos = stopped ? SHORT_TIMEOUT_NANOS : TIMEOUT_NANOS;
       // Read the clock first, so that a pause of this process does not count as silence.
       long now = System.nanoTime();
-      receive(MOST_WAIT_MILLIS);
-      if (now - heardNanos > patience) {
+      receive(MAX_WAIT_MILLIS);
+      if (now - lastReadNanos > timeoutNanos) {
         return;
       }
     }

@@ -27,17 +27,17 @@ public final class LatencyChart {
 
   private LatencyChart(String title, Histogram... series) {
     this.title = title;
-    long most = 1;
+    long max = 1;
     long largest = 1;
     long smallest = Long.MAX_VALUE;
     for (Histogram one : series) {
-      most = Math.max(most, one.getTotalCount());
+      max = Math.max(max, one.getTotalCount());
       if (one.getTotalCount() > 0) {
         largest = Math.max(largest, one.getMaxValue());
         smallest = Math.min(smallest, Math.max(1, one.getMinValue()));
       }
     }
-    this.marks = Math.clamp((int) Math.ceil(Math.log10((double) most)), 2, MARKS.length - 1);
+    this.marks = Math.clamp((int) Math.ceil(Math.log10((double) max)), 2, MARKS.length - 1);
     this.lowest = (int) Math.floor(Math.log10((double) Math.min(smallest, largest)));
     this.highest = Math.max(lowest + 1, (int) Math.ceil(Math.log10((double) largest)));
   }

@@ -79,11 +79,11 @@ final class LoadPublisher extends LoadConnection {
   /**
    * Sends the messages that are due, as far as the window and the socket allow.
    *
-   * @param most the maximum number of messages
+   * @param max the maximum number of messages
    * @return the number of messages sent
    */
-  int publish(long nowNanos, long most) throws IOException {
-    long room = packets.hasRemaining() ? 0 : Math.min(most, count - next);
+  int publish(long nowNanos, long max) throws IOException {
+    long room = packets.hasRemaining() ? 0 : Math.min(max, count - next);
     if (confirms) {
       room = Math.min(room, plan.flow().window() - (sent - confirmed));
     }

@@ -14,9 +14,9 @@ import java.util.Optional;
  * @param flow the amount and rate of messages
  */
 public record Plan(URI target, Optional<String> apiKey, Shape shape, Flow flow) {
-  private static final int MOST_CONNECTIONS = 10_000;
-  private static final int MOST_STREAMS = 1 << 12;
-  private static final int MOST_UNCONFIRMED = 0xFFFF;
+  private static final int MAX_CONNECTIONS = 10_000;
+  private static final int MAX_STREAMS = 1 << 12;
+  private static final int MAX_UNCONFIRMED = 0xFFFF;
 
   /**
    * The connections, topics and messages. Every subscriber gets every message of every topic.
@@ -32,12 +32,12 @@ public record Plan(URI target, Optional<String> apiKey, Shape shape, Flow flow) 
     public static final int MIN_MESSAGE_BYTES = LoadPublisher.STAMP_BYTES;
 
     public Shape {
-      within("publishers", publishers, 1, MOST_CONNECTIONS);
-      within("subscribers", subscribers, 0, MOST_CONNECTIONS);
-      within("topics", topics, 1, MOST_STREAMS);
+      within("publishers", publishers, 1, MAX_CONNECTIONS);
+      within("subscribers", subscribers, 0, MAX_CONNECTIONS);
+      within("topics", topics, 1, MAX_STREAMS);
       within("msg-size", messageBytes, MIN_MESSAGE_BYTES, 64 << 20);
       within("qos", qos, 0, 1);
-      if ((long) publishers * topics > MOST_STREAMS) {
+      if ((long) publishers * topics > MAX_STREAMS) {
         throw new BlipException.InvalidRequest(
             publishers
                 + " publishers to "
@@ -45,7 +45,7 @@ public record Plan(URI target, Optional<String> apiKey, Shape shape, Flow flow) 
                 + " topics each make "
                 + (long) publishers * topics
                 + " streams; use at most "
-                + MOST_STREAMS);
+                + MAX_STREAMS);
       }
     }
   }
@@ -78,7 +78,7 @@ public record Plan(URI target, Optional<String> apiKey, Shape shape, Flow flow) 
 
   public Plan {
     if (shape.qos > 0) {
-      within("window with --qos 1", flow.window, 1, MOST_UNCONFIRMED);
+      within("window with --qos 1", flow.window, 1, MAX_UNCONFIRMED);
     }
   }
 

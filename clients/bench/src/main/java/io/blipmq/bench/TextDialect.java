@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 /** Parsing shared by NATS and Redis, whose text lines give the length of the bytes that follow. */
 abstract class TextDialect extends Dialect {
   static final int LINE_END = 2;
-  private static final int LONGEST_LINE = 1 << 20;
+  private static final int MAX_LINE_BYTES = 1 << 20;
 
   TextDialect(Plan plan, int defaultPort) {
     super(plan, defaultPort);
@@ -40,7 +40,7 @@ abstract class TextDialect extends Dialect {
         return i - 1;
       }
     }
-    if (limit - start > LONGEST_LINE) {
+    if (limit - start > MAX_LINE_BYTES) {
       throw new ProtocolException("the broker sent an unterminated line");
     }
     return -1;
