@@ -73,6 +73,9 @@ public @interface BlipListener {
    * message that asks for one. A {@code Message}, {@code String} or {@code byte[]} is sent as it
    * is, null as an empty message, and any other value as JSON. For a future or a publisher, the
    * result is its last value. If the reply cannot be published, the message is retried.
+   *
+   * <p>A {@linkplain io.blipmq.api.Message.Builder#keepResult kept result} is always sent. If that
+   * fails, the failure is logged and the job still counts as done.
    */
   boolean reply() default false;
 }

@@ -13,6 +13,7 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.TypedConsumer;
 import io.blipmq.api.codec.Codec;
 import io.blipmq.api.codec.Format;
+import io.blipmq.api.internal.KeptResults;
 import io.blipmq.api.internal.LeftUnsettledException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -105,7 +106,13 @@ final class ListenerHandler {
   private void call(Delivery delivery, Object argument) throws Exception {
     try {
       Object result = AsyncResults.await(method.invoke(receiver, argument));
-      if (method.replies() && delivery.headers().getOrNull(Requester.RESPONSE_TOPIC) != null) {
+      String to = delivery.headers().getOrNull(Requester.RESPONSE_TOPIC);
+      // A publisher alone must not make the application write to a topic of its choice.
+      if (to != null
+          && to.startsWith(KeptResults.PREFIX)
+          && KeptResults.isWanted(delivery.message())) {
+        keepResult(delivery, result);
+      } else if (to != null && method.replies()) {
         broker.reply(delivery, reply(result)).get();
       }
     } catch (InvocationTargetException | ExecutionException e) {
@@ -117,14 +124,29 @@ final class ListenerHandler {
     }
   }
 
+  /** A job that is done does not run again because its result cannot be kept. */
+  private void keepResult(Delivery job, @Nullable Object result) throws InterruptedException {
+    try {
+      broker.reply(job, reply(result)).get();
+    } catch (ExecutionException | RuntimeException e) {
+      LOG.warn(
+          "event=result_not_kept " + place(job),
+          e instanceof ExecutionException ? e.getCause() : e);
+    }
+  }
+
   private Message reply(@Nullable Object result) {
     return switch (result) {
       case null -> Message.of("");
       case Message message -> message;
-      case String text -> Message.of(text);
+      case String text -> encode(Codec.string(), text);
       case byte[] bytes -> Message.of(bytes);
-      default -> Message.of(replyCodecs.computeIfAbsent(result.getClass(), json).encode(result));
+      default -> encode(replyCodecs.computeIfAbsent(result.getClass(), json), result);
     };
+  }
+
+  private static <T> Message encode(Codec<T> codec, T value) {
+    return Message.builder(codec.encode(value)).header("content-type", codec.contentType()).build();
   }
 
   private void failed(Delivery delivery, Throwable thrown) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
 import io.blipmq.api.Topic;
@@ -119,6 +120,12 @@ final class ListenerCallTest {
         });
   }
 
+  static class Unwritable {
+    public String getValue() {
+      throw new IllegalStateException("no value");
+    }
+  }
+
   static class Responder {
     @BlipListener(topic = "text", reply = true)
     String text(String request) {
@@ -146,6 +153,11 @@ final class ListenerCallTest {
     @BlipListener(topic = "silent", group = "g")
     String silent(String request) {
       return request;
+    }
+
+    @BlipListener(topic = "exports", group = "g")
+    Object export(String item) {
+      return item.isEmpty() ? new Unwritable() : new Order(item);
     }
 
     @BlipListener(topic = "jobs", group = "g", reply = true, maxRetries = 0)
@@ -176,6 +188,33 @@ final class ListenerCallTest {
         });
   }
 
+  @Test
+  void aResultIsKeptIfThePublisherAsksAndItsLossDoesNotRepeatTheJob() {
+    application
+        .withBean(Responder.class)
+        .run(context -> {
+          BlipMQ broker = context.getBean(BlipMQ.class);
+          Message result = runExport(broker, "hat").result().orElseThrow();
+          assertThat(result.text()).isEqualTo("{\"item\":\"hat\"}");
+          assertThat(result.headers().get("content-type")).hasValue("application/json");
+
+          try (CapturedLog log = new CapturedLog()) {
+            JobStatus status = runExport(broker, "");
+            assertThat(status.state()).isEqualTo(JobStatus.State.DONE);
+            assertThat(status.result()).isEmpty();
+            assertThat(log.lines())
+                .singleElement()
+                .asString()
+                .contains("result_not_kept", "no value");
+          }
+        });
+  }
+
+  private static JobStatus runExport(BlipMQ broker, String item) throws InterruptedException {
+    Message job = Message.builder(item).keepResult().build();
+    return broker.enqueue("exports", job).await(Duration.ofSeconds(30));
+  }
+
   private static Message request(String responseTopic) {
     return Message.builder("hat").header(Requester.RESPONSE_TOPIC, responseTopic).build();
   }
@@ -192,6 +231,7 @@ final class ListenerCallTest {
           BlipMQ broker = context.getBean(BlipMQ.class);
           try (Consumer replies = broker.topic("answers").subscribe()) {
             broker.topic("silent").publish(request("answers"));
+            broker.topic("silent").publish(request("answers").toBuilder().keepResult().build());
             broker.topic("jobs").publish("no response topic");
             awaitSettled(broker, "silent");
             awaitSettled(broker, "jobs");
