@@ -193,7 +193,7 @@ public final class Bridge implements AutoCloseable {
           sendRetained(new BlipSink(remote, ended), ended);
           fetchRetained(remote, ended);
           for (String pattern : inbound.subscribed()) {
-            consumers.add(consume(remote, pattern, inward(ended), ended));
+            consumers.add(consume(remote, pattern, Delivery::message, inward(ended), ended));
           }
           forward(() -> new BlipSink(remote, ended), consumers, ended);
         }
@@ -344,7 +344,7 @@ public final class Bridge implements AutoCloseable {
     if (!ended.isDone()) {
       for (String pattern : options.out()) {
         Forwarder out = new Forwarder(options.name(), remote.get(), sent);
-        consumers.add(consume(local, pattern, out, ended));
+        consumers.add(consume(local, pattern, one -> state.withTrueAge(one.message()), out, ended));
       }
       established();
       ended.join();
@@ -360,7 +360,11 @@ public final class Bridge implements AutoCloseable {
   }
 
   private Consumer consume(
-      BlipMQ from, String pattern, Forwarder forwarder, CompletableFuture<String> ended) {
+      BlipMQ from,
+      String pattern,
+      Function<Delivery, Message> message,
+      Forwarder forwarder,
+      CompletableFuture<String> ended) {
     Consumer consumer = ConnectorGroups.join(from, pattern, group, GroupSettings.unchanged());
     Thread.ofVirtual()
         .name("blipmq-bridge-" + options.name())
@@ -370,7 +374,7 @@ public final class Bridge implements AutoCloseable {
               forwarder.forward(
                   new Incoming(
                       delivery.topic(),
-                      delivery.message(),
+                      message.apply(delivery),
                       List.of(delivery.topic(), delivery.partition(), delivery.offset()),
                       () -> consumer.ack(delivery),
                       reason -> consumer.reject(delivery, reason)));

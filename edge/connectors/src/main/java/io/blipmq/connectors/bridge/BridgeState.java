@@ -5,6 +5,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.BrokerTables;
+import io.blipmq.api.internal.MessageAges;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,7 +17,11 @@ import org.jspecify.annotations.Nullable;
  * retained messages. Any thread.
  */
 final class BridgeState {
+  /** A smaller difference is the time between two readings of the clock. */
+  private static final long JUMP_MILLIS = 1_000;
+
   private final @Nullable BrokerTables<Message> tables;
+  private final @Nullable MessageAges ages;
   private final String prefix;
   private final Map<String, String> notes = new ConcurrentHashMap<>();
 
@@ -24,6 +29,7 @@ final class BridgeState {
   @SuppressWarnings("unchecked") // a broker's tables hold messages
   BridgeState(BlipMQ local, BridgeOptions options) {
     this.tables = local instanceof BrokerTables<?> own ? (BrokerTables<Message>) own : null;
+    this.ages = tables != null && local.admin() instanceof MessageAges own ? own : null;
     this.prefix = options.name() + " " + options.remote() + " ";
   }
 
@@ -49,6 +55,20 @@ final class BridgeState {
     }
   }
 
+  /**
+   * Returns a local message with a creation time that yields its true age by the system clock. The
+   * other broker would otherwise expire a message from before the clock was corrected.
+   */
+  Message withTrueAge(Message message) {
+    if (ages == null || message.ttlMillis() == 0) {
+      return message;
+    }
+    long created = System.currentTimeMillis() - ages.ageMillis(message.createdMillis());
+    return Math.abs(created - message.createdMillis()) < JUMP_MILLIS
+        ? message
+        : message.toBuilder().createdMillis(created).build();
+  }
+
   /** Returns up to {@code max} retained messages that match, by topic, from behind one on. */
   List<Map.Entry<String, Message>> retained(String pattern, String after, int max) {
     return tables == null
@@ -56,6 +76,7 @@ final class BridgeState {
         : tables.entries(BrokerTables.RETAINED).tailMap(after, false).entrySet().stream()
             .filter(entry -> TopicName.matches(pattern, entry.getKey()))
             .limit(max)
+            .map(entry -> Map.entry(entry.getKey(), withTrueAge(entry.getValue())))
             .toList();
   }
 }

@@ -3,7 +3,6 @@ package io.blipmq.connectors.bridge;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.spi.Logger;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -15,7 +14,7 @@ final class Warnings {
   private final String bridge;
   private final Map<String, Warning> byCode = new TreeMap<>();
 
-  private record Warning(String text, Instant until) {}
+  private record Warning(String text, long raisedNanos, long lifeNanos) {}
 
   Warnings(String bridge) {
     this.bridge = bridge;
@@ -27,7 +26,7 @@ final class Warnings {
       byCode.remove(code);
     } else if (!text.equals(current().get(code))) {
       log(code, text);
-      byCode.put(code, new Warning(text, Instant.MAX));
+      byCode.put(code, new Warning(text, System.nanoTime(), Long.MAX_VALUE));
     }
   }
 
@@ -36,7 +35,7 @@ final class Warnings {
     if (!current().containsKey(code)) {
       log(code, text);
     }
-    byCode.put(code, new Warning(Printable.of(text), Instant.now().plus(time)));
+    byCode.put(code, new Warning(Printable.of(text), System.nanoTime(), time.toNanos()));
   }
 
   private void log(String code, String text) {
@@ -45,8 +44,8 @@ final class Warnings {
 
   /** Returns the texts by code. */
   synchronized SortedMap<String, String> current() {
-    Instant now = Instant.now();
-    byCode.values().removeIf(warning -> warning.until().isBefore(now));
+    long now = System.nanoTime();
+    byCode.values().removeIf(warning -> now - warning.raisedNanos() > warning.lifeNanos());
     SortedMap<String, String> texts = new TreeMap<>();
     byCode.forEach((code, warning) -> texts.put(code, warning.text()));
     return texts;

@@ -60,7 +60,10 @@ public final class Webhook implements AutoCloseable {
   private final AtomicInteger pauses = new AtomicInteger();
 
   private volatile Optional<String> failure = Optional.empty();
-  private volatile Optional<Instant> pausedUntil = Optional.empty();
+
+  /** The end of the current pause, by {@link System#nanoTime}. */
+  private volatile Optional<Long> pauseEndNanos = Optional.empty();
+
   private volatile Optional<String> gone = Optional.empty();
 
   /** A failed attempt; its text becomes the detail of a dead letter. */
@@ -159,7 +162,15 @@ public final class Webhook implements AutoCloseable {
 
   /** Returns the current state and counters of this webhook. */
   public WebhookStats stats() {
-    return new WebhookStats(delivered.sum(), failed.sum(), gone.or(() -> failure), pausedUntil);
+    return new WebhookStats(
+        delivered.sum(),
+        failed.sum(),
+        gone.or(() -> failure),
+        pauseLeft().map(Instant.now()::plus));
+  }
+
+  private Optional<Duration> pauseLeft() {
+    return pauseEndNanos.map(end -> Duration.ofNanos(end - System.nanoTime()));
   }
 
   private void run(Consumer first) {
@@ -171,10 +182,8 @@ public final class Webhook implements AutoCloseable {
           LOG.warn("event=webhook_gone topic={} endpoint={}", topic, endpoint);
           return;
         }
-        Waits.atMost(
-            pausedUntil.map(until -> Duration.between(Instant.now(), until)).orElse(REJOIN),
-            closed);
-        pausedUntil = Optional.empty();
+        Waits.atMost(pauseLeft().orElse(REJOIN), closed);
+        pauseEndNanos = Optional.empty();
         consumer = closed.isDone() ? Optional.empty() : rejoin();
       }
     } finally {
@@ -262,9 +271,10 @@ public final class Webhook implements AutoCloseable {
       pause.complete(null);
       return;
     }
-    Optional<Instant> until = answer.pause(pauses.get()).map(Instant.now()::plus);
+    Optional<Long> until =
+        answer.pause(pauses.get()).map(time -> System.nanoTime() + time.toNanos());
     if (until.isPresent()) {
-      pausedUntil = pausedUntil.filter(until.get()::isBefore).or(() -> until);
+      pauseEndNanos = pauseEndNanos.filter(end -> end - until.get() > 0).or(() -> until);
       if (pause.complete(null)) {
         pauses.incrementAndGet();
       }

@@ -38,6 +38,7 @@ public final class ClientConnection {
 
   private final Channel channel;
   private final Instant since = Instant.now();
+  private final long sinceNanos = System.nanoTime();
   private final AtomicLong receivedBytes = new AtomicLong();
   private final AtomicLong sentBytes = new AtomicLong();
   private volatile Peer peer = new Peer("", Principal.NOBODY, "");
@@ -129,7 +130,7 @@ public final class ClientConnection {
           why.cause(),
           () -> {
             Map<String, Object> pairs = pairs();
-            pairs.put("seconds", Duration.between(since, Instant.now()).toSeconds());
+            pairs.put("seconds", Duration.ofNanos(System.nanoTime() - sinceNanos).toSeconds());
             return pairs;
           },
           why.detail());

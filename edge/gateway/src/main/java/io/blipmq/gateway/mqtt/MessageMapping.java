@@ -3,6 +3,7 @@ package io.blipmq.gateway.mqtt;
 import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.timer.EngineClock;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import io.blipmq.gateway.mqtt.packet.MqttPublishEncoder;
 import io.blipmq.gateway.mqtt.packet.Properties;
@@ -168,15 +169,16 @@ final class MessageMapping {
     return message.headers().size() == 0 ? null : message.headers().getOrNull(NO_LOCAL);
   }
 
-  /** Whether its time to live is over, by its creation. */
-  static boolean expired(Message message, long nowMillis) {
-    return message.ttlMillis() > 0 && nowMillis - message.createdMillis() >= message.ttlMillis();
+  /** Returns whether a message is older than its time to live. */
+  static boolean expired(Message message, EngineClock clock) {
+    return message.ttlMillis() > 0
+        && clock.ageMillis(message.createdMillis()) >= message.ttlMillis();
   }
 
   /** Tells the encoder what a client of version 5 learns of a message [MQTT-3.3.2-6]. */
-  static void properties(Message message, MqttPublishEncoder encoder) {
+  static void properties(Message message, EngineClock clock, MqttPublishEncoder encoder) {
     if (message.ttlMillis() > 0) {
-      long left = message.createdMillis() + message.ttlMillis() - System.currentTimeMillis();
+      long left = message.ttlMillis() - clock.ageMillis(message.createdMillis());
       long seconds = message.ttlMillis() <= LESS_THAN_A_SECOND ? 0 : (left + 999) / 1_000;
       encoder.expirySeconds(Math.clamp(seconds, 0, 0xFFFF_FFFFL));
     }

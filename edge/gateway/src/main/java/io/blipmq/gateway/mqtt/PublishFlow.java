@@ -168,7 +168,7 @@ final class PublishFlow {
   /** One look at the clock is enough for all that came together. */
   private long readMillis() {
     if (readMillis == 0) {
-      readMillis = System.currentTimeMillis();
+      readMillis = peer.services().broker().clock().millis();
     }
     return readMillis;
   }

@@ -77,7 +77,7 @@ final class PublishWriter {
   private void begin(Route route, Message message) {
     encoder.begin(peer.version());
     if (peer.five()) {
-      MessageMapping.properties(message, encoder);
+      MessageMapping.properties(message, peer.services().broker().clock(), encoder);
       encoder.identifiers(route.identifiers());
     }
   }

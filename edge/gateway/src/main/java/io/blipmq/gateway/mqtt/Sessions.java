@@ -15,7 +15,6 @@ import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.config.MqttConfig;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
@@ -80,7 +79,7 @@ final class Sessions {
 
   /** Takes over what the tables have: clients that were there are gone since now. */
   synchronized void recover() {
-    long now = Instant.now().toEpochMilli();
+    long now = nowMillis();
     List<SessionStore.Found> all = store.load();
     for (SessionStore.Found found : all) {
       Session session = found.session();
@@ -97,7 +96,7 @@ final class Sessions {
       session.keepsQos0Backlog = session.keepsQos0Backlog && hasQos0Backlog(session);
       long since = found.sinceMillis() == 0 ? now : found.sinceMillis();
       store.put(session, since);
-      expireLater(slot, session, Math.max(0, now - since));
+      expireLater(slot, session, broker.clock().ageMillis(since));
     }
     // Only now is it known which groups have other members.
     all.forEach(found -> suspend(found.session()));
@@ -241,11 +240,16 @@ final class Sessions {
     }
   }
 
+  /** Never returns 0, which stands for a connected client in the store. */
+  private long nowMillis() {
+    return Math.max(1, broker.clock().millis());
+  }
+
   private void letGo(Session session) {
     if (session.expirySeconds == 0) {
       end(session);
     } else {
-      store.put(session, Instant.now().toEpochMilli());
+      store.put(session, nowMillis());
     }
   }
 
