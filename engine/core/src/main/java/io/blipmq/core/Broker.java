@@ -31,6 +31,7 @@ import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.schedule.Scheduler;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.table.RetainedStore;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.timer.EngineClock;
 import io.blipmq.core.timer.Timeout;
@@ -282,6 +283,11 @@ public final class Broker implements AutoCloseable {
   /** The durable table of that name, for what is no message on its way. */
   public Table table(String name) {
     return registry.tables().table(name);
+  }
+
+  /** Returns the retained messages of all topics. */
+  public RetainedStore retained() {
+    return registry.tables().retained();
   }
 
   /**

@@ -1,7 +1,5 @@
 package io.blipmq.gateway.connection;
 
-import io.blipmq.api.Message;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import java.time.Instant;
 import java.util.List;
@@ -9,8 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What MQTT keeps for its clients, for those who look after the broker: a port, because protocols
- * do not import each other. Any thread but event loops.
+ * Lists and ends MQTT sessions. It is an interface because protocols do not import each other. Any
+ * thread but event loops.
  */
 public interface MqttAdministration {
   /**
@@ -39,16 +37,4 @@ public interface MqttAdministration {
    * @return false if there is none
    */
   boolean endSession(String client, RecordedListener ended);
-
-  /** Retained messages that a filter matches, by topic, from behind one on. */
-  Iterable<Map.Entry<String, Message>> retained(String filter, String after);
-
-  /**
-   * Forgets a retained message.
-   *
-   * @param message the one that is meant: another that has come since stays
-   * @param stored told once no restart can bring it back, unless false is returned
-   * @return false if another one has come
-   */
-  boolean forget(String topic, Message message, MessageLog.AppendListener stored);
 }

@@ -48,6 +48,11 @@ public record RemoteCaller(Access access, Audit audit, ClientConnection connecti
   }
 
   @Override
+  public boolean mayPublish(String topic) {
+    return access.principal().permissions().mayPublish(topic);
+  }
+
+  @Override
   public boolean mayRead(String topic) {
     return access.reads(topic);
   }

@@ -1,8 +1,6 @@
 package io.blipmq.gateway.http;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Durability;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Audit;
@@ -87,7 +85,7 @@ public final class Exchange {
   /**
    * Notes that the request has changed something; see {@link Audit#changed}. If the request is
    * waiting for the journal, the event is written with the journal's answer as its outcome. So call
-   * {@link #whenRecorded} or {@link #whenStored} first.
+   * {@link #whenRecorded} first.
    */
   public void changed(String action, String target, Map<String, ?> detail) {
     Audit audit = services().audit();
@@ -174,11 +172,6 @@ public final class Exchange {
    * it was not done if the journal refuses it.
    */
   public ConsumerState.RecordedListener whenRecorded(Runnable next) {
-    return record(next);
-  }
-
-  /** The same for what is in one of the engine's tables. */
-  public MessageLog.AppendListener whenStored(Runnable next) {
     return record(next);
   }
 
@@ -272,8 +265,7 @@ public final class Exchange {
     }
   }
 
-  private final class Recorded extends Mailbox.Letter
-      implements ConsumerState.RecordedListener, MessageLog.AppendListener {
+  private final class Recorded extends Mailbox.Letter implements ConsumerState.RecordedListener {
     private final Runnable next;
     private @Nullable BlipException reason;
     private Runnable stored = () -> {};
@@ -285,11 +277,6 @@ public final class Exchange {
 
     @Override
     public void recorded() {
-      post(this);
-    }
-
-    @Override
-    public void appended(Durability durability) {
       post(this);
     }
 

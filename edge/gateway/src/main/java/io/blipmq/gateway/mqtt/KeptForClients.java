@@ -1,15 +1,12 @@
 package io.blipmq.gateway.mqtt;
 
-import io.blipmq.api.Message;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.gateway.connection.MqttAdministration;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Shows and ends what the gateway's MQTT keeps. Any thread.
+ * Lists and ends the gateway's MQTT sessions. Any thread.
  *
  * @param context throws until the protocol is open
  */
@@ -22,15 +19,5 @@ record KeptForClients(Supplier<MqttContext> context) implements MqttAdministrati
   @Override
   public boolean endSession(String client, RecordedListener ended) {
     return context.get().sessions().drop(client, ended);
-  }
-
-  @Override
-  public Iterable<Map.Entry<String, Message>> retained(String filter, String after) {
-    return () -> context.get().retained().kept(filter, after);
-  }
-
-  @Override
-  public boolean forget(String topic, Message message, MessageLog.AppendListener stored) {
-    return context.get().retained().forget(topic, message, stored);
   }
 }

@@ -10,22 +10,17 @@ record MqttContext(
     SessionStore store,
     Sessions sessions,
     SharedGroups shares,
-    RetainedMessages retained,
     Wills wills,
     SystemTopics systemTopics) {
 
   static MqttContext open(GatewayServices services, MqttConfig config) {
     SystemTopics systemTopics = new SystemTopics(services);
-    RetainedMessages retainedMessages =
-        new RetainedMessages(
-            services.broker().table(RetainedMessages.TABLE), systemTopics.values());
-    Wills wills = new Wills(services, retainedMessages);
+    Wills wills = new Wills(services);
     SessionStore store = new SessionStore(services.broker());
     SharedGroups groups = new SharedGroups(services.broker(), services.stats().incidents());
     Sessions sessions = new Sessions(services, config, store, groups, wills);
     MqttContext mqttContext =
-        new MqttContext(
-            services, config, store, sessions, groups, retainedMessages, wills, systemTopics);
+        new MqttContext(services, config, store, sessions, groups, wills, systemTopics);
     // Sessions that have ended meanwhile look for theirs.
     wills.recover(config.willGrace());
     sessions.recover();

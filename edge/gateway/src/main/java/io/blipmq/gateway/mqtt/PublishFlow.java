@@ -158,7 +158,8 @@ final class PublishFlow {
         peer.hub().store().put(session, publish.packetId(), incoming);
       }
       boolean kept = publish.retain() && peer.services().broker().sizeLimit().allows(message);
-      PublishListener listener = kept ? peer.hub().retained().keep(topic, message, answer) : answer;
+      PublishListener listener =
+          kept ? peer.services().broker().retained().retain(topic, message, answer) : answer;
       answers.publish(partition, publication(message, incoming), answer, listener);
     } catch (BlipException e) {
       answers.refuse(new Answer(publish, topic, false), e);

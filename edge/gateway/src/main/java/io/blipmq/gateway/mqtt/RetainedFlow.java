@@ -1,9 +1,11 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.TopicName;
 import io.blipmq.core.Broker;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.table.RetainedStore;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.gateway.connection.Mailbox;
 import java.util.ArrayList;
@@ -11,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,12 +50,23 @@ final class RetainedFlow extends Mailbox.Letter {
 
   /** The walk for a subscription, to be passed to {@link #begin}; empty if nothing is retained. */
   Optional<RetainedWalk> announce(GrantedSubscription granted) {
-    var walk = new RetainedWalk(granted, peer.hub().retained().topics(granted.filter()));
+    var walk = new RetainedWalk(granted, topics(granted.filter()).iterator());
     if (walk.topic() == null) {
       return Optional.empty();
     }
     announced++;
     return Optional.of(walk);
+  }
+
+  private Stream<String> topics(String filter) {
+    return filter.startsWith("$")
+        ? peer.hub().systemTopics().values().keySet().stream()
+            .filter(topic -> TopicName.matches(filter, topic))
+        : store().matching(filter, "").map(Map.Entry::getKey);
+  }
+
+  private RetainedStore store() {
+    return peer.services().broker().retained();
   }
 
   /** SUBACK is written. */
@@ -127,7 +141,10 @@ final class RetainedFlow extends Mailbox.Letter {
 
   /** Sends or defers what a topic retains; false if that has to be tried again. */
   private boolean sendCurrent(GrantedSubscription granted, String topic) {
-    RetainedMessages.Value value = peer.hub().retained().value(topic);
+    RetainedStore.Value value =
+        topic.startsWith("$")
+            ? new RetainedStore.Value(peer.hub().systemTopics().values().get(topic), 0, -1, false)
+            : store().value(topic);
     Message message = value.confirmed();
     Partition partition = partition(topic, value.partition());
     ConsumerState consumer = deliveries.own();
@@ -143,7 +160,7 @@ final class RetainedFlow extends Mailbox.Letter {
       }
       if (value.changing() && position > value.offset() + 1) {
         // A newer one, which is about to be confirmed, may lie before the feed's position.
-        peer.hub().retained().afterNextAnswer(topic, value, wake);
+        store().afterNextAnswer(topic, value, wake);
         return false;
       }
     }

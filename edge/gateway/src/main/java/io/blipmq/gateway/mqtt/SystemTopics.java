@@ -124,7 +124,7 @@ final class SystemTopics extends Timeout {
     BrokerStats stats = services.broker().stats();
     GatewayStats gateway = services.stats();
     Sessions.Counts sessions = all.sessions().count();
-    int retained = all.retained().count();
+    int retained = all.services().broker().retained().count();
     long stored = retained + services.broker().lag();
     set("version", services.serverName());
     set("uptime", (System.nanoTime() - startedNanos) / 1_000_000_000 + " seconds");

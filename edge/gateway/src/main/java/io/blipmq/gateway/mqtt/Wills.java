@@ -39,14 +39,12 @@ final class Wills {
 
   private final GatewayServices services;
   private final Broker broker;
-  private final RetainedMessages retainedMessages;
   private final Table table;
   private final Map<String, Waiting> waiting = new ConcurrentHashMap<>();
 
-  Wills(GatewayServices services, RetainedMessages retainedMessages) {
+  Wills(GatewayServices services) {
     this.services = services;
     this.broker = services.broker();
-    this.retainedMessages = retainedMessages;
     this.table = broker.table("mqtt/wills");
   }
 
@@ -173,7 +171,7 @@ final class Wills {
       access(clientId, will).publish(topic);
       var target = broker.topic(topic);
       if (MessageMapping.retain(message)) {
-        listener = retainedMessages.keep(topic, message, listener);
+        listener = broker.retained().retain(topic, message, listener);
       }
       target.publish(Publication.of(List.of(message)), listener);
     } catch (BlipException e) {

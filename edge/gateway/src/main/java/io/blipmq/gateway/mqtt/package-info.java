@@ -7,7 +7,7 @@
  *                  │                                     │
  *                  │                                     ▼
  *                  ├─▶ PublishFlow ─▶ engine          Session: filters, packet identifiers
- *                  │       └─▶ RetainedMessages, a table │
+ *                  │       └─▶ the retained messages     │
  *                  ├─▶ SubscribeFlow ─▶ engine sets, groups
  *                  └─▶ DeliveryFlow ◀─ SessionFeed × n ◀─ engine consumers
  *                          └─ PublishWriter ─▶ OutboundBuffer

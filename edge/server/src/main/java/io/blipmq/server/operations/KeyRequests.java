@@ -7,6 +7,9 @@ import static io.blipmq.gateway.http.Routes.Route.without;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
+import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.admin.ClientAdministration;
+import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.http.Exchange;
@@ -88,36 +91,41 @@ record KeyRequests(Keys keys) {
               + " that can; use the command line");
     }
     boolean journaled = exchange.services().broker().journaled();
-    // The journal answers in a later task of this event loop.
-    String[] key = {""};
-    key[0] =
-        keys.add(
-            draft.name,
-            wanted,
-            exchange.whenStored(() ->
-                exchange.answer(
-                    Response.json(
-                        HttpResponseStatus.OK,
-                        Json.bytes(json -> {
-                          json.beginObject().name("name").value(draft.name);
-                          KeyDraft.write(json, wanted).name("key").value(key[0]);
-                          json.name("until_restart").value(!journaled).endObject();
-                        })))));
-    exchange.changed("key.added", draft.name, Map.of("permits", wanted.toString()));
+    AuditEvent event =
+        new AuditEvent("key.added", draft.name, Map.of("permits", wanted.toString()));
+    ClientAdministration admin = admin(exchange);
+    exchange.answerSlowly(() -> {
+      StringBuilder key = new StringBuilder();
+      admin.change(
+          event,
+          recorded -> {
+            key.append(keys.add(draft.name, wanted, recorded));
+            return true;
+          });
+      return Response.json(
+          HttpResponseStatus.OK,
+          Json.bytes(json -> {
+            json.beginObject().name("name").value(draft.name);
+            KeyDraft.write(json, wanted).name("key").value(key.toString());
+            json.name("until_restart").value(!journaled).endObject();
+          }));
+    });
   }
 
   private void revoke(Exchange exchange) {
     exchange.request().query().allow(List.of());
     String name = exchange.request().path("name");
-    if (keys.revoke(name, exchange.whenStored(() -> done(exchange)))) {
-      exchange.changed("key.revoked", name);
-    } else {
-      exchange.answer(unknown(name));
-    }
+    AuditEvent event = new AuditEvent("key.revoked", name, Map.of());
+    ClientAdministration admin = admin(exchange);
+    exchange.answerSlowly(() ->
+        admin.change(event, recorded -> keys.revoke(name, recorded))
+            ? Response.empty(HttpResponseStatus.NO_CONTENT)
+            : unknown(name));
   }
 
-  private static void done(Exchange exchange) {
-    exchange.answer(Response.empty(HttpResponseStatus.NO_CONTENT));
+  private static ClientAdministration admin(Exchange exchange) {
+    return RemoteCaller.admin(exchange.services(), exchange.access(), exchange.connection())
+        .clients();
   }
 
   private static Response unknown(String name) {

@@ -35,7 +35,6 @@ import io.blipmq.core.registry.Registry;
 import io.blipmq.core.schedule.Scheduler;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.table.Tables;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayedMessages;
 import java.nio.file.Path;
@@ -243,11 +242,12 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     if (!caller.seesPayloads()) {
       throw new BlipException.NotPermitted("this login cannot see payloads (console.payloads)");
     }
-    var entries = registry.tables().table(Tables.RETAINED).entries().tailMap(after, false);
-    return entries.entrySet().stream()
-        .filter(entry -> TopicName.matches(pattern, entry.getKey()))
-        .limit(pageSize(max))
-        .toList();
+    return registry.tables().retained().matching(pattern, after).limit(pageSize(max)).toList();
+  }
+
+  /** Returns the operations on retained messages, sessions, connections and keys. */
+  public ClientAdministration clients() {
+    return new ClientAdministration(registry.tables().retained(), caller);
   }
 
   @Override

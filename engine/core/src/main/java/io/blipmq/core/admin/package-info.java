@@ -6,7 +6,7 @@
  *   Administration ──▶ Caller: permissions and the audit trail
  *        ├──▶ PendingChange: waits for the log, then audits
  *        ├──▶ TopicListing, Previews, MessageBrowser, DeadLetterQueue
- *        ├──▶ ScheduleAdministration, Backups
+ *        ├──▶ ScheduleAdministration, ClientAdministration, Backups
  *        └──▶ registry.Registry
  * </pre>
  *

@@ -12,7 +12,6 @@ import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.SubscriptionSettings;
-import io.blipmq.core.table.TableRetainer;
 import io.blipmq.core.table.Tables;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayedMessages;
@@ -85,7 +84,7 @@ public final class Registry {
                 deadLetters,
                 config.defaultTtl().toMillis(),
                 config.sizeLimit(),
-                new TableRetainer(tables.table(Tables.RETAINED)),
+                tables.retained(),
                 this::isShuttingDown,
                 name -> locked(() -> firstUse(name, mayCreate(name)))));
     this.subscriptions =

@@ -17,10 +17,17 @@ public final class Tables {
 
   private final EngineServices services;
   private final Map<String, Table> tables = new ConcurrentHashMap<>();
+  private final RetainedStore retained;
 
-  /** None yet. */
+  /** Creates the tables of a broker, all empty. */
   public Tables(EngineServices services) {
     this.services = services;
+    this.retained = new RetainedStore(table(RETAINED));
+  }
+
+  /** Returns the store that writes to the table {@link #RETAINED}. */
+  public RetainedStore retained() {
+    return retained;
   }
 
   /** The table of that name, empty at first. */

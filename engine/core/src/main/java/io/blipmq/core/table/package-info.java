@@ -4,6 +4,7 @@
  * <pre>
  *   a protocol ─▶ Tables ─▶ Table ─▶ MessageLog      TablePut, TableRemoved; written anew by checkpoints
  *                         └──▶ memory, charged to the budget: what is read is read from there
+ *   any publisher ─▶ RetainedStore ─▶ Table           the retained message of each topic
  * </pre>
  *
  * <p>For what belongs to the broker and is no message on its way: retained messages, sessions.

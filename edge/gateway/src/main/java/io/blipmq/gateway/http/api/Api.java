@@ -49,7 +49,6 @@ public final class Api {
     Messages messages = new Messages(config, leased);
     LiveFigures live = new LiveFigures();
     SessionRequests sessions = new SessionRequests(mqtt);
-    RetainedRequests retained = new RetainedRequests(mqtt);
     byte[] description = description();
     List<Route> own =
         List.of(
@@ -67,9 +66,10 @@ public final class Api {
                 managing(ConnectionRequests::close)),
             get(ROOT + "/sessions", watching(sessions::list)),
             without(HttpMethod.DELETE, ROOT + "/sessions/{client}", managing(sessions::end)),
-            get(ROOT + "/retained", watching(retained::list)),
-            without(HttpMethod.DELETE, ROOT + "/retained", managing(retained::clear)),
-            without(HttpMethod.DELETE, ROOT + "/retained/{topic}", managing(retained::forget)),
+            get(ROOT + "/retained", watching(RetainedRequests::list)),
+            without(HttpMethod.DELETE, ROOT + "/retained", managing(RetainedRequests::clear)),
+            without(
+                HttpMethod.DELETE, ROOT + "/retained/{topic}", managing(RetainedRequests::forget)),
             with(HttpMethod.POST, TOPIC + "/messages", publishing(new PublishEndpoint())),
             get(TOPIC + "/messages", reading(messages::read)),
             get(TOPIC + "/messages/{id}", JobEndpoint::handle),

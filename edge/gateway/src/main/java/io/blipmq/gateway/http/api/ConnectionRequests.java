@@ -1,6 +1,7 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
@@ -107,10 +108,11 @@ final class ConnectionRequests {
       return;
     }
     ClientConnection closed = found.get();
-    exchange.changed(
-        "connection.closed",
-        Long.toString(id),
-        Map.of("peer", closed.address(), "principal", closed.principal().name()));
+    Map<String, String> detail =
+        Map.of("peer", closed.address(), "principal", closed.principal().name());
+    // The journal has no part in this. The connection closes last, because it may be this one.
+    AuditEvent event = new AuditEvent("connection.closed", Long.toString(id), detail);
+    Api.admin(exchange).clients().change(event, recorded -> recorded.complete(null));
     exchange.answer(Response.empty(HttpResponseStatus.NO_CONTENT));
     closed.close();
   }

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.http.api;
 
+import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.gateway.connection.MqttAdministration;
 import io.blipmq.gateway.connection.MqttAdministration.KeptSession;
 import io.blipmq.gateway.http.Exchange;
@@ -10,6 +11,7 @@ import io.blipmq.gateway.http.Response;
 import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
+import java.util.Map;
 
 /** Sessions of MQTT that can outlive their connection: shown, and ended. Any thread. */
 record SessionRequests(MqttAdministration mqtt) {
@@ -56,12 +58,14 @@ record SessionRequests(MqttAdministration mqtt) {
   void end(Exchange exchange) {
     exchange.request().query().allow(List.of());
     String client = exchange.request().path("client");
-    if (mqtt.endSession(client, exchange.doneWhenRecorded())) {
-      exchange.changed("session.ended", client);
-    } else {
-      exchange.answer(
-          Problem.of(HttpResponseStatus.NOT_FOUND, "there is no session for client " + client)
-              .response());
-    }
+    AuditEvent event = new AuditEvent("session.ended", client, Map.of());
+    Api.answer(
+        exchange,
+        admin ->
+            admin.clients().change(event, recorded -> mqtt.endSession(client, recorded))
+                ? Response.empty(HttpResponseStatus.NO_CONTENT)
+                : Problem.of(
+                        HttpResponseStatus.NOT_FOUND, "there is no session for client " + client)
+                    .response());
   }
 }

@@ -1,12 +1,14 @@
-package io.blipmq.gateway.mqtt;
+package io.blipmq.core.table;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
+import io.blipmq.api.Topic;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.topic.PublishListener;
 import java.util.ArrayList;
@@ -15,13 +17,14 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which message a topic retains when publishes that are under way together end differently. */
-final class RetainedTest {
+final class RetainedStoreTest {
   private final Broker broker =
       Broker.open(BrokerConfig.defaults(1 << 20), Optional.empty(), Environment.system());
-  private final RetainedMessages retainedMessages =
-      new RetainedMessages(broker.table(RetainedMessages.TABLE), Map.of());
+  private final RetainedStore store = broker.retained();
   private final List<String> answers = new ArrayList<>();
 
   @AfterEach
@@ -30,7 +33,7 @@ final class RetainedTest {
   }
 
   private PublishListener keep(String payload) {
-    return retainedMessages.keep(
+    return store.retain(
         "t",
         Message.of(payload),
         new PublishListener() {
@@ -55,7 +58,7 @@ final class RetainedTest {
   }
 
   private void assertRetained(String payload) {
-    Message message = broker.table(RetainedMessages.TABLE).get("t");
+    Message message = broker.table(Tables.RETAINED).get("t");
     assertThat(message == null ? "" : message.text()).isEqualTo(payload);
   }
 
@@ -96,5 +99,35 @@ final class RetainedTest {
     assertRetained("old");
     confirm(keep(""));
     assertRetained("");
+  }
+
+  @Test
+  void aMessageRetainedByItsHeaderReplacesThePositionToo() throws InterruptedException {
+    Topic topic = new EmbeddedBroker(broker).topic("t");
+    topic.publish("plain");
+    confirm(keep("over MQTT"));
+    topic.publish(Message.builder("bridged").header("blip-retain", "1").build());
+    RetainedStore.Value value = store.value("t");
+    assertThat(value.confirmed()).extracting(Message::text).isEqualTo("bridged");
+    assertThat(value.offset()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'#', '', /x a a-b a/b a/b/c ab b/b",
+    "a/#, '', a a/b a/b/c",
+    "a/#, a, a/b a/b/c",
+    "+/b, '', a/b b/b",
+    "/+, '', /x",
+    "a, '', a",
+    "a, a, ''",
+    "a/+, b, ''"
+  })
+  void findsTheTopicsThatAPatternMatches(String pattern, String after, String expected) {
+    for (String topic : List.of("/x", "a", "a-b", "a/b", "a/b/c", "ab", "b/b")) {
+      broker.table(Tables.RETAINED).put(topic, Message.of("v"), Table.NOBODY);
+    }
+    assertThat(String.join(" ", store.matching(pattern, after).map(Map.Entry::getKey).toList()))
+        .isEqualTo(expected);
   }
 }
