@@ -1,11 +1,9 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.access.TopicLog;
 import io.blipmq.core.topic.MessageScan;
-import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
-import io.blipmq.core.topic.ReadPosition;
 import io.blipmq.gateway.redis.stream.DeletedEntries.Range;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,35 +12,26 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds and reads the entries of a stream without consuming them. Any thread, without a lock. On a
- * virtual thread it waits for the journal; on any other it throws {@link NotInMemory} instead.
+ * virtual thread it waits for the journal; on any other it throws {@link TopicLog.NotInMemory}
+ * instead.
  */
-record EntryReader(Partition partition, DeletedEntries deleted) {
+record EntryReader(TopicLog log, DeletedEntries deleted) {
   /** The time in the IDs of messages that the topic had before it became a stream. */
   private static final long UNSTAMPED_MILLIS = 1;
 
   private static final int MAX_STRETCH = 4_096;
 
-  /** The command has to be run again on a thread that may wait. */
-  static final class NotInMemory extends RuntimeException {
-    private static final long serialVersionUID = 1;
-
-    NotInMemory() {
-      super(null, null, false, false);
-    }
-  }
-
   /** The oldest offset that can be read. */
   long first() {
-    long first = Math.max(partition.first(), partition.retentionFloor());
-    return Math.max(first, partition.purged());
+    return log.first();
   }
 
   long end() {
-    return partition.visible();
+    return log.end();
   }
 
   StreamId id(long offset, Message message) {
-    boolean stamped = offset >= partition.stampedFrom();
+    boolean stamped = offset >= log.stampedFrom();
     return new StreamId(stamped ? message.createdMillis() : UNSTAMPED_MILLIS, offset);
   }
 
@@ -50,17 +39,17 @@ record EntryReader(Partition partition, DeletedEntries deleted) {
    * The ID of the last message before an offset, even if it is gone; 0-0 if there never was one.
    */
   StreamId lastIdBefore(long end) {
-    if (end <= partition.topic().created().firstOffset()) {
+    if (end <= log.topic().created().firstOffset()) {
       return StreamId.MIN;
     }
     StreamId id = firstId(end - 1, end);
     if (id != null) {
       return id;
     }
-    if (end <= partition.stampedFrom()) {
+    if (end <= log.stampedFrom()) {
       return new StreamId(UNSTAMPED_MILLIS, end - 1);
     }
-    return end == end() ? new StreamId(partition.lastStampMillis(), end - 1) : StreamId.MIN;
+    return end == end() ? new StreamId(log.lastStampMillis(), end - 1) : StreamId.MIN;
   }
 
   /** Whether the stream has a message with that ID, deleted or not. */
@@ -78,14 +67,14 @@ record EntryReader(Partition partition, DeletedEntries deleted) {
   long atOrAfter(StreamId id) {
     long high = end();
     long low = Math.min(first(), high);
-    long stamped = Math.clamp(partition.stampedFrom(), low, high);
+    long stamped = Math.clamp(log.stampedFrom(), low, high);
     if (id.millis() == 0) {
       return low;
     }
     if (id.millis() == UNSTAMPED_MILLIS) {
       return id.sequence() < 0 ? stamped : Math.clamp(id.sequence(), low, stamped);
     }
-    if (id.isAfter(new StreamId(partition.lastStampMillis(), Math.max(0, high - 1)))) {
+    if (id.isAfter(new StreamId(log.lastStampMillis(), Math.max(0, high - 1)))) {
       return high;
     }
     // Nearly every ID is that of an entry, or one more.
@@ -116,9 +105,9 @@ record EntryReader(Partition partition, DeletedEntries deleted) {
   private @Nullable StreamId firstId(long from, long to) {
     List<StreamId> found = new ArrayList<>(1);
     MessageScan.Visitor first = (offset, message) -> !found.add(id(offset, message));
-    scan(from, from + 1, first);
+    log.scan(from, from + 1, first);
     if (found.isEmpty()) {
-      scan(from + 1, to, first);
+      log.scan(from + 1, to, first);
     }
     return found.isEmpty() ? null : found.getFirst();
   }
@@ -132,7 +121,7 @@ record EntryReader(Partition partition, DeletedEntries deleted) {
     List<Entry> entries = new ArrayList<>();
     Range hidden = deleted.around(from);
     if (!budget.isFull()) {
-      scan(
+      log.scan(
           hidden == null ? from : hidden.to(),
           to,
           (offset, message) -> {
@@ -157,7 +146,7 @@ record EntryReader(Partition partition, DeletedEntries deleted) {
       long start = Math.max(from, end - stretch);
       long wanted = count - entries.size();
       ArrayDeque<Entry> last = new ArrayDeque<>();
-      scan(
+      log.scan(
           start,
           end,
           (offset, message) -> {
@@ -179,28 +168,6 @@ record EntryReader(Partition partition, DeletedEntries deleted) {
   private boolean isShown(long offset, Message message) {
     return deleted.around(offset) == null
         && message.referenceOrNull() == null
-        && !partition.topic().isExpired(message);
-  }
-
-  private void scan(long from, long to, MessageScan.Visitor visitor) {
-    if (Thread.currentThread().isVirtual()) {
-      var ignored = MessageScan.run(partition, from, to, visitor);
-      return;
-    }
-    long end = Math.min(to, end());
-    for (long at = from; at < end; ) {
-      ReadPosition place = partition.resume(at);
-      Chunk chunk = place.chunk();
-      at = place.offset();
-      if (chunk == null && at < end) {
-        throw new NotInMemory();
-      }
-      for (; chunk != null && at < Math.min(end, chunk.end()); at++) {
-        Message message = chunk.message(at);
-        if (message != null && !visitor.see(at, message)) {
-          return;
-        }
-      }
-    }
+        && !log.topic().isExpired(message);
   }
 }

@@ -1,54 +1,34 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Message;
-import io.blipmq.api.QoS;
-import io.blipmq.api.StartPosition;
-import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Cursor;
-import io.blipmq.core.subscription.DeliverySink;
-import io.blipmq.core.subscription.MessageStatus;
-import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.topic.Partition;
-import io.blipmq.gateway.redis.command.Keyspace;
-import io.blipmq.gateway.redis.stream.PendingEntries.Consumer;
-import io.blipmq.gateway.redis.stream.PendingEntries.Pending;
+import io.blipmq.core.access.GroupAccess;
+import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.subscription.LeaseWaiter;
+import io.blipmq.core.subscription.Leases;
+import io.blipmq.gateway.redis.stream.Consumers.Consumer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-// style: one lock over one state; the pending entries live in a file of their own
 /**
- * A group of the engine, as Redis clients see it. Any thread; one lock guards all of it.
+ * A group of the engine, as Redis clients see it. Any thread; its lock comes before the engine's.
  *
- * <p>Pending entries belong to a name, not to a connection. So one consumer of the engine has all
- * of them in flight, and {@link PendingEntries} says whose they are. An entry that the engine takes
- * back, as at its ack deadline, leaves that list and is delivered again. The engine's consumer is
- * attached by the first read, and detached when the group has been idle for a minute.
+ * <p>A pending entry is a lease, and its consumer's name is the lease's owner. So the engine keeps
+ * key order, deadlines and the memory limit, and wakes blocked reads.
  */
 final class Group {
   /** What a group takes of the memory limit beside its subscription, in bytes. */
   private static final int BYTES = 512;
 
-  private static final long IDLE_MILLIS = Duration.ofMinutes(1).toMillis();
+  private static final long SWEEP_MILLIS = Duration.ofMinutes(1).toMillis();
   private static final long CONSUMER_EXPIRY_MILLIS = Duration.ofDays(1).toMillis();
-
-  /** Why a read has found nothing. */
-  enum Stall {
-    /** There is nothing to deliver. */
-    NONE,
-    /** The next entry is on its way from the journal. */
-    JOURNAL,
-    /** The group holds its share of the memory limit. */
-    MEMORY,
-    /** The engine has yet to notice the next entry, or keeps it back behind others of its key. */
-    OTHER
-  }
 
   /**
    * How entries change hands.
@@ -63,276 +43,179 @@ final class Group {
   /** What XAUTOCLAIM has done, and where the next call begins. */
   record Claimed(List<Entry> entries, List<StreamId> deleted, StreamId next) {}
 
-  private record Delivery(Entry entry, int attempt, boolean inFlight) {}
+  /** A row of XINFO CONSUMERS; {@code inactiveMillis} is negative if it never got an entry. */
+  record ConsumerInfo(String name, int pending, long idleMillis, long inactiveMillis) {}
 
-  private final Keyspace keys;
   private final Broker broker;
   private final EntryReader reader;
-  private final Partition partition;
-  private final Subscription subscription;
-  private final PendingEntries pending;
-  private final Waiters waiters = new Waiters();
-  private final Sink sink = new Sink();
-  private final long startNanos;
-  private @Nullable ConsumerState attached;
-  private int cursorId;
-  private long credit;
-  private long readMillis;
-  private long tidiedMillis;
+  private final GroupAccess engine;
+  private final Leases leases;
+  private final Consumers consumers;
+  private final DeliveredMark delivered;
+  private final Duration ackDeadline;
+  private final PendingList pending;
+
+  private long sweptMillis;
   private boolean closed;
 
   /** Null until it has delivered something or was moved. */
   private volatile @Nullable StreamId lastDelivered;
 
-  /** Offsets below may have been delivered before the broker started. */
-  private volatile long inheritedEnd;
-
-  Group(Keyspace keys, EntryReader reader, Subscription subscription) {
-    this.keys = keys;
-    this.broker = keys.broker();
+  Group(Streams streams, EntryReader reader, GroupAccess engine) {
+    this.broker = streams.keys().broker();
     this.reader = reader;
-    this.partition = reader.partition();
-    this.subscription = subscription;
-    this.pending = new PendingEntries(broker.budget());
-    this.startNanos = broker.environment().nanos().getAsLong();
-    this.inheritedEnd = reader.end();
+    this.engine = engine;
+    this.ackDeadline = streams.keys().ackDeadline();
+    this.leases = engine.leases(new Leases.Terms("Redis clients", ackDeadline, lease -> {}));
+    this.pending = new PendingList(broker, engine, leases, reader);
+    this.consumers = new Consumers(broker.budget(), streams.consumerBytes, pending::hasEntries);
+    this.delivered = new DeliveredMark(broker, engine, reader.end());
     broker.budget().takeState(BYTES);
   }
 
-  Subscription subscription() {
-    return subscription;
+  GroupAccess engine() {
+    return engine;
   }
 
-  /** The offset behind the last entry of its stream. */
-  long end() {
-    return reader.end();
+  Leases leases() {
+    return leases;
   }
 
-  /** Only the first is woken when there is something to read. */
-  Waiters waiters() {
-    return waiters;
-  }
-
-  /** The monotonic clock of its entries and consumers. */
-  long nowMillis() {
-    return (broker.environment().nanos().getAsLong() - startNanos) / 1_000_000;
-  }
-
-  /** Looks at its consumers and pending entries, under its lock. */
-  synchronized <T> T inspect(Function<PendingEntries, T> look) {
-    update();
-    return look.apply(pending);
-  }
-
-  /** Drops the entries that the engine has taken back. */
-  private void update() {
-    if (attached != null) {
-      attached.showRevoked(sink);
-    }
-  }
-
-  private Consumer consumer(String name) {
+  private Consumer see(String name) {
     if (closed) {
-      throw new BlipException.SubscriptionNotFound("group " + subscription.name() + " has ended");
+      throw new BlipException.SubscriptionNotFound("group " + engine.name() + " has ended");
     }
-    update();
-    return pending.consumer(name, nowMillis());
+    return consumers.see(name, pending.nowMillis());
+  }
+
+  /** Reads or changes the pending list under the group's lock. */
+  synchronized <T> T withPending(Function<PendingList, T> action) {
+    return action.apply(pending);
+  }
+
+  /** Settles an offset for XDEL. */
+  synchronized void deleted(long offset) {
+    pending.delete(offset);
   }
 
   // ---- reading
 
-  /** Takes entries that no consumer has. */
-  synchronized List<Entry> read(String name, long count, boolean noAck, ReplyBudget budget) {
-    Consumer consumer = consumer(name);
-    ConsumerState engine = attach();
-    readMillis = consumer.seenMillis;
+  /**
+   * Takes entries that no consumer has.
+   *
+   * @param waiter the consumer's, if the read has been waiting
+   */
+  synchronized List<Entry> read(
+      String name, @Nullable LeaseWaiter waiter, ReadOptions options, ReplyBudget budget) {
+    Consumer consumer = see(name);
     List<Entry> entries = new ArrayList<>();
-    boolean again = true;
-    while (again && entries.size() < count && !budget.isFull()) {
-      again = false;
-      for (Delivery delivery : poll(engine, count - entries.size(), budget)) {
-        boolean shown = keep(engine, delivery, noAck ? null : consumer);
-        again |= !shown;
-        if (shown) {
-          entries.add(delivery.entry());
-        }
+    Leases.Filter fits = (offset, message) -> budget.tryAdd(message.memoryBytes());
+    boolean skipped = true;
+    while (skipped && entries.size() < options.count()) {
+      int max = Math.clamp(options.count() - entries.size(), 1, Integer.MAX_VALUE);
+      List<Lease> taken = waiter == null ? leases.take(name, max, fits) : waiter.take(max, fits);
+      List<Lease> shown = taken.stream().filter(this::admit).toList();
+      skipped = shown.size() < taken.size();
+      shown.forEach(lease -> entries.add(new Entry(pending.id(lease), lease.message())));
+      if (options.noAck()) {
+        leases.acknowledge(shown);
       }
     }
-    if (!entries.isEmpty()) {
-      StreamId last = entries.getLast().id();
-      StreamId before = lastDelivered;
-      lastDelivered = before == null || last.isAfter(before) ? last : before;
-      consumer.activeMillis = noAck ? consumer.activeMillis : readMillis;
-    }
-    if (entries.size() == count || budget.isFull()) {
-      // The engine signals again only after a poll that has come to the end.
-      waiters.wakeFirst();
-    }
+    entries.stream()
+        .map(Entry::id)
+        .max(Comparator.naturalOrder())
+        .ifPresent(last -> {
+          StreamId before = lastDelivered;
+          lastDelivered = before == null || last.isAfter(before) ? last : before;
+          if (!options.noAck()) {
+            consumer.activeMillis = consumer.seenMillis;
+            delivered.raise(last.sequence() + 1);
+          }
+        });
     return entries;
   }
 
-  private List<Delivery> poll(ConsumerState engine, long count, ReplyBudget budget) {
-    if (credit < Integer.MAX_VALUE) {
-      engine.addCredit(Integer.MAX_VALUE, 0);
-      credit += Integer.MAX_VALUE;
-    }
-    List<Delivery> taken = new ArrayList<>();
-    sink.taken = taken;
-    sink.budget = budget;
-    credit -= engine.poll(sink, Math.clamp(count, 1, Integer.MAX_VALUE));
-    sink.taken = null;
-    return taken;
-  }
-
-  /** Makes a delivery pending for an owner, or settles it; returns whether clients may see it. */
-  private boolean keep(ConsumerState engine, Delivery delivery, @Nullable Consumer owner) {
-    Entry entry = delivery.entry();
-    long offset = entry.offset();
-    if (Objects.requireNonNull(entry.message()).referenceOrNull() != null) {
-      engine.reject(cursorId, offset, offset, "it holds an object, and Redis clients need bytes");
+  /** Returns whether clients may see a delivery; settles it otherwise. */
+  private boolean admit(Lease lease) {
+    if (lease.message().referenceOrNull() != null) {
+      leases.reject(lease, "it holds an object, and Redis clients need bytes");
       return false;
     }
-    boolean shown = reader.deleted().around(offset) == null;
-    if (delivery.inFlight() && shown && owner != null) {
-      Pending added = new Pending(entry.id(), owner, entry.message());
-      added.deliveredMillis = readMillis;
-      added.deliveries = delivery.attempt();
-      pending.add(added);
-    } else if (delivery.inFlight()) {
-      engine.accept(cursorId, offset, offset);
+    if (reader.deleted().around(lease.offset()) != null) {
+      leases.acknowledge(List.of(lease));
+      return false;
     }
-    return shown;
-  }
-
-  private ConsumerState attach() {
-    ConsumerState engine = attached;
-    if (engine == null) {
-      var options =
-          SubscribeOptions.group(subscription.name()).withFilter(subscription.identity().filter());
-      engine = broker.subscribe(subscription.pattern(), options, waiters::wakeFirst);
-      engine.peer(() -> "Redis clients");
-      if (subscription.ownSettings().ackDeadline().isEmpty()) {
-        engine.extendUpTo(keys.ackDeadline());
-      }
-      attached = engine;
-      credit = 0;
-    }
-    return engine;
-  }
-
-  /** Why entries before an offset were not delivered by the last read. */
-  Stall stall(long end) {
-    long position = subscription.position(partition);
-    if (position < 0 || position >= end || subscription.isPaused()) {
-      return Stall.NONE;
-    }
-    if (!broker.budget().isWithinShare(subscription.heldBytes())) {
-      return Stall.MEMORY;
-    }
-    return partition.isInMemory(position) || !broker.journaled() ? Stall.OTHER : Stall.JOURNAL;
+    return true;
   }
 
   /** Delivers a consumer's own pending entries again, from behind an ID. */
   synchronized List<Entry> history(String name, StreamId after, long count, ReplyBudget budget) {
+    long now = see(name).seenMillis;
     List<Entry> entries = new ArrayList<>();
-    Consumer consumer = consumer(name);
-    for (Pending one : consumer.pending.tailMap(after, false).values()) {
-      if (entries.size() == count || budget.isFull()) {
-        break;
-      }
-      Entry entry = new Entry(one.id, isGone(one) ? null : one.message);
-      if (entry.message() != null) {
-        one.deliveries++;
-        one.deliveredMillis = consumer.seenMillis;
-        restartDeadline(one);
-      }
-      budget.add(entry.memoryBytes());
-      entries.add(entry);
-    }
+    pending.visit(
+        name,
+        after.next(),
+        one -> {
+          if (entries.size() == count || budget.isFull()) {
+            return false;
+          }
+          Lease lease = pending.live(one);
+          if (lease != null) {
+            pending.show(lease, now, one.deliveries() + 1);
+            leases.renew(lease);
+          }
+          entries.add(new Entry(one.id(), lease == null ? null : lease.message()));
+          budget.add(entries.getLast().memoryBytes());
+          return true;
+        });
     return entries;
-  }
-
-  private boolean isGone(Pending entry) {
-    return entry.message == null || entry.id.sequence() < partition.purged();
-  }
-
-  /** Returns false if it is too late. */
-  private boolean restartDeadline(Pending entry) {
-    long offset = entry.id.sequence();
-    return attached != null && attached.restart(cursorId, offset, offset) == 0;
   }
 
   // ---- settling
 
-  /** Whether an entry that is not pending was delivered, or may have been, and is not settled. */
-  boolean awaitsLateAck(StreamId id) {
-    long offset = id.sequence();
-    if (offset < 0 || offset >= reader.end()) {
-      return false;
+  /** Returns those of the IDs that are not pending, but were delivered and may be unsettled. */
+  synchronized List<StreamId> late(List<StreamId> ids) {
+    List<StreamId> late = new ArrayList<>(0);
+    for (StreamId id : ids) {
+      long offset = id.sequence();
+      if (pending.find(id) == null
+          && offset >= 0
+          && (delivered.coversBeforeRestart(offset)
+              ? engine.unsettled(offset, offset + 1) > 0
+              : engine.wasDelivered(offset))) {
+        late.add(id);
+      }
     }
-    return switch (subscription.status(partition, offset, null).orElse(null)) {
-      case MessageStatus.InFlight ignored -> true;
-      case MessageStatus.Waiting ignored -> true;
-      case MessageStatus.BehindKey ignored -> true;
-      case MessageStatus.Ready ready -> ready.attempts() > 0 || offset < inheritedEnd;
-      case MessageStatus.Unread ignored -> offset < inheritedEnd;
-      case null, default -> false;
-    };
+    return late;
   }
 
-  /** Those of the IDs that are not pending. */
-  synchronized List<StreamId> notPending(List<StreamId> ids) {
-    update();
-    List<StreamId> others = new ArrayList<>(ids);
-    others.removeIf(pending.all()::containsKey);
-    return others;
-  }
-
-  /** Acknowledges pending entries, and others that were found to await it; returns how many. */
+  /** Acknowledges pending entries and {@link #late} ones; returns how many. */
   synchronized long acknowledge(List<StreamId> ids, List<StreamId> late) {
     long count = 0;
     for (StreamId id : ids) {
-      Pending entry = pending.all().get(id);
+      Pending entry = pending.find(id);
       if (entry != null) {
-        settle(entry);
+        pending.settle(entry);
         count++;
       }
     }
     for (StreamId id : late) {
-      count += subscription.discard(partition, id.sequence(), id.sequence() + 1);
+      count += engine.discard(id.sequence(), id.sequence() + 1);
     }
     return count;
-  }
-
-  private void settle(Pending entry) {
-    long offset = entry.id.sequence();
-    pending.remove(entry);
-    if (entry.message != null
-        && (attached == null || attached.accept(cursorId, offset, offset) > 0)) {
-      subscription.discard(partition, offset, offset + 1);
-    }
-  }
-
-  /** XDEL is about to settle an offset. If it is pending it stays so, without its message. */
-  synchronized void deleted(long offset) {
-    update();
-    Pending entry = pending.at(offset);
-    if (entry != null) {
-      entry.message = null;
-    }
   }
 
   // ---- claiming
 
   synchronized List<Entry> claim(Claim claim, List<StreamId> ids, ReplyBudget budget) {
-    Consumer consumer = consumer(claim.consumer());
+    Consumer consumer = see(claim.consumer());
     List<Entry> entries = new ArrayList<>();
     for (StreamId id : ids) {
-      Pending entry = pending.all().get(id);
-      if (entry != null && isGone(entry)) {
-        settle(entry);
-      } else if (entry != null && !budget.isFull() && transfer(entry, consumer, claim)) {
-        entries.add(claimed(entry, claim, budget));
+      Pending entry = pending.find(id);
+      if (entry != null && pending.live(entry) == null) {
+        pending.settle(entry);
+      } else if (entry != null && !budget.isFull()) {
+        transfer(entry, consumer, claim, budget).ifPresent(entries::add);
       }
     }
     return entries;
@@ -340,120 +223,117 @@ final class Group {
 
   /** Claims up to so many entries from an ID on, and looks at ten times as many at the most. */
   synchronized Claimed claimFrom(Claim claim, StreamId start, long count, ReplyBudget budget) {
-    Consumer consumer = consumer(claim.consumer());
+    Consumer consumer = see(claim.consumer());
     List<Entry> entries = new ArrayList<>();
-    List<StreamId> deleted = new ArrayList<>();
-    StreamId next = pending.all().ceilingKey(start);
-    for (long looks = 10 * count; next != null && looks > 0; looks--) {
-      if (entries.size() + deleted.size() == count || budget.isFull()) {
-        break;
-      }
-      Pending entry = Objects.requireNonNull(pending.all().get(next));
-      if (isGone(entry)) {
-        settle(entry);
-        deleted.add(entry.id);
-      } else if (transfer(entry, consumer, claim)) {
-        entries.add(claimed(entry, claim, budget));
-      }
-      next = pending.all().higherKey(next);
-    }
-    return new Claimed(entries, deleted, next == null ? StreamId.MIN : next);
+    List<StreamId> gone = new ArrayList<>();
+    long[] looks = {10 * count};
+    StreamId[] next = {StreamId.MIN};
+    pending.visit(
+        null,
+        start,
+        entry -> {
+          if (looks[0]-- == 0 || entries.size() + gone.size() == count || budget.isFull()) {
+            next[0] = entry.id();
+            return false;
+          }
+          if (pending.live(entry) == null) {
+            pending.settle(entry);
+            gone.add(entry.id());
+          } else {
+            transfer(entry, consumer, claim, budget).ifPresent(entries::add);
+          }
+          return true;
+        });
+    return new Claimed(entries, gone, next[0]);
   }
 
-  private static Entry claimed(Pending entry, Claim claim, ReplyBudget budget) {
-    Entry claimed = new Entry(entry.id, claim.counts() ? entry.message : null);
-    budget.add(claimed.memoryBytes());
-    return claimed;
-  }
-
-  private boolean transfer(Pending entry, Consumer consumer, Claim claim) {
+  private Optional<Entry> transfer(
+      Pending entry, Consumer consumer, Claim claim, ReplyBudget budget) {
+    Lease lease = Objects.requireNonNull(entry.lease());
     long now = consumer.seenMillis;
-    if (now - entry.deliveredMillis < claim.minIdleMillis() || !restartDeadline(entry)) {
-      return false;
+    if (Math.max(0, now - entry.deliveredMillis()) < claim.minIdleMillis()
+        || !leases.transfer(lease, consumer.name)) {
+      return Optional.empty();
     }
-    pending.transfer(entry, consumer);
-    entry.deliveredMillis = now - claim.idleMillis();
-    entry.deliveries =
-        claim.deliveries() >= 0 ? claim.deliveries() : entry.deliveries + (claim.counts() ? 1 : 0);
+    long deliveries =
+        claim.deliveries() >= 0
+            ? claim.deliveries()
+            : entry.deliveries() + (claim.counts() ? 1 : 0);
+    pending.show(lease, now - claim.idleMillis(), deliveries);
     consumer.activeMillis = now;
-    return true;
+    Entry claimed = new Entry(entry.id(), claim.counts() ? lease.message() : null);
+    budget.add(claimed.memoryBytes());
+    return Optional.of(claimed);
   }
 
   // ---- consumers and position
 
+  synchronized int consumerCount() {
+    return consumers.size();
+  }
+
+  /** In the order of their names. */
+  synchronized List<ConsumerInfo> consumers() {
+    long now = pending.nowMillis();
+    SortedMap<String, Integer> counts = pending.counts();
+    return consumers.sorted().stream()
+        .map(one ->
+            new ConsumerInfo(
+                one.name,
+                counts.getOrDefault(one.name, 0),
+                now - one.seenMillis,
+                one.activeMillis < 0 ? -1 : now - one.activeMillis))
+        .toList();
+  }
+
   /** Returns false if it exists. */
   synchronized boolean createConsumer(String name) {
-    if (pending.findConsumer(name) != null) {
+    if (consumers.find(name) != null) {
       return false;
     }
-    consumer(name);
+    see(name);
     return true;
   }
 
   /** Removes a consumer, whose entries are delivered again; returns how many it had. */
   synchronized int deleteConsumer(String name) {
-    update();
-    Consumer consumer = pending.findConsumer(name);
-    if (consumer == null) {
-      return 0;
-    }
-    List<StreamId> ids = List.copyOf(consumer.pending.keySet());
-    pending.remove(consumer);
-    for (StreamId id : ids) {
-      if (attached != null) {
-        attached.retry(cursorId, id.sequence(), id.sequence(), 0, "its consumer was deleted");
-      }
-    }
-    return ids.size();
+    consumers.remove(name);
+    return leases.expire(name, "its consumer was deleted")
+        + pending.forgetDeleted(entry -> entry.owner().equals(name));
   }
 
+  /** Moves the group, which ends its pending entries. */
   synchronized void seek(long offset) {
-    subscription.seek(new StartPosition.Offset(offset));
-    update();
-    pending.removeEntries();
+    engine.seek(offset);
+    pending.forgetDeleted(entry -> true);
   }
 
-  /** It has been created or moved, and has delivered nothing since. */
-  void startsAfter(StreamId id) {
+  /** Notes that it has been created or moved, and has delivered nothing since. */
+  synchronized void startsAfter(StreamId id) {
     lastDelivered = id;
-    inheritedEnd = 0;
+    delivered.reset();
   }
 
   /** May read from the journal. */
   StreamId lastDelivered() {
     StreamId known = lastDelivered;
-    return known != null ? known : reader.lastIdBefore(subscription.position(partition));
+    return known != null ? known : reader.lastIdBefore(engine.position());
   }
 
-  /** Entries that are still to be delivered, or to be delivered again. */
+  /** Returns how many entries are still to be delivered, or to be delivered again. */
   long lag() {
-    long position = Math.max(0, subscription.position(partition));
-    long end = Math.max(position, reader.end());
-    long settledAhead = end - position - subscription.unsettled(partition, position, end);
-    return Math.max(0, subscription.lag() - subscription.inFlight() - settledAhead);
+    return engine.waiting();
   }
 
   // ---- upkeep
 
-  /** Lets go of what the engine has taken back and, once a minute, of what nobody uses. */
+  /** Once a minute, removes the deleted entries and the names that nobody uses any more. */
   synchronized void sweep() {
-    update();
-    long now = nowMillis();
-    if (now - tidiedMillis < IDLE_MILLIS) {
-      return;
-    }
-    tidiedMillis = now;
-    long deadline = keys.ackDeadline().toMillis();
-    pending.all().values().stream()
-        .filter(entry -> entry.message == null && now - entry.deliveredMillis > deadline)
-        .toList()
-        .forEach(pending::remove);
-    pending.consumers().stream()
-        .filter(one -> one.pending.isEmpty() && now - one.seenMillis > CONSUMER_EXPIRY_MILLIS)
-        .toList()
-        .forEach(pending::remove);
-    if (now - readMillis >= IDLE_MILLIS && pending.all().isEmpty() && waiters.isEmpty()) {
-      detach();
+    long now = pending.nowMillis();
+    if (now - sweptMillis >= SWEEP_MILLIS) {
+      sweptMillis = now;
+      pending.forgetDeleted(entry -> now - entry.deliveredMillis() > ackDeadline.toMillis());
+      consumers.removeUnusedSince(now - CONSUMER_EXPIRY_MILLIS);
     }
   }
 
@@ -461,42 +341,10 @@ final class Group {
   synchronized void close() {
     if (!closed) {
       closed = true;
-      detach();
-      List.copyOf(pending.consumers()).forEach(pending::remove);
+      leases.giveBack(leases.list(null, 0, Integer.MAX_VALUE));
+      pending.forgetDeleted(entry -> true);
+      consumers.clear();
       broker.budget().takeState(-BYTES);
-      waiters.wakeAll();
-    }
-  }
-
-  private void detach() {
-    if (attached != null) {
-      broker.unsubscribe(attached);
-      attached = null;
-    }
-  }
-
-  /** Called by the engine, under the group's lock and its own. */
-  private final class Sink implements DeliverySink {
-    @Nullable List<Delivery> taken;
-    ReplyBudget budget = new ReplyBudget(0);
-
-    @Override
-    public boolean accept(Cursor cursor, long offset, int attempt, QoS qos, Message message) {
-      if (taken == null || budget.isFull()) {
-        return false;
-      }
-      cursorId = cursor.id();
-      budget.add(message.memoryBytes());
-      var entry = new Entry(reader.id(offset, message), message);
-      return taken.add(new Delivery(entry, attempt, qos == QoS.AT_LEAST_ONCE));
-    }
-
-    @Override
-    public void revoked(Cursor cursor, long offset) {
-      Pending entry = pending.at(offset);
-      if (entry != null && entry.message != null) {
-        pending.remove(entry);
-      }
     }
   }
 }

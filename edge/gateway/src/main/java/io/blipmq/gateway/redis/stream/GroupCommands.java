@@ -103,8 +103,7 @@ record GroupCommands(Streams streams) {
   /** A group has a place among the entries that exist, so it cannot wait for a later ID. */
   private void refuseFuture(@Nullable StreamId id, @Nullable Stream stream) {
     long now = streams.keys().broker().environment().wall().millis();
-    long latest =
-        stream == null ? now : Math.max(now, stream.reader().partition().lastStampMillis());
+    long latest = stream == null ? now : Math.max(now, stream.reader().log().lastStampMillis());
     if (id != null && Long.compareUnsigned(id.millis(), latest) > 0) {
       throw new RedisError(
           "ERR a group cannot start at " + id + ", which is in the future; use $ for the end");
@@ -142,7 +141,7 @@ record GroupCommands(Streams streams) {
         () -> {
           Start start = start(stream.reader(), id);
           stream.seek(group, start.after(), start.offset());
-          group.subscription().afterRecorded(reply.whenRecorded(Reply.OK));
+          group.engine().afterRecorded(reply.whenRecorded(Reply.OK));
           return reply;
         });
   }
@@ -150,7 +149,7 @@ record GroupCommands(Streams streams) {
   private Reply destroy(Client client, Key key, Stream stream, Group group) {
     streams.keys().checkDestroy(client.access(), key);
     Broker broker = streams.keys().broker();
-    String name = group.subscription().name();
+    String name = group.engine().name();
     boolean deleted = stream.deleteGroup(name);
     PendingReply reply = client.pending();
     RecordedListener answer = reply.whenRecorded(Reply.integer(deleted ? 1 : 0));

@@ -3,7 +3,7 @@ package io.blipmq.gateway.redis.stream;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
-import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.table.Table;
 import io.blipmq.gateway.redis.command.Key;
 import java.io.ByteArrayOutputStream;
@@ -62,22 +62,28 @@ final class GroupNames {
     return bytes.toByteArray();
   }
 
+  /** Begins a table row that names a group. */
+  static Message.Builder row(GroupAccess group) {
+    return Message.builder(group.topic()).key(group.name());
+  }
+
   /** Notes that a Redis client has created a group. */
-  static void remember(Broker broker, Subscription group) {
-    Message row = Message.builder(group.pattern()).key(group.name()).build();
+  static void remember(Broker broker, GroupAccess group) {
+    Message row = row(group).build();
     try {
       broker.table(TABLE).put(Integer.toString(group.id()), row, Table.NOBODY);
     } catch (BlipException.QueueFull e) {
-      broker.deleteGroup(group.pattern(), group.name());
+      broker.deleteGroup(group.topic(), group.name());
       throw e;
     }
   }
 
-  static boolean isRemembered(Broker broker, Subscription group) {
+  static boolean isRemembered(Broker broker, GroupAccess group) {
     return broker.table(TABLE).get(Integer.toString(group.id())) != null;
   }
 
-  static void forget(Broker broker, Subscription group) {
+  static void forget(Broker broker, GroupAccess group) {
     broker.table(TABLE).remove(Integer.toString(group.id()), Table.NOBODY);
+    broker.table(DeliveredMark.TABLE).remove(Integer.toString(group.id()), Table.NOBODY);
   }
 }

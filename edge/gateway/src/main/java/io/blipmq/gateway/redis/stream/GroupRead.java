@@ -1,6 +1,8 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.subscription.LeaseWaiter;
+import io.blipmq.core.subscription.Leases.Stall;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.Wait;
@@ -9,14 +11,15 @@ import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.ArrayList;
 import java.util.EnumSet;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** One XREADGROUP. On its connection's event loop. */
 final class GroupRead extends Wait {
-  /** How often an expired read looks again for an entry that the engine has and does not give. */
+  /** How often an expired read looks again for an entry that arrived during its last attempt. */
   private static final int MAX_LATE_ATTEMPTS = 3;
 
   /**
@@ -30,7 +33,7 @@ final class GroupRead extends Wait {
   private final Arguments args;
   private final ReadOptions options;
   private final List<Source> sources = new ArrayList<>();
-  private final Set<Group> joined = new HashSet<>();
+  private final Map<Group, LeaseWaiter> waiters = new HashMap<>();
   private int lateAttempts;
 
   private GroupRead(Streams streams, Arguments args) {
@@ -74,57 +77,72 @@ final class GroupRead extends Wait {
       groups.add(group(sources.get(i).key(), i));
     }
     String consumer = PendingCommands.consumerName(args, options.group() + 1);
+    if (groups.size() > 1 && awaitsJournal(groups, consumer)) {
+      return null;
+    }
     ReplyBudget budget = streams.replyBudget();
     List<Entry.OfKey> found = new ArrayList<>();
-    Set<Group.Stall> stalls = EnumSet.noneOf(Group.Stall.class);
     for (int i = 0; i < sources.size(); i++) {
       Source source = sources.get(i);
       Group group = groups.get(i);
-      if (source.after() != null) {
-        var own = group.history(consumer, source.after(), options.count(), budget);
-        found.add(new Entry.OfKey(source.key(), own));
-        continue;
-      }
-      // Before the read, so that no signal is lost.
-      if (joined.add(group)) {
-        group.waiters().add(this);
-      }
-      long end = group.end();
-      List<Entry> entries = group.read(consumer, options.count(), options.noAck(), budget);
-      if (!entries.isEmpty()) {
+      List<Entry> entries =
+          source.after() != null
+              ? group.history(consumer, source.after(), options.count(), budget)
+              : group.read(consumer, waiters.get(group), options, budget);
+      if (source.after() != null || !entries.isEmpty()) {
         found.add(new Entry.OfKey(source.key(), entries));
-      } else if (expired) {
-        stalls.add(group.stall(end));
       }
     }
     if (!found.isEmpty()) {
       return Entry.byKey(found);
     }
-    if (expired) {
-      return nothing(stalls);
+    if (!expired) {
+      reserve(streams.keys(), sources.stream().map(Source::key).toList());
+    } else if (!expectsEntries(groups)) {
+      return Reply.NULL_ARRAY;
     }
-    reserve(streams.keys(), sources.stream().map(Source::key).toList());
+    groups.forEach(group -> await(group, consumer));
     return null;
   }
 
-  /** The reply when time is up; null while an entry that is there may still come. */
-  private @Nullable Reply nothing(Set<Group.Stall> stalls) {
-    if (stalls.contains(Group.Stall.JOURNAL)
-        || (stalls.contains(Group.Stall.OTHER) && lateAttempts++ < MAX_LATE_ATTEMPTS)) {
-      return null;
+  private void await(Group group, String consumer) {
+    waiters.computeIfAbsent(group, absent -> group.leases().waiter(consumer, this::wake)).await();
+  }
+
+  /**
+   * Waits if a stream's next entry is on its way from the journal. Workers list their urgent stream
+   * first, and would take a reply without it to mean that it is empty.
+   */
+  private boolean awaitsJournal(List<Group> groups, String consumer) {
+    for (int i = 0; i < groups.size(); i++) {
+      if (sources.get(i).after() == null && groups.get(i).leases().stall() == Stall.JOURNAL) {
+        await(groups.get(i), consumer);
+        return true;
+      }
     }
-    if (stalls.contains(Group.Stall.MEMORY) && options.blockMillis() == NO_BLOCKING) {
+    return false;
+  }
+
+  /** Returns whether a read whose time is up should still wait, because an entry is on its way. */
+  private boolean expectsEntries(List<Group> groups) {
+    Set<Stall> stalls = EnumSet.noneOf(Stall.class);
+    groups.forEach(group -> stalls.add(group.leases().stall()));
+    if (stalls.contains(Stall.JOURNAL)
+        || (stalls.contains(Stall.READY) && lateAttempts++ < MAX_LATE_ATTEMPTS)) {
+      return true;
+    }
+    if (stalls.contains(Stall.MEMORY) && options.blockMillis() == NO_BLOCKING) {
       throw new BlipException.QueueFull(
           "the pending entries of group "
               + args.shown(options.group())
               + " take all the memory that they may; acknowledge some, or raise"
               + " memory_limit_bytes");
     }
-    return Reply.NULL_ARRAY;
+    return false;
   }
 
   @Override
   public void ended() {
-    joined.forEach(group -> group.waiters().leave(this));
+    waiters.values().forEach(LeaseWaiter::close);
   }
 }

@@ -4,7 +4,6 @@ import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
-import io.blipmq.gateway.redis.stream.PendingEntries.Consumer;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -72,15 +71,15 @@ record InfoCommands(Streams streams) {
   }
 
   private static byte[] name(Group group) {
-    return GroupNames.bytes(group.subscription().name());
+    return GroupNames.bytes(group.engine().name());
   }
 
   private static Reply group(Stream stream, Group group) {
     StreamId lastDelivered = group.lastDelivered();
-    int consumers = group.inspect(all -> all.consumers().size());
-    int pending = group.inspect(all -> all.all().size());
+    int consumers = group.consumerCount();
+    int pending = group.withPending(PendingList::size);
     long lag = group.lag();
-    long read = Math.max(0, group.end() - stream.topic().created().firstOffset() - lag);
+    long read = Math.max(0, stream.reader().end() - stream.topic().created().firstOffset() - lag);
     return out -> {
       out.map(6).bulk("name").bulk(name(group));
       out.bulk("consumers").integer(consumers).bulk("pending").integer(pending);
@@ -94,19 +93,14 @@ record InfoCommands(Streams streams) {
     if (group == null) {
       throw GroupCommands.noGroup(args);
     }
-    return PendingCommands.array(
-        group.inspect(
-            all -> all.consumers().stream().map(one -> consumer(one, group.nowMillis())).toList()));
+    return PendingCommands.array(group.consumers().stream().map(InfoCommands::consumer).toList());
   }
 
-  private static Reply consumer(Consumer consumer, long nowMillis) {
-    int pending = consumer.pending.size();
-    long idle = nowMillis - consumer.seenMillis;
-    long inactive = consumer.activeMillis < 0 ? -1 : nowMillis - consumer.activeMillis;
+  private static Reply consumer(Group.ConsumerInfo consumer) {
     return out -> {
-      out.map(4).bulk("name").bulk(PendingCommands.bytes(consumer));
-      out.bulk("pending").integer(pending).bulk("idle").integer(idle);
-      out.bulk("inactive").integer(inactive);
+      out.map(4).bulk("name").latin1(consumer.name());
+      out.bulk("pending").integer(consumer.pending()).bulk("idle").integer(consumer.idleMillis());
+      out.bulk("inactive").integer(consumer.inactiveMillis());
     };
   }
 }

@@ -7,11 +7,8 @@ import io.blipmq.gateway.redis.command.PendingReply;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
-import io.blipmq.gateway.redis.stream.PendingEntries.Consumer;
-import io.blipmq.gateway.redis.stream.PendingEntries.Pending;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,16 +16,15 @@ import org.jspecify.annotations.Nullable;
 record PendingCommands(Streams streams) {
   private static final long MAX_AUTOCLAIM_COUNT = Long.MAX_VALUE / 16;
 
+  /** What a row of XPENDING takes beside the consumer's name, in bytes. */
+  private static final long ROW_BYTES = 120;
+
   /** The extended form of XPENDING. */
   private record Selection(
       long minIdleMillis, StreamId start, StreamId end, long count, @Nullable String consumer) {}
 
   static String consumerName(Arguments args, int index) {
     return new String(args.bytes(index), ISO_8859_1);
-  }
-
-  static byte[] bytes(Consumer consumer) {
-    return consumer.name.getBytes(ISO_8859_1);
   }
 
   static Reply array(List<Reply> elements) {
@@ -64,17 +60,17 @@ record PendingCommands(Streams streams) {
     return streams.answer(
         client,
         () -> {
-          List<StreamId> late = group.notPending(ids);
-          late.removeIf(id -> !group.awaitsLateAck(id) || !stream.reader().has(id));
+          List<StreamId> late = group.late(ids);
+          late.removeIf(id -> !stream.reader().has(id));
           long count = group.acknowledge(ids, late);
-          group.subscription().afterRecorded(reply.whenRecorded(Reply.integer(count)));
+          group.engine().afterRecorded(reply.whenRecorded(Reply.integer(count)));
           return reply;
         });
   }
 
   Reply list(Client client, Arguments args) {
     if (args.size() == 3) {
-      return group(client, args).inspect(PendingCommands::summary);
+      return group(client, args).withPending(pending -> summary(pending.summary()));
     }
     boolean idle = args.is(3, "idle");
     if (args.size() < 6 || args.size() > 9) {
@@ -90,58 +86,46 @@ record PendingCommands(Streams streams) {
             StreamId.parseEnd(args, at + 1),
             count,
             at + 3 < args.size() ? consumerName(args, at + 3) : null);
-    Group group = group(client, args);
-    return group.inspect(pending -> rows(pending, selection, group.nowMillis()));
+    return group(client, args).withPending(pending -> rows(pending, selection));
   }
 
-  private static Reply summary(PendingEntries pending) {
-    int size = pending.all().size();
-    if (size == 0) {
+  private static Reply summary(PendingList.@Nullable Summary summary) {
+    if (summary == null) {
       return out -> out.array(4).integer(0).nullBulk().nullBulk().nullArray();
     }
-    String first = pending.all().firstKey().toString();
-    String last = pending.all().lastKey().toString();
-    List<Reply> owners = new ArrayList<>();
-    for (Consumer consumer : pending.consumers()) {
-      int count = consumer.pending.size();
-      if (count > 0) {
-        owners.add(out -> out.array(2).bulk(bytes(consumer)).bulk(Integer.toString(count)));
-      }
-    }
-    return out -> array(owners).write(out.array(4).integer(size).bulk(first).bulk(last));
+    return out -> {
+      out.array(4).integer(summary.counts().values().stream().mapToLong(count -> count).sum());
+      out.bulk(summary.first().toString()).bulk(summary.last().toString());
+      out.array(summary.counts().size());
+      summary.counts().forEach((name, count) -> out.array(2).latin1(name).bulk(count.toString()));
+    };
   }
 
-  private Reply rows(PendingEntries pending, Selection selection, long nowMillis) {
-    NavigableMap<StreamId, Pending> entries = pending.all();
-    if (selection.consumer() != null) {
-      Consumer consumer = pending.findConsumer(selection.consumer());
-      if (consumer == null) {
-        return Reply.EMPTY_ARRAY;
-      }
-      entries = consumer.pending;
-    }
+  private Reply rows(PendingList pending, Selection selection) {
     List<Reply> rows = new ArrayList<>();
     ReplyBudget budget = streams.replyBudget();
-    for (Pending entry : entries.tailMap(selection.start(), true).values()) {
-      if (rows.size() >= selection.count() || entry.id.isAfter(selection.end())) {
-        break;
-      }
-      long idle = nowMillis - entry.deliveredMillis;
-      if (idle >= selection.minIdleMillis()) {
-        if (budget.isFull()) {
-          throw streams.replyTooLarge();
-        }
-        Consumer owner = entry.owner;
-        long deliveries = entry.deliveries;
-        budget.add(PendingEntries.ENTRY_BYTES / 2 + owner.name.length());
-        rows.add(out ->
-            out.array(4)
-                .bulk(entry.id.toString())
-                .bulk(bytes(owner))
-                .integer(idle)
-                .integer(deliveries));
-      }
-    }
+    long nowMillis = pending.nowMillis();
+    pending.visit(
+        selection.consumer(),
+        selection.start(),
+        entry -> {
+          if (rows.size() >= selection.count() || entry.id().isAfter(selection.end())) {
+            return false;
+          }
+          long idle = Math.max(0, nowMillis - entry.deliveredMillis());
+          if (idle >= selection.minIdleMillis()) {
+            if (!budget.tryAdd(ROW_BYTES + entry.owner().length())) {
+              throw streams.replyTooLarge();
+            }
+            rows.add(out ->
+                out.array(4)
+                    .bulk(entry.id().toString())
+                    .latin1(entry.owner())
+                    .integer(idle)
+                    .integer(entry.deliveries()));
+          }
+          return true;
+        });
     return array(rows);
   }
 

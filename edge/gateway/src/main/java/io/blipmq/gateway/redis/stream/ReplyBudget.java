@@ -14,6 +14,13 @@ final class ReplyBudget {
     return bytes >= maxBytes;
   }
 
+  /** Adds an entry unless the budget is full; returns whether it has. */
+  boolean tryAdd(long entryBytes) {
+    boolean fits = !isFull();
+    bytes += fits ? entryBytes : 0;
+    return fits;
+  }
+
   void add(long entryBytes) {
     bytes += entryBytes;
   }

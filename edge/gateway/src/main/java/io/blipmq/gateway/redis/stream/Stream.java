@@ -1,16 +1,13 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.StartPosition;
-import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.BrokerAccess;
+import io.blipmq.core.access.GroupAccess;
+import io.blipmq.core.access.TopicLog;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.topic.AppendWatch;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Partition;
-import io.blipmq.gateway.redis.command.Keyspace;
-import io.blipmq.gateway.redis.command.Wait;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.stream.DeletedEntries.Range;
 import java.util.List;
@@ -28,43 +25,31 @@ final class Stream {
 
   private static final long APPROXIMATE_TRIM_NANOS = 1_000_000_000;
 
-  private final Keyspace keys;
+  private final Streams streams;
   private final Broker broker;
-  private final Partition partition;
+  private final BrokerAccess engine;
+  private final TopicLog log;
   private final DeletedEntries deleted;
   private final EntryReader reader;
   private final Map<String, Group> groups = new ConcurrentHashMap<>();
-  private final Waiters tailing = new Waiters();
-  private final AppendWatch watch = new AppendWatch(tailing::wakeAll);
   private long nextTrimNanos;
 
-  Stream(Keyspace keys, BrokerTopic topic) {
-    this.keys = keys;
-    this.broker = keys.broker();
-    this.partition = topic.partitions().getFirst();
+  Stream(Streams streams, BrokerTopic topic) {
+    this.streams = streams;
+    this.broker = streams.keys().broker();
+    this.engine = streams.engine;
+    this.log = engine.log(topic);
     this.deleted = new DeletedEntries(broker.table(DeletedEntries.TABLE), topic);
-    this.reader = new EntryReader(partition, deleted);
+    this.reader = new EntryReader(log, deleted);
     this.nextTrimNanos = broker.environment().nanos().getAsLong();
   }
 
   BrokerTopic topic() {
-    return partition.topic();
+    return log.topic();
   }
 
   EntryReader reader() {
     return reader;
-  }
-
-  /** Wakes a read when a message comes at or behind an offset, or the topic is deleted. */
-  void await(Wait read, long offset) {
-    tailing.add(read);
-    if (partition.await(watch, offset) || topic().deleted()) {
-      read.wake();
-    }
-  }
-
-  void stopWaiting(Wait read) {
-    tailing.remove(read);
   }
 
   // ---- entries
@@ -124,7 +109,7 @@ final class Stream {
     int count = 0;
     for (StreamId id : ids) {
       long offset = id.sequence();
-      if (offset >= partition.purged() && deleted.around(offset) == null) {
+      if (offset >= log.purged() && deleted.around(offset) == null) {
         delete(offset);
         max = id.isAfter(max) ? id : max;
         count++;
@@ -137,15 +122,15 @@ final class Stream {
   }
 
   private void delete(long offset) {
-    partition.markRead(offset, offset + 1);
-    boolean oldest = offset == partition.purged() || offset == oldestNeeded(offset);
+    log.markRead(offset, offset + 1);
+    boolean oldest = offset == log.purged() || offset == oldestNeeded(offset);
     if (oldest) {
       purge(offset + 1);
     } else {
       deleted.add(offset);
     }
     groups.values().forEach(group -> group.deleted(offset));
-    broker.readers(topic().name()).forEach(group -> group.discard(partition, offset, offset + 1));
+    log.discard(offset);
   }
 
   /**
@@ -154,12 +139,7 @@ final class Stream {
    */
   private long oldestNeeded(long atLeast) {
     long oldest = reader.first();
-    if (oldest >= atLeast) {
-      for (Subscription group : broker.readers(topic().name())) {
-        oldest = Math.min(oldest, group.committed(partition));
-      }
-    }
-    return oldest;
+    return oldest >= atLeast ? log.committed(oldest) : oldest;
   }
 
   // ---- groups
@@ -167,29 +147,28 @@ final class Stream {
   /** The group of that name in the engine; null if there is none. */
   @Nullable Group group(String name) {
     Group known = groups.get(name);
-    Subscription subscription = broker.findGroup(topic().name(), name).orElse(null);
-    return known != null && known.subscription().equals(subscription) ? known : refresh(name);
+    GroupAccess found = engine.findGroup(topic().name(), name).orElse(null);
+    return known != null && known.engine().equals(found) ? known : refresh(name);
   }
 
   /** Replaces what is kept for a name, if the engine has another group or none under it. */
   private synchronized @Nullable Group refresh(String name) {
     Group known = groups.get(name);
-    Subscription subscription =
-        topic().deleted() ? null : broker.findGroup(topic().name(), name).orElse(null);
-    if (known != null && !known.subscription().equals(subscription)) {
+    GroupAccess found =
+        topic().deleted() ? null : engine.findGroup(topic().name(), name).orElse(null);
+    if (known != null && !known.engine().equals(found)) {
       groups.remove(name);
       known.close();
-      GroupNames.forget(broker, known.subscription());
+      GroupNames.forget(broker, known.engine());
     }
-    return subscription == null
+    return found == null
         ? null
-        : groups.computeIfAbsent(name, ignored -> new Group(keys, reader, subscription));
+        : groups.computeIfAbsent(name, ignored -> new Group(streams, reader, found));
   }
 
   /** The groups of exactly this topic, whoever made them. */
   List<Group> groups() {
-    return broker.readers(topic().name()).stream()
-        .filter(one -> one.named() && one.pattern().equals(topic().name()))
+    return engine.groups(topic().name()).stream()
         .flatMap(one -> java.util.stream.Stream.ofNullable(group(one.name())))
         .toList();
   }
@@ -200,30 +179,21 @@ final class Stream {
     if (broker.hasGroup(topic().name(), name)) {
       throw new RedisError("BUSYGROUP Consumer Group name already exists");
     }
-    var options =
-        SubscribeOptions.group(name)
-            .from(new StartPosition.Offset(offset))
-            .withAckDeadline(keys.ackDeadline());
-    ConsumerState first = broker.subscribe(topic().name(), options, () -> {});
-    try {
-      Group group = refresh(name);
-      if (group != null) {
-        GroupNames.remember(broker, group.subscription());
-        moved(group, after);
-      }
-      broker.afterRecorded(first, recorded);
-    } finally {
-      broker.unsubscribe(first);
+    GroupAccess created = engine.openGroup(topic().name(), name, new StartPosition.Offset(offset));
+    Group group = refresh(name);
+    if (group != null) {
+      GroupNames.remember(broker, created);
+      moved(group, after);
     }
+    created.afterRecorded(recorded);
   }
 
   /** Returns false if there is no such group. */
   synchronized boolean deleteGroup(String name) {
     Group group = groups.remove(name);
     if (group != null) {
-      // First, or a read that attaches just now would create the group again.
       group.close();
-      GroupNames.forget(broker, group.subscription());
+      GroupNames.forget(broker, group.engine());
     }
     return broker.deleteGroup(topic().name(), name);
   }
@@ -236,7 +206,7 @@ final class Stream {
 
   private void moved(Group group, StreamId after) {
     group.startsAfter(after);
-    deleted.all().forEach(gap -> group.subscription().discard(partition, gap.from(), gap.to()));
+    deleted.all().forEach(gap -> group.engine().discard(gap.from(), gap.to()));
   }
 
   // ---- upkeep

@@ -1,8 +1,12 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.ErrorCode;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.BrokerAccess;
+import io.blipmq.core.access.TopicLog;
+import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
@@ -16,15 +20,25 @@ import io.blipmq.gateway.redis.resp.Reply;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The streams of a gateway, and the table of their commands. Any thread. */
 public final class Streams implements DataType {
   private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
+  private static final GroupSettings DEFAULT_DEADLINE =
+      GroupSettings.of(Map.of("ack_deadline_ms", ""));
   private static final String LIST_GROUP = "redis";
+
+  /** Serves the state that all clients share. Each command checks its own client's permissions. */
+  final BrokerAccess engine;
+
+  /** The memory of all consumer names. */
+  final AtomicLong consumerBytes = new AtomicLong();
 
   private final Keyspace keys;
   private final Broker broker;
@@ -36,15 +50,39 @@ public final class Streams implements DataType {
   public Streams(Keyspace keys) {
     this.keys = keys;
     this.broker = keys.broker();
+    this.engine = broker.access(LocalCaller.BROKER);
+    dropStoredDefaults();
     DeletedEntries.removeOrphans(
         broker.table(DeletedEntries.TABLE),
         topic -> broker.findTopic(topic).map(found -> of(found).topic().id()).orElse(-1));
-    Table groups = broker.table(GroupNames.TABLE);
-    groups
+    for (String name : List.of(GroupNames.TABLE, DeliveredMark.TABLE)) {
+      Table groups = broker.table(name);
+      groups
+          .entries()
+          .forEach((number, row) -> {
+            if (!isGroup(number, row)) {
+              groups.remove(number, Table.NOBODY);
+            }
+          });
+    }
+  }
+
+  /**
+   * An older release stored the default deadline as each group's own. Removes it where it still
+   * equals the default, so that later changes apply. Such groups have no {@link DeliveredMark} yet.
+   */
+  private void dropStoredDefaults() {
+    broker
+        .table(GroupNames.TABLE)
         .entries()
         .forEach((number, row) -> {
-          if (!isGroup(number, row)) {
-            groups.remove(number, Table.NOBODY);
+          if (broker.table(DeliveredMark.TABLE).get(number) == null) {
+            engine
+                .findGroup(row.text(), row.key().orElseThrow())
+                .filter(group ->
+                    group.ownSettings().ackDeadline().equals(Optional.of(keys.ackDeadline())))
+                .ifPresent(group ->
+                    broker.admin().alterGroup(group.topic(), group.name(), DEFAULT_DEADLINE));
           }
         });
   }
@@ -53,7 +91,7 @@ public final class Streams implements DataType {
     return broker
         .findTopic(row.text())
         .map(topic -> of(topic).group(row.key().orElseThrow()))
-        .filter(group -> Integer.toString(group.subscription().id()).equals(number))
+        .filter(group -> Integer.toString(group.engine().id()).equals(number))
         .isPresent();
   }
 
@@ -92,12 +130,12 @@ public final class Streams implements DataType {
   }
 
   private static boolean isStream(BrokerTopic topic) {
-    return topic.partitions().getFirst().stampedFrom() != Long.MAX_VALUE;
+    return TopicLog.isStamped(topic);
   }
 
   @Override
   public boolean ownsGroup(Key key, String group) {
-    return broker
+    return engine
         .findGroup(key.topic(), group)
         .filter(found -> GroupNames.isRemembered(broker, found))
         .isPresent();
@@ -137,7 +175,7 @@ public final class Streams implements DataType {
   Reply answer(Client client, Supplier<Reply> command) {
     try {
       return command.get();
-    } catch (EntryReader.NotInMemory e) {
+    } catch (TopicLog.NotInMemory e) {
       return keys.offload(client, command);
     }
   }
@@ -216,7 +254,7 @@ public final class Streams implements DataType {
     if (known != null && known.topic().equals(topic)) {
       return known;
     }
-    Stream stream = new Stream(keys, topic);
+    Stream stream = new Stream(this, topic);
     if (!topic.deleted()) {
       if (known != null) {
         sweep(known);

@@ -1,6 +1,7 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.access.TopicLog;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.Wait;
@@ -87,7 +88,7 @@ final class TailRead extends Wait {
     } else {
       try {
         reply = read();
-      } catch (EntryReader.NotInMemory e) {
+      } catch (TopicLog.NotInMemory e) {
         load();
         return null;
       }
@@ -154,7 +155,7 @@ final class TailRead extends Wait {
     if (entries.isEmpty()) {
       source.end = end;
     } else {
-      reader.partition().markRead(entries.getFirst().offset(), entries.getLast().offset() + 1);
+      reader.log().markRead(entries.getFirst().offset(), entries.getLast().offset() + 1);
     }
     return entries;
   }
@@ -165,8 +166,7 @@ final class TailRead extends Wait {
     for (Source source : sources) {
       Stream stream = source.stream;
       if (stream != null) {
-        watches.add(() -> stream.stopWaiting(this));
-        stream.await(this, source.end);
+        watches.add(stream.reader().log().watch(source.end, this::wake));
       } else {
         watches.add(streams.keys().watch(source.key, this::wake));
         if (streams.find(source.key) != null) {

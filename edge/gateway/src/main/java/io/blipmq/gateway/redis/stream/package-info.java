@@ -6,7 +6,9 @@
  *                                       │
  *   Streams ──▶ Stream × n ──▶ EntryReader      IDs to offsets, offsets to entries
  *                   ├────────▶ DeletedEntries   what XDEL hides, in a table
- *                   └────────▶ Group × n ──▶ PendingEntries   owner, time and count, in memory
+ *                   └────────▶ Group × n        pending entries, which are the engine's leases
+ *                                ├──▶ Consumers       the names that XINFO shows
+ *                                └──▶ DeliveredMark   what XACK may settle after a restart
  * </pre>
  *
  * <p>An ID is the time that the partition stamped on a message, and its offset, so IDs rise with
