@@ -86,6 +86,7 @@ final class SentinelIT {
       lettuce.expect(
           "[pmessage, *, +odown, master mymaster one 7878]",
           "[pmessage, *, +switch-master, mymaster one 7878 two 1]");
+      lettuce.expect("[pmessage, *, failover-end, master mymaster]").closed();
       application.closed();
     }
   }

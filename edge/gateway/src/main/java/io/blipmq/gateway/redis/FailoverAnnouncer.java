@@ -117,7 +117,7 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
       case "sentinel" -> masterName = args.size() == 3 ? args.text(2) : masterName;
       case "subscribe", "psubscribe" -> {
         for (int i = 1; i < args.size(); i++) {
-          // Lettuce listens to every channel.
+          // Older versions of Lettuce listen to every channel.
           if (!Subscriber.isSentinelChannel(args.latin1(i)) && !args.is(i, "*")) {
             return false;
           }
@@ -179,6 +179,8 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
         out,
         "+switch-master",
         String.join(" ", masterName, from.host(), from.port(), to.host(), to.port()));
+    // Lettuce heeds this one whatever it calls the master.
+    publish(out, "failover-end", "master " + masterName);
     var ignored = ctx.writeAndFlush(bytes);
   }
 

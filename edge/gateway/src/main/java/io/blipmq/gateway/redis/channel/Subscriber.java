@@ -32,7 +32,10 @@ public final class Subscriber {
 
   /** What clients listen to on a Sentinel. Every node accepts these, without a permission. */
   private static final Pattern SENTINEL =
-      Pattern.compile("(\\[-\\+]|[+-])?(switch-master|[so]down|slave|slave-reconf-done|sentinel)");
+      Pattern.compile(
+          "(\\[-\\+]|[+-])?(switch-master|[so]down|slave|slave-reconf-done|sentinel"
+              + "|elected-leader|reset-master|fix-slave-config|convert-to-slave|role-change"
+              + "|failover-end(-for-timeout)?)");
 
   @SuppressWarnings("ArrayRecordComponent") // never compared, and shared by all receivers
   private record Push(Kind kind, @Nullable String pattern, byte[] channel, Message message) {
