@@ -50,9 +50,9 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Administration by CALL, both ends: the methods send an operation, and {@link #serve} carries it
- * out. The operations of {@link Topics} that have frames of their own are left to the subclass.
- * Thread-safe.
+ * Both ends of administration by CALL: each method sends an operation, and {@link #serve} executes
+ * it on the broker. The subclass implements the operations of {@link Topics} that have their own
+ * frames. Thread-safe.
  */
 public abstract class AdminCalls implements Admin, RetainedSource<Message> {
   private static final String TOPIC = "topic";
@@ -61,16 +61,15 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
   private static final String BACKUP = "backup";
   private static final String FILE = "file";
 
-  /** For a subclass that has a connection. */
   protected AdminCalls() {}
 
-  /** Sends an operation and waits for its rows. */
+  /** Sends an operation and waits for the rows of its result. */
   protected abstract List<Tags> call(String operation, Tags arguments);
 
   /**
-   * Carries out an operation and returns its rows.
+   * Executes an operation and returns the rows of its result.
    *
-   * @throws BlipException.InvalidRequest if the operation or an argument is not known
+   * @throws BlipException.InvalidRequest if the operation or an argument is unknown
    */
   // style: the table of all operations
   public static <A extends Admin & RetainedSource<Message>> List<Tags> serve(

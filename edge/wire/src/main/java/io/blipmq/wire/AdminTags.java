@@ -30,14 +30,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The values of {@link AdminCalls} as tags, each encoder above its decoder. A decoder throws {@link
- * BlipException.InvalidRequest} for a tag that is missing or malformed. Stateless.
+ * Converts the arguments and results of {@link AdminCalls} to tags and back. Each encoder precedes
+ * its decoder. A decoder throws {@link BlipException.InvalidRequest} for a missing or malformed
+ * tag. Stateless.
  */
 final class AdminTags {
-  /** A list ends with the row that brings it to this size. */
+  /** A page ends with the row that brings it to this size. */
   private static final int PAGE_BYTES = 1 << 20;
 
-  /** A key with more characters may not fit into a message of the protocol. */
+  /** A longer key might exceed the protocol's limit of 65,535 bytes. */
   private static final int MAX_KEY_CHARACTERS = 0xFFFF / 3;
 
   private static final String REASON = "reason:";
@@ -55,7 +56,7 @@ final class AdminTags {
     return Math.clamp(number, Integer.MIN_VALUE, Integer.MAX_VALUE);
   }
 
-  /** A time is sent in milliseconds since 1970, which hold every time that a position can have. */
+  /** Sends a time as epoch milliseconds, which can represent every start position. */
   static String text(StartPosition position) {
     return position instanceof StartPosition.Time at
         ? "time:" + at.time().toEpochMilli()
@@ -69,7 +70,7 @@ final class AdminTags {
         : StartPosition.parse(text, ZoneOffset.UTC);
   }
 
-  /** Refuses a setting that this broker does not know, instead of seeming to apply it. */
+  /** Refuses an unknown setting, so that the caller does not believe it was applied. */
   static TopicSettings knownSettings(Tags in) {
     Map<String, String> settings = in.texts();
     settings.remove("topic");

@@ -6,7 +6,7 @@ import io.blipmq.api.WhenFull;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** The numbers that frames have for the choices of the API. Stateless. */
+/** Maps the API's enums to their numeric codes in frames, and back. Stateless. */
 final class ChoiceCodes {
   private ChoiceCodes() {}
 
@@ -19,7 +19,7 @@ final class ChoiceCodes {
     };
   }
 
-  /** The durability of a code; 0 is what any policy gives. */
+  /** Returns the durability for a code; 0 is the level that every fsync policy provides. */
   static Durability durability(int code) {
     return switch (code) {
       case 0, 1 -> Durability.MEMORY;
@@ -38,7 +38,7 @@ final class ChoiceCodes {
     };
   }
 
-  /** Empty if this version does not know the code. */
+  /** Returns empty if this version does not know the code. */
   static Optional<WhenFull> whenFull(long code) {
     return Arrays.stream(WhenFull.values()).filter(choice -> of(choice) == code).findFirst();
   }
@@ -52,7 +52,7 @@ final class ChoiceCodes {
     };
   }
 
-  /** Empty for 0, which is no choice, and if this version does not know the code. */
+  /** Returns empty for 0, which means unset, and for a code that this version does not know. */
   static Optional<OverflowPolicy> overflow(long code) {
     return Arrays.stream(OverflowPolicy.values()).filter(each -> of(each) == code).findFirst();
   }

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a client of version 2 sends, except PUBLISH, which is encoded and decoded message by message
- * ({@link PublishEncoder}, {@link PublishDecoder}).
+ * A frame that a version 2 client sends. PUBLISH is not among them, because {@link PublishEncoder}
+ * and {@link PublishDecoder} process it message by message.
  */
 public sealed interface ClientFrame {
-  /** Names the feature that a broker without {@link ServerFrame.Welcome#tagged} lacks for this. */
+  /** Returns the feature in this frame that requires {@link ServerFrame.Welcome#tagged}, if any. */
   default Optional<String> needsTags() {
     return Optional.empty();
   }
 
-  /** The first frame; also version 1 begins so. */
+  /** The first frame of a connection, in both versions. */
   record Hello(int version) implements ClientFrame {}
 
   record Auth(String apiKey) implements ClientFrame {}
@@ -30,13 +30,13 @@ public sealed interface ClientFrame {
   record Pong() implements ClientFrame, ServerFrame {}
 
   /**
-   * Makes or joins a subscription.
+   * Creates or joins a subscription.
    *
-   * @param options all but the prefetch, which the credit takes the place of
-   * @param creditMessages deliveries that may be sent at once, from 0
-   * @param creditBytes payload bytes that may be sent at once, 0 for no limit by bytes
-   * @param reportsProgress whether the client says with PROGRESS when it starts on a delivery
-   * @param resumes whether the start position is meant for partition 0 only, and the other
+   * @param options the options; the credit replaces their prefetch
+   * @param creditMessages how many deliveries the server may send initially, 0 or more
+   * @param creditBytes how many payload bytes it may send initially; 0 for no limit
+   * @param reportsProgress whether the client sends PROGRESS when it starts on a delivery
+   * @param resumes whether the start position applies only to partition 0, while the other
    *     partitions start at latest
    */
   record Subscribe(
@@ -47,7 +47,7 @@ public sealed interface ClientFrame {
       boolean reportsProgress,
       boolean resumes)
       implements ClientFrame {
-    /** Creates one for a client that sends no PROGRESS. */
+    /** Creates the frame for a client that sends no PROGRESS. */
     public Subscribe(
         String pattern, SubscribeOptions options, int creditMessages, int creditBytes) {
       this(pattern, options, creditMessages, creditBytes, false, false);
@@ -59,13 +59,14 @@ public sealed interface ClientFrame {
     }
   }
 
-  /** Lets the server send so many messages and bytes more. */
+  /** Allows the server to send this many more messages and bytes. */
   record Credit(int subscription, int messages, int bytes) implements ClientFrame {}
 
   /**
-   * Acknowledges.
+   * Acknowledges deliveries.
    *
-   * @param through everything from the cursor up to each range's {@code to}; else just the ranges
+   * @param through whether to acknowledge everything up to each range's {@code to}, instead of only
+   *     the ranges
    */
   record Ack(int subscription, boolean through, List<Range> ranges) implements ClientFrame {
     public Ack {
@@ -73,37 +74,37 @@ public sealed interface ClientFrame {
     }
   }
 
-  /** Gives deliveries back; the reason may be empty. */
+  /** Returns deliveries to the server; the reason may be empty. */
   record Return(int subscription, Action action, List<Range> ranges, String reason)
       implements ClientFrame {
     public Return {
       ranges = List.copyOf(ranges);
     }
 
-    /** Creates one without a reason. */
+    /** Creates the frame without a reason. */
     public Return(int subscription, Action action, List<Range> ranges) {
       this(subscription, action, ranges, "");
     }
   }
 
-  /** Says what a consumer is doing with its deliveries. Each one is also a sign of life. */
+  /** Reports what a consumer is doing with its deliveries. It also serves as a heartbeat. */
   record Progress(int subscription, Kind kind, Duration time, List<Range> ranges)
       implements ClientFrame {
     public Progress {
       ranges = List.copyOf(ranges);
     }
 
-    /** What it says. */
+    /** The kind of report. */
     public enum Kind {
-      /** The program has started on the ranges. */
+      /** The program has started on the deliveries in the ranges. */
       STARTED(0),
-      /** The ranges must not expire within the time. */
+      /** Extends the ack deadline of the ranges by the given time. */
       EXTEND(1),
-      /** No delivery that was started must expire within the time, while the client is alive. */
+      /** Extends started deliveries for up to the given time, as long as the client is alive. */
       EXTEND_UP_TO(2),
-      /** The credit and the deliveries that were not started go back. */
+      /** Gives back the credit and the deliveries that have not been started. */
       RELEASE(3),
-      /** Like {@link #STARTED}, and their extensions end: they have only waited so far. */
+      /** Like {@link #STARTED}, but also ends the extensions that applied while they waited. */
       RESTART(4);
 
       private final int code;
@@ -123,13 +124,13 @@ public sealed interface ClientFrame {
     }
   }
 
-  /** Moves a subscription. */
+  /** Moves a subscription to another position. */
   record Seek(int subscription, StartPosition position) implements ClientFrame {}
 
   /** Settles everything in a partition before an offset. */
   record Commit(int subscription, Settlement.Commit what) implements ClientFrame {}
 
-  /** Asks where a subscription stands; answered with statistics. */
+  /** Asks for a subscription's positions; the answer is a {@link StatsReply}. */
   record Positions(int subscription) implements ClientFrame {}
 
   /** Detaches this consumer. */
@@ -143,9 +144,9 @@ public sealed interface ClientFrame {
 
   record TopicDelete(String topic) implements ClientFrame {}
 
-  /** Asks for numbers: of the broker where {@code what} is so, of one topic, or of all. */
+  /** Asks for the statistics of the broker, of one topic or of all topics. */
   record Stats(What what, String topic) implements ClientFrame {
-    /** Of what. */
+    /** The scope of the request. */
     public enum What {
       BROKER(0),
       TOPICS(1),
@@ -163,15 +164,15 @@ public sealed interface ClientFrame {
     }
   }
 
-  /** Sends dead letters back to the topic they came from. */
+  /** Resends dead letters to their original topic. */
   record Resend(String topic, String group) implements ClientFrame {}
 
   /** Cancels the delayed messages of a topic that have this key. */
   record DelayedCancel(String topic, String key) implements ClientFrame {}
 
   /**
-   * Asks for an operation by name; answered with {@link ServerFrame.Result}. A broker refuses an
-   * operation that it does not know, and keeps the connection.
+   * Invokes an operation by name; the answer is a {@link ServerFrame.Result}. A broker refuses an
+   * unknown operation and keeps the connection open.
    */
   record Call(String operation, Tags arguments) implements ClientFrame {
     @Override
@@ -180,15 +181,15 @@ public sealed interface ClientFrame {
     }
   }
 
-  /** Deliveries of one cursor, both ends included. */
+  /** A range of offsets of one cursor, including both ends. */
   record Range(int cursor, long from, long to) {}
 
-  /** What happens with deliveries that are given back. */
+  /** What the server does with returned deliveries. */
   sealed interface Action {
-    /** Another attempt: after a delay, or after the subscription's backoff where it is empty. */
+    /** Retries after the delay, or after the subscription's backoff if the delay is empty. */
     record Retry(Optional<Duration> delay) implements Action {}
 
-    /** No further attempt: dead letter. */
+    /** Makes the messages dead letters without another attempt. */
     record GiveUp() implements Action {}
   }
 }

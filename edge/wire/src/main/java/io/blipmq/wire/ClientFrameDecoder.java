@@ -15,24 +15,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads what clients of version 2 send. Stateless. */
+/** Decodes the frames of version 2 clients. Stateless. */
 public final class ClientFrameDecoder {
   private static final int RANGE_BYTES = 20;
   private static final int DEFAULT_RETRIES = -1;
   private static final int ONLY_PARTITION = 0xFFFF;
 
-  /** So that one frame does not keep a server's other connections waiting. */
+  /** Limits the work for one frame, so that it does not delay the server's other connections. */
   private static final int MOST_RANGES = 0xFFFF;
 
-  /** More than the options take, so that they refuse a longer list. */
+  /** Higher than the options' own limit, so that they refuse a long list with their own error. */
   private static final int MAX_PRIORITY_PARTS = 1_000;
 
   private ClientFrameDecoder() {}
 
   /**
-   * Reads a payload of any type but PUBLISH.
+   * Decodes the payload of any frame except PUBLISH.
    *
-   * @throws MalformedFrameException fatal if clients send no such type
+   * @throws MalformedFrameException if the payload is malformed; fatal if clients never send the
+   *     type
    */
   public static ClientFrame decode(int type, ByteBuf payload) {
     try {
@@ -111,7 +112,7 @@ public final class ClientFrameDecoder {
         tags.bytes(TagNames.RESUME).isPresent());
   }
 
-  /** Need not be there, unless tags follow. */
+  /** Reads the list of partitions, which is optional unless tags follow. */
   private static int[] partitions(ByteBuf in) {
     int count = in.isReadable() ? Fields.readShort(in) : 0;
     Fields.need(in, 2L * count);

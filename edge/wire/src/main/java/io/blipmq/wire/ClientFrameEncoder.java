@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Writes what clients of version 2 send. Stateless. */
+/** Encodes the frames of version 2 clients. Stateless. */
 public final class ClientFrameEncoder {
   private static final long MAX_UNSIGNED_INT = 0xFFFF_FFFFL;
 
@@ -177,7 +177,7 @@ public final class ClientFrameEncoder {
     Fields.writeText(out, second);
   }
 
-  /** Milliseconds, rounded up, so that zero stays the only zero. */
+  /** Rounds up to milliseconds, so that a short duration does not become zero. */
   private static int unsignedMillis(Duration duration) {
     long millis =
         duration.toSeconds() >= MAX_UNSIGNED_INT / 1_000

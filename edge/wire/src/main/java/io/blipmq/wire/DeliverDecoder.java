@@ -3,14 +3,15 @@ package io.blipmq.wire;
 import io.blipmq.api.Message;
 import io.netty.buffer.ByteBuf;
 
-/** Reads a DELIVER payload. Stateless. */
+/** Decodes a DELIVER payload. Stateless. */
 public final class DeliverDecoder {
   private DeliverDecoder() {}
 
   /**
-   * Shows each delivery in turn; those before a malformed one have been shown by then.
+   * Passes each delivery to the visitor.
    *
-   * @throws MalformedFrameException not fatal
+   * @throws MalformedFrameException if a delivery is malformed, after the earlier ones have been
+   *     passed on; never fatal
    */
   public static void decode(ByteBuf payload, Visitor visitor) {
     int subscription = Fields.readInt(payload);
@@ -27,12 +28,12 @@ public final class DeliverDecoder {
     Fields.end(payload);
   }
 
-  /** Gets what a DELIVER frame holds. */
+  /** Receives the contents of a DELIVER frame. */
   public interface Visitor {
-    /** A frame of this cursor with so many deliveries. */
+    /** Announces the frame's cursor and its number of deliveries. */
     void begin(int subscription, int cursor, int count);
 
-    /** The next delivery; the message's QoS is that of the delivery. */
+    /** Receives the next delivery. The message has the QoS of the delivery. */
     void delivery(long offset, int attempt, Message message);
   }
 }

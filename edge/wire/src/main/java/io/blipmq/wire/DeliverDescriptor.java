@@ -22,10 +22,9 @@ package io.blipmq.wire;
  * </pre>
  */
 final class DeliverDescriptor {
-  /** Where the count is, counted from the frame's first byte. */
+  /** The offset of the count from the start of the frame. */
   static final int COUNT_OFFSET = FrameDescriptor.PAYLOAD_OFFSET + 8;
 
-  /** What the smallest delivery takes. */
   static final int MIN_DELIVERY_BYTES = 12 + MessageDescriptor.MIN_BYTES;
 
   private DeliverDescriptor() {}

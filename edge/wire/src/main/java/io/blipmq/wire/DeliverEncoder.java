@@ -11,7 +11,7 @@ import io.netty.buffer.ByteBuf;
 public final class DeliverEncoder {
   private DeliverEncoder() {}
 
-  /** Begins a frame of one cursor; returns where it begins, for {@link #end}. */
+  /** Begins a frame for one cursor, and returns its start index for {@link #end}. */
   public static int begin(ByteBuf out, int subscription, int cursor) {
     int start = FrameEncoder.begin(out, FrameDescriptor.DELIVER, 0);
     out.writeInt(subscription).writeInt(cursor).writeInt(0);
@@ -24,7 +24,7 @@ public final class DeliverEncoder {
     MessageEncoder.encode(out, message, qos);
   }
 
-  /** Ends the frame that begins there and holds so many messages. */
+  /** Completes the frame that begins at {@code start} with its message count and length. */
   public static void end(ByteBuf out, int start, int count) {
     out.setInt(start + DeliverDescriptor.COUNT_OFFSET, count);
     FrameEncoder.end(out, start);

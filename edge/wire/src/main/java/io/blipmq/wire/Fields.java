@@ -13,7 +13,7 @@ final class Fields {
 
   private Fields() {}
 
-  /** Checks that so many bytes are left. */
+  /** Checks that at least this many bytes remain. */
   static void need(ByteBuf in, long bytes) {
     if (in.readableBytes() < bytes) {
       throw MalformedFrameException.payload(
@@ -43,13 +43,13 @@ final class Fields {
     return in.readInt();
   }
 
-  /** An unsigned number, the largest int where it is beyond. */
+  /** Reads an unsigned 32-bit number, capped at {@link Integer#MAX_VALUE}. */
   static int readCount(ByteBuf in) {
     int value = readInt(in);
     return value < 0 ? Integer.MAX_VALUE : value;
   }
 
-  /** A number of elements that follow, checked against the bytes that are left. */
+  /** Reads a count of elements, and checks that the remaining bytes can hold that many. */
   static int readElements(ByteBuf in, int leastBytesEach) {
     long count = Integer.toUnsignedLong(readInt(in));
     need(in, count * leastBytesEach);
@@ -70,12 +70,12 @@ final class Fields {
     return value;
   }
 
-  /** A text with u16 length. */
+  /** Reads a text that is preceded by its u16 length. */
   static String readText(ByteBuf in) {
     return readText(in, readShort(in));
   }
 
-  /** A text of so many bytes. */
+  /** Reads a text of the given length. */
   static String readText(ByteBuf in, int bytes) {
     need(in, bytes);
     if (bytes == 0) {
@@ -92,7 +92,7 @@ final class Fields {
   }
 
   /**
-   * Writes a text with u16 length.
+   * Writes a text, preceded by its u16 length.
    *
    * @throws BlipException.InvalidRequest if it is too long
    */
@@ -106,7 +106,7 @@ final class Fields {
     out.setShort(at, ByteBufUtil.writeUtf8(out, text));
   }
 
-  /** Writes a text that only people read: cut off where it is too long. */
+  /** Writes a human-readable text, truncated if it is too long. */
   static void writeNotice(ByteBuf out, String text) {
     writeText(
         out, text.length() <= MAX_TEXT_BYTES / 3 ? text : text.substring(0, MAX_TEXT_BYTES / 3));

@@ -19,13 +19,12 @@ package io.blipmq.wire;
  * </pre>
  */
 public final class FrameDescriptor {
-  /** Where the type is, counted from the frame's first byte. */
+  /** The offset of the type from the start of the frame. */
   public static final int TYPE_OFFSET = 4;
 
-  /** Where the correlation id is. */
   public static final int CORRELATION_OFFSET = 5;
 
-  /** Where the payload begins: the bytes of a frame without payload. */
+  /** The offset of the payload, which is also the size of an empty frame. */
   public static final int PAYLOAD_OFFSET = 13;
 
   /** The smallest value of the length field. */
@@ -34,16 +33,18 @@ public final class FrameDescriptor {
   /** The largest value of the length field: 16 MiB. */
   public static final int MAX_LENGTH = 16 * 1024 * 1024;
 
-  /** The largest value of the length field that a server takes before HELLO and AUTH are over. */
+  /** The largest value of the length field that a server accepts during the handshake. */
   public static final int MAX_LENGTH_BEFORE_AUTH = 64 * 1024;
 
-  /** The protocol as first published: one message a frame, polled. */
+  /** Version 1: one message per frame, and clients poll. */
   public static final int VERSION_POLL = 1;
 
-  /** The protocol with batches, confirms and pushed deliveries. */
+  /** Version 2: batches, confirms and pushed deliveries. */
   public static final int VERSION_PUSH = 2;
 
-  /** Never a protocol: followers relay a connection that begins with it, and leaders refuse it. */
+  /**
+   * Not a real version. A follower relays a connection that asks for it, and a leader refuses it.
+   */
   public static final int NO_VERSION = 0;
 
   public static final int HELLO = 0x01;

@@ -4,15 +4,14 @@ import static io.blipmq.wire.FrameDescriptor.TYPE_OFFSET;
 
 import io.netty.buffer.ByteBuf;
 
-/** The frame around a payload: written first, its length patched at the end. Stateless. */
+/** Writes a frame's header, and fills in its length once the payload is written. Stateless. */
 public final class FrameEncoder {
   private FrameEncoder() {}
 
   /**
    * Begins a frame.
    *
-   * @return where it begins, for {@link #end}; setting the writer index back to it takes the frame
-   *     back
+   * @return its start index for {@link #end}; resetting the writer index to it discards the frame
    */
   public static int begin(ByteBuf out, int type, long correlationId) {
     int start = out.writerIndex();
@@ -20,12 +19,12 @@ public final class FrameEncoder {
     return start;
   }
 
-  /** Ends the frame that begins there. */
+  /** Completes the frame that begins at {@code start}. */
   public static void end(ByteBuf out, int start) {
     out.setInt(start, out.writerIndex() - start - TYPE_OFFSET);
   }
 
-  /** A whole frame without payload. */
+  /** Writes a frame that has no payload. */
   static void empty(ByteBuf out, int type, long correlationId) {
     end(out, begin(out, type, correlationId));
   }

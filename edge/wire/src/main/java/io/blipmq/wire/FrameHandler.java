@@ -2,15 +2,15 @@ package io.blipmq.wire;
 
 import io.netty.buffer.ByteBuf;
 
-/** Gets the frames that a {@link FrameSplitter} finds, on the thread that feeds it. */
+/** Receives the frames that a {@link FrameSplitter} finds, on the thread that feeds it. */
 @FunctionalInterface
 public interface FrameHandler {
   /**
-   * One whole frame. The payload's readable bytes are exactly the frame's; the buffer is only
-   * borrowed for this call, and what the call leaves unread is skipped.
+   * Handles one frame. The buffer's readable bytes are exactly the payload. It is valid only during
+   * this call, and unread bytes are skipped.
    *
-   * @param type the type code; nothing has checked yet that it is a known one
-   * @return whether to go on; after false the splitter leaves all further bytes unread
+   * @param type the type code, which may be unknown
+   * @return whether to continue; after false, the splitter leaves all further bytes unread
    */
   boolean frame(int type, long correlationId, ByteBuf payload);
 }

@@ -10,12 +10,12 @@ import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts one connection's stream of bytes into frames. One thread.
+ * Splits one connection's bytes into frames. Used by one thread.
  *
- * <p>Frames that lie whole in what was read are shown in place. Only a frame that is cut off at the
- * end of a read is gathered in a buffer of its own, which grows with the bytes that have arrived,
- * never with the length that the frame claims, and is gone as soon as the frame is whole: an idle
- * connection holds nothing.
+ * <p>Complete frames are passed on without a copy. Only a frame that is cut off by the end of a
+ * read is collected in a separate buffer. That buffer grows with the bytes that arrive, never with
+ * the length that the frame claims, and is released once the frame is complete. So an idle
+ * connection holds no memory.
  */
 public final class FrameSplitter implements AutoCloseable {
   private static final int LENGTH_BYTES = TYPE_OFFSET;
@@ -27,7 +27,7 @@ public final class FrameSplitter implements AutoCloseable {
   private boolean stopped;
 
   /**
-   * A splitter that takes frames up to a limit.
+   * Creates a splitter.
    *
    * @param maxLength the largest value of the length field, in bytes, at most {@link
    *     FrameDescriptor#MAX_LENGTH}
@@ -37,23 +37,23 @@ public final class FrameSplitter implements AutoCloseable {
     this.maxLength = maxLength;
   }
 
-  /** Changes the limit, also for a frame of which a part is there. */
+  /** Changes the limit, including for a frame that has partly arrived. */
   public void maxLength(int bytes) {
     maxLength = bytes;
   }
 
-  /** Bytes of an incomplete frame that are held. */
+  /** Returns how many bytes of an incomplete frame are buffered. */
   public int heldBytes() {
     return partial == null ? 0 : partial.readableBytes();
   }
 
   /**
-   * Takes bytes and shows each frame that they complete. All bytes are taken, unless the handler
-   * pauses: then those behind the last shown frame are left unread, and are to be fed again before
-   * any others. The buffer stays the caller's.
+   * Passes each frame that these bytes complete to the handler. Consumes all bytes unless the
+   * handler pauses; then the rest stays unread, and the caller must feed it again before any other
+   * bytes. The caller keeps ownership of the buffer.
    *
-   * @throws MalformedFrameException if a length is impossible (the connection must close), or
-   *     whatever the handler throws; both end the stream, later bytes are ignored
+   * @throws MalformedFrameException if a length is invalid, in which case the connection must
+   *     close. After this or any exception from the handler, further bytes are ignored.
    */
   public void feed(ByteBuf in, FrameHandler handler) {
     if (stopped) {
@@ -82,7 +82,7 @@ public final class FrameSplitter implements AutoCloseable {
     }
   }
 
-  /** Lets go of what is held; later bytes are ignored. */
+  /** Releases the buffer. Further bytes are ignored. */
   @Override
   public void close() {
     stopped = true;
@@ -92,7 +92,7 @@ public final class FrameSplitter implements AutoCloseable {
     }
   }
 
-  /** Returns whether to go on. */
+  /** Adds bytes to the incomplete frame, and returns whether to continue. */
   private boolean completePartial(ByteBuf in, FrameHandler handler) {
     ByteBuf held = partial;
     if (held == null) {

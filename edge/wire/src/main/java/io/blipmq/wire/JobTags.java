@@ -4,7 +4,7 @@ import io.blipmq.api.JobStatus;
 import java.time.Instant;
 import java.util.Arrays;
 
-/** A job's status as tags. Stateless. */
+/** Converts a job's status to tags and back. Stateless. */
 final class JobTags {
   private JobTags() {}
 

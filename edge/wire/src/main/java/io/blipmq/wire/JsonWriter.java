@@ -17,10 +17,10 @@ import java.util.Base64;
 import java.util.Map;
 
 /**
- * Writes JSON in UTF-8, on one line: for the command line, HTTP, JSON lines and the log. It
- * collects the text in an array of its own; a subclass may send it elsewhere. Written by hand,
- * because a library would take longer to load than most commands take to run. One thread; used
- * again after {@link #clear}.
+ * Writes single-line JSON in UTF-8, for the command line, HTTP, JSON lines and the log. It collects
+ * the output in an array, unless a subclass sends it elsewhere. It replaces a library, which would
+ * take longer to load than most commands take to run. Used by one thread; {@link #clear} makes it
+ * reusable.
  */
 public class JsonWriter {
   private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
@@ -84,7 +84,7 @@ public class JsonWriter {
     return this;
   }
 
-  /** A number with up to three digits behind the point. */
+  /** Writes a number with up to three decimal places. */
   public JsonWriter value(double value) {
     return literal(BigDecimal.valueOf(value).setScale(3, RoundingMode.HALF_UP).toPlainString());
   }
@@ -98,7 +98,7 @@ public class JsonWriter {
     return literal("null");
   }
 
-  /** Writes bytes as they are; what comes next is not separated from them. */
+  /** Writes bytes unchanged. No comma separates them from the next value. */
   public JsonWriter raw(byte[] text) {
     put(text, 0, text.length);
     first = true;
@@ -106,15 +106,17 @@ public class JsonWriter {
   }
 
   /**
-   * Writes UTF-8 as the inside of a string. What is not UTF-8 becomes U+FFFD; a surrogate in three
-   * bytes, as {@link Wtf8} has it, becomes its escape.
+   * Writes UTF-8 as the contents of a string. Invalid bytes become U+FFFD, and a lone surrogate in
+   * {@link Wtf8} becomes its escape sequence.
    */
   public JsonWriter text(byte[] text, int start, int count) {
     inside(text, start, count, true);
     return this;
   }
 
-  /** Strict readers refuse the escape of half a character, so that names and values have none. */
+  /**
+   * Strict parsers refuse an escaped lone surrogate, so names and values are written without any.
+   */
   private void inside(byte[] text, int start, int count, boolean withHalves) {
     int end = start + count;
     int written = start;
@@ -143,8 +145,8 @@ public class JsonWriter {
   }
 
   /**
-   * A payload as two members: {@code payload} with {@code encoding} {@code utf-8} where the bytes
-   * are valid UTF-8, else {@code base64}.
+   * Writes a payload as the members {@code payload} and {@code encoding}. The encoding is {@code
+   * utf-8} if the bytes are valid UTF-8, and {@code base64} otherwise.
    */
   public JsonWriter payload(byte[] array, int start, int count) {
     name("encoding");
@@ -167,13 +169,13 @@ public class JsonWriter {
     return true;
   }
 
-  /** The members of a subscription. */
+  /** Writes a subscription's statistics as members. */
   public JsonWriter subscription(SubscriptionStats stats) {
     name("pattern").value(stats.pattern()).name("group").value(stats.name());
     return fields(StatsFields.of(stats)).name("paused").value(stats.paused());
   }
 
-  /** What a message has beside its payload, its QoS and its times: key, headers and creation. */
+  /** Writes a message's key, headers and creation time as members. */
   public JsonWriter message(Message message) {
     String key = message.keyOrNull();
     if (key != null) {
@@ -209,13 +211,13 @@ public class JsonWriter {
     return endObject();
   }
 
-  /** Numbers with their names, as {@link StatsFields} has them. */
+  /** Writes named numbers, such as those of {@link StatsFields}, as members. */
   public JsonWriter fields(Map<String, Long> fields) {
     fields.forEach((name, value) -> name(name).value(value));
     return this;
   }
 
-  /** A topic's options, but the number of its partitions. */
+  /** Writes a topic's options, except its number of partitions. */
   public JsonWriter options(TopicOptions options) {
     options
         .retention()
@@ -234,17 +236,17 @@ public class JsonWriter {
     return duration.compareTo(LONGEST) > 0 ? Long.MAX_VALUE : duration.toMillis();
   }
 
-  /** How many bytes there are. */
+  /** Returns the number of bytes written. */
   public int size() {
     return length;
   }
 
-  /** What is there, not copied. */
+  /** Returns the output without copying it. */
   public ByteBuffer view() {
     return ByteBuffer.wrap(bytes, 0, length);
   }
 
-  /** Ends the line and hands it over. */
+  /** Writes the output and a line break to a stream. */
   public void writeLineTo(OutputStream out) throws IOException {
     put('\n');
     out.write(bytes, 0, length);
@@ -255,13 +257,13 @@ public class JsonWriter {
     return new String(bytes, 0, length, StandardCharsets.UTF_8);
   }
 
-  /** Takes a byte. */
+  /** Appends a byte to the output. */
   protected void put(int b) {
     reserve(1);
     bytes[length++] = (byte) b;
   }
 
-  /** Takes several bytes. */
+  /** Appends bytes to the output. */
   protected void put(byte[] array, int start, int count) {
     reserve(count);
     System.arraycopy(array, start, bytes, length, count);

@@ -1,8 +1,8 @@
 package io.blipmq.wire;
 
 /**
- * The one exception that decoders throw on bad bytes, whatever the bytes. It has no stack trace, so
- * that hostile input stays cheap.
+ * The only exception that decoders throw for bad input. It has no stack trace, so that hostile
+ * input stays cheap.
  */
 public final class MalformedFrameException extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -14,22 +14,22 @@ public final class MalformedFrameException extends RuntimeException {
     this.fatal = fatal;
   }
 
-  /** The frames' boundaries are lost, or the type is unknown: the connection must close. */
+  /** Creates one for lost frame boundaries or an unknown type. The connection must close. */
   public static MalformedFrameException fatal(String message) {
     return new MalformedFrameException(message, true);
   }
 
-  /** Only this frame's payload is bad: NACK 400 with the message suffices. */
+  /** Creates one for a bad payload. The server answers NACK 400 and keeps the connection. */
   public static MalformedFrameException payload(String message) {
     return new MalformedFrameException(message, false);
   }
 
-  /** Whether the connection must close; else a NACK 400 with {@link #text()} suffices. */
+  /** Returns whether the connection must close. Otherwise, answer NACK 400 with {@link #text()}. */
   public boolean isFatal() {
     return fatal;
   }
 
-  /** What is wrong, in words for the peer. */
+  /** Returns a description of the problem for the peer. */
   public String text() {
     return String.valueOf(getMessage());
   }

@@ -17,7 +17,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.netty.buffer.ByteBuf;
 
-/** Reads the messages of one batch, one after the other; for one batch and one thread. */
+/** Decodes the messages of one batch in order. Used by one thread, for one batch. */
 final class MessageDecoder {
   private long nowMillis;
 
@@ -51,7 +51,7 @@ final class MessageDecoder {
         .build();
   }
 
-  /** The creation time of a message that does not say it: one reading of the clock per batch. */
+  /** Returns the creation time for messages that have none. Reads the clock once per batch. */
   private long now() {
     if (nowMillis == 0) {
       nowMillis = System.currentTimeMillis();

@@ -1,8 +1,8 @@
 package io.blipmq.wire;
 
 /**
- * The layout of a message within a PUBLISH or DELIVER batch. A part in brackets is there if its
- * flag is set.
+ * The layout of a message in a PUBLISH or DELIVER batch. A part in brackets is present if its flag
+ * is set.
  *
  * <pre>
  *   0               1               2               3               4
@@ -29,13 +29,12 @@ final class MessageDescriptor {
   static final int CREATED = 32;
   static final int ALL_FLAGS = 63;
 
-  /** What most messages have. */
+  /** The flags of a plain message, which the decoder handles on a fast path. */
   static final int USUAL_FLAGS = QOS | CREATED;
 
-  /** Flags and payload length: what the smallest message takes. */
+  /** The size of the smallest message: its flags and payload length. */
   static final int MIN_BYTES = 5;
 
-  /** What the smallest header takes. */
   static final int MIN_HEADER_BYTES = 6;
 
   private MessageDescriptor() {}

@@ -13,11 +13,11 @@ import io.blipmq.api.QoS;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 
-/** Writes one message of a PUBLISH or DELIVER batch. Stateless, leaves no garbage. */
+/** Encodes one message of a PUBLISH or DELIVER batch, without allocating. Stateless. */
 public final class MessageEncoder {
   private MessageEncoder() {}
 
-  /** What a message takes at the most, in bytes. */
+  /** Returns an upper bound for a message's encoded size. */
   public static long maxBytes(Message message) {
     long bytes = MessageDescriptor.MIN_BYTES + 3 * Long.BYTES + 2L + message.size();
     String key = message.keyOrNull();
@@ -32,9 +32,9 @@ public final class MessageEncoder {
   /**
    * Writes a message.
    *
-   * @param qos the QoS to show, which for a delivery may be lower than the message's own
+   * @param qos the QoS to write, which for a delivery may be lower than the message's own
    * @throws io.blipmq.api.BlipException.InvalidRequest if the key or a header's name is longer than
-   *     65,535 bytes; what was written by then is for the caller to take back
+   *     65,535 bytes; the caller must discard the partial output
    */
   public static void encode(ByteBuf out, Message message, QoS qos) {
     String key = message.keyOrNull();

@@ -4,23 +4,25 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 
 /**
- * Payloads, each copied out of a socket's buffer into an array of its own, so that a message keeps
- * nothing but itself from the garbage collector. Any thread.
+ * Copies each payload from a socket's buffer into its own array, so that a message retains no other
+ * memory. Any thread.
  */
 public final class Payloads {
-  /** From here on, clearing an array before it is filled costs more than asking Netty for it. */
+  /**
+   * From this size on, zeroing a new array costs more than getting an uninitialized one from Netty.
+   */
   private static final int LARGE_BYTES = 4_096;
 
   private Payloads() {}
 
-  /** Reads that many bytes, which must be there. */
+  /** Reads a payload. The caller has checked that the bytes are available. */
   public static byte[] read(ByteBuf in, int length) {
     if (length >= LARGE_BYTES) {
       return readLarge(in, length);
     }
     byte[] payload = new byte[length];
     if (in.nioBufferCount() == 1) {
-      // Unlike readBytes, makes no object on the way.
+      // Unlike readBytes, this allocates no temporary object.
       in.internalNioBuffer(in.readerIndex(), length).get(payload);
       in.skipBytes(length);
     } else {
@@ -30,8 +32,8 @@ public final class Payloads {
   }
 
   /**
-   * The daemon's launcher lets Netty make arrays that are not cleared. Elsewhere they are, and all
-   * else is the same.
+   * Reads into an array from Netty. The daemon's launcher lets Netty skip zeroing it; in other
+   * programs it is an ordinary array.
    */
   private static byte[] readLarge(ByteBuf in, int length) {
     ByteBuf heap = UnpooledByteBufAllocator.DEFAULT.heapBuffer(length, length);
@@ -39,7 +41,7 @@ public final class Payloads {
       in.readBytes(heap, length);
       return heap.array();
     } finally {
-      // The array is the garbage collector's.
+      // The buffer is unpooled, so its array stays valid after the release.
       heap.release();
     }
   }

@@ -3,17 +3,17 @@ package io.blipmq.wire;
 import io.blipmq.api.Message;
 
 /**
- * The frames of version 1 that differ from version 2's; HELLO, AUTH, NACK, PING and PONG are {@link
- * ClientFrame}'s and {@link ServerFrame}'s. A QoS is kept as it came, because an empty topic is
- * reported before an invalid QoS.
+ * The frames that are specific to version 1. HELLO, AUTH, NACK, PING and PONG are in {@link
+ * ClientFrame} and {@link ServerFrame}. The QoS is not validated here, because an empty topic must
+ * be reported before an invalid QoS.
  */
 public sealed interface PollFrame {
-  /** One message; the payload's key, headers and times do not exist in version 1. */
+  /** Carries one message. Version 1 has no keys, headers or times. */
   record Publish(int qos, String topic, Message message) implements PollFrame {}
 
   record Subscribe(String topic, int qos) implements PollFrame {}
 
-  /** From a client it settles a delivery, from a server it is the answer to a request. */
+  /** From a client, acknowledges a delivery. From a server, answers a request. */
   record Ack(long subscription) implements PollFrame {}
 
   record Poll(long subscription) implements PollFrame {}

@@ -9,7 +9,9 @@ import io.netty.buffer.ByteBufUtil;
 public final class PollFrameCodec {
   private PollFrameCodec() {}
 
-  /** Writes a PUBLISH; as a delivery its correlation id is the delivery tag or the POLL's. */
+  /**
+   * Writes a PUBLISH. For a delivery, the correlation id is the delivery tag or that of the POLL.
+   */
   public static void publish(
       ByteBuf out, long correlationId, QoS qos, String topic, Message message) {
     int start = FrameEncoder.begin(out, FrameDescriptor.POLL_PUBLISH, correlationId);
@@ -41,9 +43,9 @@ public final class PollFrameCodec {
   }
 
   /**
-   * Reads a PUBLISH payload; the message has QoS 1 only if the frame says exactly that.
+   * Reads a PUBLISH payload. The message has QoS 1 only if the frame's QoS is exactly 1.
    *
-   * @throws MalformedFrameException not fatal
+   * @throws MalformedFrameException if the payload is malformed; never fatal
    */
   public static PollFrame.Publish readPublish(ByteBuf in) {
     int qos = Fields.readByte(in);

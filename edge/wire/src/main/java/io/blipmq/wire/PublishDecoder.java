@@ -20,8 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads a PUBLISH payload of version 2 in place: {@link #header}, then {@link #topic}, then {@link
- * #messages}. An object reads one payload after the other; one thread.
+ * Decodes a version 2 PUBLISH payload in place: call {@link #header}, then {@link #topic}, then
+ * {@link #messages}. One thread reuses an instance for successive payloads.
  */
 public final class PublishDecoder {
   private int topicFrom;
@@ -30,9 +30,9 @@ public final class PublishDecoder {
   private String lastTopic = "";
 
   /**
-   * Reads what is before the messages; the buffer's reader index is at their count then.
+   * Reads the fields before the messages, and leaves the reader index at the message count.
    *
-   * @throws MalformedFrameException not fatal
+   * @throws MalformedFrameException if they are malformed; never fatal
    */
   public PublishHeader header(ByteBuf payload) {
     Fields.need(payload, FIXED_BYTES);
@@ -76,9 +76,9 @@ public final class PublishDecoder {
   }
 
   /**
-   * The topic's name; no new object if it is that of the payload before.
+   * Returns the topic's name, reusing the previous payload's string if it is the same.
    *
-   * @throws MalformedFrameException if it is not UTF-8; not fatal
+   * @throws MalformedFrameException if it is not UTF-8; never fatal
    */
   public String topic(ByteBuf payload) {
     if (isLastTopic(payload)) {
@@ -105,9 +105,9 @@ public final class PublishDecoder {
   }
 
   /**
-   * Reads the messages, which no longer need the buffer then.
+   * Reads the messages. They do not refer to the buffer.
    *
-   * @throws MalformedFrameException not fatal
+   * @throws MalformedFrameException if one is malformed; never fatal
    */
   public List<Message> messages(ByteBuf payload) {
     int count = Fields.readElements(payload, MessageDescriptor.MIN_BYTES);

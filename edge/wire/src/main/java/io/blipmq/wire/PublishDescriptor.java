@@ -39,10 +39,10 @@ final class PublishDescriptor {
   static final int NO_WAIT = 16;
   static final int ALL_FLAGS = 31;
 
-  /** Bytes before the topic's text, its length included. */
+  /** The size of everything before the topic's text, including its length. */
   static final int FIXED_BYTES = 24;
 
-  /** Where the topic's length is, counted from the frame's first byte. */
+  /** The offset of the topic's length from the start of the frame. */
   static final int TOPIC_LENGTH_OFFSET = FrameDescriptor.PAYLOAD_OFFSET + FIXED_BYTES - 2;
 
   private PublishDescriptor() {}

@@ -17,9 +17,9 @@ public final class PublishEncoder {
   /**
    * Begins a frame.
    *
-   * @param correlationId what the answer carries; 0 for no answer unless it failed
+   * @param correlationId the id for the answer; with 0, only a failure is answered
    * @param topic the topic's name in UTF-8, at most 65,535 bytes
-   * @return where the frame begins, for {@link #end}
+   * @return the frame's start index, for {@link #end}
    */
   public static int begin(ByteBuf out, long correlationId, PublishHeader header, byte[] topic) {
     int start = FrameEncoder.begin(out, FrameDescriptor.PUBLISH, correlationId);
@@ -60,7 +60,7 @@ public final class PublishEncoder {
     MessageEncoder.encode(out, message, message.qos());
   }
 
-  /** Ends the frame that begins there and holds so many messages. */
+  /** Completes the frame that begins at {@code start} with its message count and length. */
   public static void end(ByteBuf out, int start, int count) {
     int behindTopic =
         start + TOPIC_LENGTH_OFFSET + 2 + out.getUnsignedShort(start + TOPIC_LENGTH_OFFSET);

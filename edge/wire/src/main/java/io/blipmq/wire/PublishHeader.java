@@ -4,15 +4,15 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.Routing;
 
 /**
- * What a PUBLISH frame says of all its messages.
+ * The fields of a PUBLISH frame that apply to all its messages.
  *
- * @param unit all messages go to one partition, or none is accepted
- * @param atLeast the durability that the confirmation must be worth; {@link Durability#MEMORY} for
- *     what the server's policy gives
- * @param deadlineMillis how long the server may wait for room, 0 for its default
- * @param producer the number by which the server knows repeated frames again, 0 for none
- * @param sequence the frame's number, rising by producer
- * @param waits whether the server may wait for room at all, or refuses at once
+ * @param unit whether all messages must go to one partition, and be accepted or refused together
+ * @param atLeast the durability required before the confirmation; {@link Durability#MEMORY} leaves
+ *     it to the server's policy
+ * @param deadlineMillis how long the server may wait for room; 0 for its default
+ * @param producer the id by which the server recognizes resent frames; 0 for none
+ * @param sequence the frame's sequence number, which increases for each producer
+ * @param waits whether the server may wait for room, instead of refusing immediately
  * @param routing how each message's partition is chosen
  */
 public record PublishHeader(

@@ -6,7 +6,7 @@ import io.blipmq.api.ScheduleStatus;
 import java.time.Duration;
 import java.time.Instant;
 
-/** Schedules as tags. Stateless. */
+/** Converts schedules to tags and back. Stateless. */
 final class ScheduleTags {
   private ScheduleTags() {}
 

@@ -4,8 +4,8 @@ import io.blipmq.api.Durability;
 import java.util.List;
 
 /**
- * What a server of version 2 sends, except DELIVER, which is encoded and decoded message by message
- * ({@link DeliverEncoder}, {@link DeliverDecoder}).
+ * A frame that a version 2 server sends. DELIVER is not among them, because {@link DeliverEncoder}
+ * and {@link DeliverDecoder} process it message by message.
  */
 public sealed interface ServerFrame
     permits ClientFrame.Ping,
@@ -25,12 +25,12 @@ public sealed interface ServerFrame
   /**
    * Answers HELLO.
    *
-   * @param authRequired whether anything but AUTH is refused for now
-   * @param journal whether QoS 1 messages survive the server
+   * @param authRequired whether the client must send AUTH before any other request
+   * @param journal whether QoS 1 messages survive a restart of the server
    * @param maxMessageBytes the largest payload
    * @param maxFrameBytes the largest value of a frame's length field
    * @param server the server's name and version
-   * @param tagged whether it understands CALL, PROGRESS and tagged tails
+   * @param tagged whether the server understands CALL, PROGRESS and tags
    */
   record Welcome(
       int version,
@@ -41,7 +41,7 @@ public sealed interface ServerFrame
       String server,
       boolean tagged)
       implements ServerFrame {
-    /** Creates the answer of a server that has no tagged tails. */
+    /** Creates the answer of a server that does not understand tags. */
     public Welcome(
         int version,
         boolean authRequired,
@@ -66,7 +66,7 @@ public sealed interface ServerFrame
   /** A request failed; the code is an {@code ErrorCode}'s number. */
   record Nack(int code, String text) implements ServerFrame {}
 
-  /** Answers PUBLISH, one run after the other in the order of its messages. */
+  /** Answers PUBLISH with runs, in the order of its messages. */
   record Confirm(List<Run> runs) implements ServerFrame {
     public Confirm {
       runs = List.copyOf(runs);
@@ -74,47 +74,44 @@ public sealed interface ServerFrame
   }
 
   /**
-   * Messages of one PUBLISH that ended alike.
+   * Consecutive messages of one PUBLISH that had the same outcome.
    *
-   * @param code 0 where they were accepted, else an {@code ErrorCode}'s number
-   * @param firstOffset the first one's offset; the others follow without gap; −1 where unknown
+   * @param code 0 if they were accepted, otherwise the number of an {@code ErrorCode}
+   * @param firstOffset the offset of the first message, which the others follow without a gap; −1
+   *     if unknown
    */
   record Run(int code, int partition, long firstOffset, int count, Durability durability) {
-    /** Whether the messages are in the topic. */
     public boolean accepted() {
       return code == 0;
     }
   }
 
-  /** Answers SUBSCRIBE; the number is this connection's. */
+  /** Answers SUBSCRIBE with the subscription's id on this connection. */
   record Subscribed(int subscription) implements ServerFrame {}
 
-  /** Says what a cursor's number stands for, before its first DELIVER. */
+  /** Announces a cursor's topic and partition before its first DELIVER. */
   record Cursor(int subscription, int cursor, int partition, String topic) implements ServerFrame {
-    /** Stands between what was delivered before a seek and what comes after it. */
+    /** Returns the marker that separates the deliveries before a seek from those after it. */
     public static Cursor moved(int subscription) {
       return new Cursor(subscription, 0, 0, "");
     }
 
-    /** Whether this says that a seek was done, and all deliveries before it are void. */
+    /** Returns whether this is the marker of a seek, which voids all earlier deliveries. */
     public boolean isMoved() {
       return cursor == 0;
     }
   }
 
-  /**
-   * Deliveries that are not in flight any more, without the client's doing; stands before anything
-   * that was delivered since.
-   */
+  /** Lists deliveries that the server has taken back. It precedes any later delivery. */
   record Revoked(int subscription, List<ClientFrame.Range> ranges) implements ServerFrame {
     public Revoked {
       ranges = List.copyOf(ranges);
     }
   }
 
-  /** A subscription ended without the client's doing. */
+  /** Reports that the server has ended a subscription. */
   record Closed(int subscription, int code, String text) implements ServerFrame {}
 
-  /** The server goes down and takes no more publishes. */
+  /** Reports that the server is shutting down and accepts no more publishes. */
   record Goodbye(int code, String text) implements ServerFrame {}
 }

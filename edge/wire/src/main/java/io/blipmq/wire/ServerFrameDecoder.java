@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads what servers of version 2 send. Stateless. */
+/** Decodes the frames of version 2 servers. Stateless. */
 public final class ServerFrameDecoder {
   private static final int RUN_BYTES = 17;
   private static final int MIN_ENTRY_BYTES = 7;
@@ -19,9 +19,10 @@ public final class ServerFrameDecoder {
   private ServerFrameDecoder() {}
 
   /**
-   * Reads a payload of any type but DELIVER.
+   * Decodes the payload of any frame except DELIVER.
    *
-   * @throws MalformedFrameException fatal if servers send no such type
+   * @throws MalformedFrameException if the payload is malformed; fatal if servers never send the
+   *     type
    */
   public static ServerFrame decode(int type, ByteBuf payload) {
     ServerFrame frame = read(type, payload);

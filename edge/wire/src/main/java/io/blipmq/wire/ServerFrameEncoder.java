@@ -3,7 +3,7 @@ package io.blipmq.wire;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 
-/** Writes what servers of version 2 send. Stateless. */
+/** Encodes the frames of version 2 servers. Stateless. */
 public final class ServerFrameEncoder {
   /** The most runs that one CONFIRM can hold. */
   public static final int MAX_RUNS = 0xFFFF;
@@ -20,7 +20,7 @@ public final class ServerFrameEncoder {
     FrameEncoder.end(out, start);
   }
 
-  /** Writes a CONFIRM of one run, without an object. */
+  /** Writes a CONFIRM with a single run, without allocating. */
   public static void confirm(
       ByteBuf out,
       long correlationId,

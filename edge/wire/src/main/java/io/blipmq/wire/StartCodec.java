@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBuf;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Start positions: u8 kind, i64 value. Stateless. */
+/** Encodes and decodes a start position as a u8 kind and an i64 value. Stateless. */
 final class StartCodec {
   private static final int DEFAULT = 0;
   private static final int EARLIEST = 1;

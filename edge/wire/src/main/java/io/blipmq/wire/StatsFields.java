@@ -10,8 +10,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Statistics as numbers with names, which are the same in the native protocol, over HTTP and on the
- * command line. Stateless.
+ * Converts statistics to named numbers. The native protocol, HTTP and the command line share the
+ * names. Stateless.
  */
 public final class StatsFields {
   private StatsFields() {}

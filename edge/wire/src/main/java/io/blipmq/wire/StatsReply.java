@@ -16,19 +16,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Answers STATS: numbers by name, so that either side may know more of them than the other. A long
- * answer comes in several frames of one correlation id.
+ * Answers STATS with named numbers, so that either side can ignore those it does not know. A long
+ * answer comes in several frames with the same correlation id.
  *
- * @param last whether no further frame of this answer follows
- * @param entries a topic's partitions and then its subscriptions come after it, and a
- *     subscription's positions after that
+ * @param last whether this is the last frame of the answer
+ * @param entries in order: each topic is followed by its partitions and its subscriptions, and each
+ *     subscription by its positions
  */
 public record StatsReply(boolean last, List<Entry> entries) implements ServerFrame {
   public StatsReply {
     entries = List.copyOf(entries);
   }
 
-  /** Numbers of one thing. */
+  /** The numbers of one broker, topic, partition, subscription or position. */
   public record Entry(Kind kind, String name, String pattern, Map<String, Long> fields) {
     public Entry {
       fields = Collections.unmodifiableMap(new LinkedHashMap<>(fields));
@@ -53,7 +53,7 @@ public record StatsReply(boolean last, List<Entry> entries) implements ServerFra
     }
   }
 
-  /** Of what. */
+  /** What an entry describes. */
   public enum Kind {
     BROKER(0),
     TOPIC(1),
@@ -72,14 +72,14 @@ public record StatsReply(boolean last, List<Entry> entries) implements ServerFra
     }
   }
 
-  /** The answer that holds a broker's numbers. */
+  /** Returns the answer for a broker's statistics. */
   public static StatsReply of(BrokerStats stats) {
     Map<String, Long> fields = StatsFields.of(stats);
     exact(fields, stats.rates());
     return new StatsReply(true, List.of(new Entry(Kind.BROKER, "", "", fields)));
   }
 
-  /** A part of an answer that holds these topics and their subscriptions. */
+  /** Returns a frame with these topics and their subscriptions. */
   public static StatsReply of(boolean last, List<TopicStats> topics) {
     List<Entry> entries = new ArrayList<>();
     for (TopicStats topic : topics) {
@@ -99,7 +99,7 @@ public record StatsReply(boolean last, List<Entry> entries) implements ServerFra
     return new StatsReply(last, entries);
   }
 
-  /** A part of an answer that holds these positions. */
+  /** Returns a frame with these positions. */
   public static StatsReply positions(boolean last, List<Position> positions) {
     return new StatsReply(last, positions.stream().map(StatsReply::entry).toList());
   }
@@ -115,13 +115,13 @@ public record StatsReply(boolean last, List<Entry> entries) implements ServerFra
     return new Entry(Kind.POSITION, position.topic(), "", fields);
   }
 
-  /** Adds rates per 1,000 seconds, so that slow ones are no zeros. */
+  /** Adds the rates per 1,000 seconds, so that low rates do not round to zero. */
   static void exact(Map<String, Long> fields, Rates rates) {
     fields.put("published_per_1000s", Math.round(rates.publishedPerSecond() * 1_000));
     fields.put("delivered_per_1000s", Math.round(rates.deliveredPerSecond() * 1_000));
   }
 
-  /** The broker's numbers; zeros where the answer has none. */
+  /** Returns the broker's statistics, with zero for any missing number. */
   public BrokerStats broker() {
     Entry entry =
         entries.stream()
@@ -142,7 +142,7 @@ public record StatsReply(boolean last, List<Entry> entries) implements ServerFra
         entry.get("memory_limit_bytes"));
   }
 
-  /** The topics in this frame, with their subscriptions. */
+  /** Returns the topics in this frame, with their subscriptions. */
   public List<TopicStats> topics() {
     List<TopicStats> topics = new ArrayList<>();
     int at = 0;
@@ -169,7 +169,7 @@ public record StatsReply(boolean last, List<Entry> entries) implements ServerFra
     return topics;
   }
 
-  /** The positions in this frame, where it has nothing else. */
+  /** Returns the positions of a frame that contains only positions. */
   public List<Position> positions() {
     return positions(entries);
   }

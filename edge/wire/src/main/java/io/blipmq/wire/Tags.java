@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * then it refuses the frame and says which name it lacks.
  */
 public final class Tags {
-  /** No values. */
   public static final Tags NONE = new Tags(Map.of());
 
   /** The prefix of a name that must not be skipped. */
@@ -98,7 +97,7 @@ public final class Tags {
   }
 
   /**
-   * Returns a value that has to be there, as UTF-8 text.
+   * Returns a required value as UTF-8 text.
    *
    * @throws BlipException.InvalidRequest if it is missing
    */
@@ -115,10 +114,10 @@ public final class Tags {
     return decimal(name, require(name));
   }
 
-  /** Returns numbers that commas separate; none if the tag is missing or empty. */
+  /** Returns a comma-separated list of numbers; empty if the tag is missing or empty. */
   List<Long> numbers(String name) {
     String text = text(name).orElse("");
-    // Anything beyond the limit is in the last part, which is then no number.
+    // Anything beyond the limit stays in the last part, which then fails to parse.
     return text.isEmpty()
         ? List.of()
         : Stream.of(text.split(",", MAX_NUMBERS)).map(one -> decimal(name, one)).toList();

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Topics and partitions as entries of a {@link StatsReply}, and back. Stateless. */
+/** Converts topics and partitions to entries of a {@link StatsReply}, and back. Stateless. */
 final class TopicEntries {
   private TopicEntries() {}
 

@@ -3,16 +3,14 @@ package io.blipmq.wire;
 import java.nio.charset.StandardCharsets;
 
 /**
- * UTF-8 that also takes surrogates which have no other half, as texts of JSON and Java may have
- * them: each becomes three bytes, as if it were a character (WTF-8). All other texts are encoded as
- * by UTF-8.
+ * WTF-8, the extension of UTF-8 for lone surrogates, which JSON and Java strings may contain. Each
+ * takes three bytes, as if it were a character. All other text is encoded as in UTF-8.
  */
 public final class Wtf8 {
   private static final char REPLACEMENT = '\uFFFD';
 
   private Wtf8() {}
 
-  /** The bytes of a text. */
   public static byte[] encode(String text) {
     if (!hasLoneSurrogate(text)) {
       return text.getBytes(StandardCharsets.UTF_8);
@@ -35,7 +33,7 @@ public final class Wtf8 {
     return java.util.Arrays.copyOf(out, length);
   }
 
-  /** The text of bytes; what is not WTF-8 becomes U+FFFD. */
+  /** Decodes bytes; invalid sequences become U+FFFD. */
   public static String decode(byte[] bytes, int start, int length) {
     String text = new String(bytes, start, length, StandardCharsets.UTF_8);
     if (text.indexOf(REPLACEMENT) < 0) {
@@ -57,7 +55,6 @@ public final class Wtf8 {
     return out.toString();
   }
 
-  /** Whether a text has a surrogate without its other half. */
   public static boolean hasLoneSurrogate(String text) {
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
@@ -71,7 +68,7 @@ public final class Wtf8 {
     return false;
   }
 
-  /** How many bytes from a place on are one character or surrogate, 1 to 4; 0 if none. */
+  /** Returns the length of the sequence that starts at an index, 1 to 4; 0 if it is invalid. */
   public static int sequence(byte[] bytes, int at, int end) {
     int first = bytes[at];
     if (first >= 0) {
@@ -96,12 +93,12 @@ public final class Wtf8 {
     return size;
   }
 
-  /** Whether such a sequence is a surrogate. */
+  /** Returns whether a valid sequence encodes a surrogate. */
   public static boolean isSurrogate(byte[] bytes, int at, int size) {
     return size == 3 && (bytes[at] & 0xFF) == 0xED && (bytes[at + 1] & 0xFF) >= 0xA0;
   }
 
-  /** The surrogate that such a sequence is. */
+  /** Decodes the sequence of a surrogate. */
   public static char surrogate(byte[] bytes, int at) {
     return (char) (0xD000 | ((bytes[at + 1] & 0x3F) << 6) | (bytes[at + 2] & 0x3F));
   }

@@ -1,7 +1,8 @@
 /**
- * The native frame codec: bytes to frames and back, for both ends and both versions of the
- * protocol. No I/O, no engine; every class but {@link io.blipmq.wire.FrameSplitter} and {@link
- * io.blipmq.wire.PublishDecoder} (one thread each) is without state. The module's only package.
+ * The codec of the native protocol, for both ends and both versions. It does no I/O and does not
+ * know the engine. The encoders and decoders are stateless, except for {@link
+ * io.blipmq.wire.FrameSplitter} and {@link io.blipmq.wire.PublishDecoder}, which one thread uses at
+ * a time.
  *
  * <pre>
  *                    gateway                                   client
@@ -17,13 +18,13 @@
  *   what arrives             FrameSplitter: stream of bytes ──▶ FrameHandler, frame by frame
  * </pre>
  *
- * <p>{@link io.blipmq.wire.JsonWriter} is beside them, because HTTP, JSON lines, the log and the
+ * <p>{@link io.blipmq.wire.JsonWriter} is here too, because HTTP, JSON lines, the log and the
  * command line all write JSON.
  *
- * <p>Layouts are drawn in the {@code …Descriptor} classes. Encoders write straight into the
- * outbound buffer. Decoders copy payloads once, out of the socket's buffer into the messages' own
- * arrays; they throw {@link io.blipmq.wire.MalformedFrameException} and nothing else, and a hostile
- * count or length never makes them allocate more than a small multiple of the bytes that are there.
+ * <p>The {@code …Descriptor} classes show the byte layouts. Encoders write directly into the
+ * outbound buffer. Decoders copy each payload once, from the socket's buffer into the message's own
+ * array. They throw only {@link io.blipmq.wire.MalformedFrameException}, and a hostile count or
+ * length never makes them allocate more than a small multiple of the bytes received.
  */
 @NullMarked
 package io.blipmq.wire;

@@ -21,14 +21,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes to a BlipMQ in rounds. A round takes all messages that have gathered, and sends those
- * of each topic and key as batches, one after the other. The broker takes a batch whole or not at
- * all, so a refusal never lets a message overtake another. Any thread.
+ * Publishes to a BlipMQ broker in rounds. A round takes all waiting messages, and sends those of
+ * each topic and key as successive batches. The broker accepts or refuses a batch as a whole, so a
+ * refusal never lets one message overtake another. Any thread.
  */
 final class BlipSink implements Sink {
   /**
-   * Longer than a client tries to get a lost connection back: it sends again what was not
-   * confirmed, and that is stored once.
+   * The deadline exceeds the time for which a client tries to reconnect. So the client itself
+   * resends unconfirmed messages, and the broker stores them only once.
    */
   private static final PublishOptions PATIENT =
       PublishOptions.defaults().withDeadline(Duration.ofMinutes(10));
@@ -36,7 +36,7 @@ final class BlipSink implements Sink {
   private static final int MAX_BATCH_MESSAGES = 256;
   private static final int MAX_BATCH_BYTES = 256 << 10;
 
-  /** The waits for a full topic double; beyond the last one the connection counts as failed. */
+  /** The wait for a full topic doubles each time. After the last wait, the connection fails. */
   private static final long FIRST_WAIT_MILLIS = 10;
 
   private static final long LAST_WAIT_MILLIS = 5_120;
@@ -45,7 +45,10 @@ final class BlipSink implements Sink {
   private final CompletableFuture<String> ended;
   private final Queue<Incoming> waiting = new ConcurrentLinkedQueue<>();
 
-  /** Messages that wait or are in a round; whoever raises it from 0 starts the rounds. */
+  /**
+   * Counts messages that wait or are being sent. The thread that raises it from 0 starts the
+   * rounds.
+   */
   private final AtomicInteger unfinished = new AtomicInteger();
 
   private record Order(String topic, @Nullable String key) {}
@@ -80,7 +83,7 @@ final class BlipSink implements Sink {
     }
   }
 
-  /** Only the last retained message needs to replace the topic's, and goes by itself for that. */
+  /** Only the last retained message must replace the topic's, so only that one is sent alone. */
   private void sendInOrder(List<Incoming> messages) {
     int last = messages.size() - 1;
     while (last >= 0 && !messages.get(last).isRetained()) {
@@ -117,7 +120,7 @@ final class BlipSink implements Sink {
     }
   }
 
-  /** Halves a refused batch until it fits, or until the message that cannot go is found. */
+  /** Halves a refused batch until it fits, or until the unacceptable message is found. */
   private void publish(List<Incoming> batch, boolean retain) {
     for (long wait = FIRST_WAIT_MILLIS; !ended.isDone(); wait *= 2) {
       try {

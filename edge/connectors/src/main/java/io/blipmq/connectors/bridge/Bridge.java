@@ -41,13 +41,15 @@ public final class Bridge implements AutoCloseable {
   private static final long LONGEST_WAIT_MILLIS = 30_000;
   private static final int RETAINED_PAGE = 256;
 
-  /** Stands in place of the last topic whose retained message has crossed; it is no topic. */
+  /**
+   * Recorded in place of the last copied topic once the copy is complete. It is not a valid topic.
+   */
   private static final String ALL_SENT = "#";
 
-  /** A connection that lasted so long was a good one. */
+  /** After a connection that lasted this long, the reconnect backoff starts again. */
   private static final Duration GOOD = Duration.ofSeconds(5);
 
-  /** For an older broker, which does not extend deadlines while the other one is away. */
+  /** Applies only to an older broker, which does not extend the deadline while the bridge waits. */
   private static final Duration ACK_DEADLINE = Duration.ofHours(1);
 
   private static final int MANY_RETRIES = 1_000_000;
@@ -64,13 +66,16 @@ public final class Bridge implements AutoCloseable {
   private final Warnings warnings;
   private final Optional<MqttSession> session;
 
-  /** Ends the current connection, with a reason. */
+  /** Completing this with a reason ends the current connection. */
   private volatile CompletableFuture<String> current = new CompletableFuture<>();
 
   private volatile boolean connected;
   private volatile Optional<String> failure = Optional.empty();
 
-  /** Why the client of another BlipMQ is reconnecting, which it does without failing. */
+  /**
+   * Why the remote BlipMQ's client is reconnecting; it does so without ending the bridge's
+   * connection.
+   */
   private volatile Optional<String> outage = Optional.empty();
 
   private Bridge(BlipMQ local, BridgeOptions options, MqttOptions mqtt) {
@@ -104,7 +109,7 @@ public final class Bridge implements AutoCloseable {
   public static Bridge start(BlipMQ local, BridgeOptions options, MqttOptions mqtt) {
     Bridge bridge = new Bridge(local, options, mqtt);
     for (String pattern : options.out()) {
-      // Whatever comes while the other broker is away waits for this group.
+      // Creates the group, so that messages wait for it while the remote broker is unreachable.
       local.subscribe(pattern, bridge.group.withPrefetch(0)).close();
     }
     bridge.reportUnusablePatterns();
@@ -179,7 +184,7 @@ public final class Bridge implements AutoCloseable {
     }
   }
 
-  /** Forwards until something fails, and returns the reason, or until this is closed. */
+  /** Forwards until the connection fails or the bridge is closed, and returns the reason. */
   private String connection() {
     CompletableFuture<String> ended = new CompletableFuture<>();
     current = ended;
@@ -208,7 +213,7 @@ public final class Bridge implements AutoCloseable {
     } catch (IOException | BlipException e) {
       ended.complete(String.valueOf(e.getMessage()));
     } catch (RuntimeException e) {
-      // Whatever it is, it is seen, and the bridge goes on.
+      // An unexpected error is reported like any other, and the bridge reconnects.
       ended.complete(e.toString());
     } finally {
       consumers.forEach(Consumer::close);
@@ -221,9 +226,9 @@ public final class Bridge implements AutoCloseable {
   }
 
   /**
-   * Sends the retained messages that are older than the bridge. It does so once, because a second
-   * time could replace newer values there, and before anything comes in, so that both sides end up
-   * with the local value.
+   * Sends the retained messages that predate the bridge. This happens only once, because a repeat
+   * could replace newer remote values. It happens before anything is received, so that both sides
+   * end up with the local value.
    */
   private void sendRetained(Sink remote, CompletableFuture<String> ended) {
     Forwarder out = new Forwarder(options.name(), remote, sent);
@@ -237,7 +242,7 @@ public final class Bridge implements AutoCloseable {
   }
 
   /**
-   * Fetches another BlipMQ's retained messages that are older than the bridge, also once. The group
+   * Fetches another BlipMQ's retained messages that predate the bridge, also only once. The group
    * is created before the copy and consumed after it, so no change is missed and the newest value
    * arrives last.
    */
@@ -269,7 +274,7 @@ public final class Bridge implements AutoCloseable {
     }
   }
 
-  /** Copies retained messages page by page, and keeps the last topic that has crossed in a note. */
+  /** Copies retained messages page by page, and records the last copied topic in a note. */
   private void copy(
       String note,
       Function<String, List<Map.Entry<String, Message>>> pages,
@@ -309,7 +314,7 @@ public final class Bridge implements AutoCloseable {
     return answered;
   }
 
-  /** Reports a refused message that has no group to become a dead letter of. */
+  /** Reports a refused message that cannot become a dead letter, because it has no group. */
   private void dropped(String topic, String reason) {
     warnings.raise(
         "message-dropped",

@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a bridge keeps in the local broker beside its groups, and that broker's retained messages.
- * If the local broker is in another process, notes last as long as the bridge, and there are no
- * retained messages. Any thread.
+ * A bridge's access to the local broker's internals: its notes, which record progress across
+ * restarts, and the retained messages. If the local broker is in another process, notes are kept
+ * only in memory, and there are no retained messages. Any thread.
  */
 final class BridgeState {
   /** A smaller difference is the time between two readings of the clock. */
@@ -25,7 +25,7 @@ final class BridgeState {
   private final String prefix;
   private final Map<String, String> notes = new ConcurrentHashMap<>();
 
-  /** Notes about one remote broker do not apply to another. */
+  /** Keys the notes by remote broker, because they do not apply to another one. */
   @SuppressWarnings("unchecked") // a broker's tables hold messages
   BridgeState(BlipMQ local, BridgeOptions options) {
     this.tables = local instanceof BrokerTables<?> own ? (BrokerTables<Message>) own : null;
@@ -51,7 +51,7 @@ final class BridgeState {
         tables.put(BrokerTables.BRIDGES, prefix + name, Message.of(text));
       }
     } catch (BlipException.QueueFull e) {
-      // The bridge may be what frees memory, so it goes on with the note that it has itself.
+      // The bridge may be needed to free memory, so it continues with the note in its own map.
     }
   }
 
@@ -69,7 +69,7 @@ final class BridgeState {
         : message.toBuilder().createdMillis(created).build();
   }
 
-  /** Returns up to {@code max} retained messages that match, by topic, from behind one on. */
+  /** Returns up to {@code max} matching retained messages whose topics sort after {@code after}. */
   List<Map.Entry<String, Message>> retained(String pattern, String after, int max) {
     return tables == null
         ? List.of()

@@ -8,14 +8,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Marks and counts messages, and hands them to a sink. Skips those that have passed this bridge
- * before. Any thread.
+ * Marks and counts messages, and passes them to a sink. Skips messages that have already crossed
+ * this bridge. Any thread.
  *
- * <p>At QoS 1 it gets no more than its source gives out unsettled. At QoS 0, where nothing holds
- * the source back, it drops what comes while {@value #MAX_HELD_BYTES} bytes are on their way.
+ * <p>At QoS 1, the source's prefetch bounds its memory. QoS 0 has no backpressure, so it drops such
+ * messages while {@value #MAX_HELD_BYTES} bytes are in flight.
  */
 final class Forwarder {
-  /** The names of the bridges that a message has passed, with spaces between them. */
+  /** The header that lists the bridges a message has crossed, separated by spaces. */
   static final String PASSED = "blip-bridges";
 
   private static final int MAX_HELD_BYTES = 16 << 20;
@@ -52,7 +52,7 @@ final class Forwarder {
     }
     Message marked;
     try {
-      // Its delay is over: it has been delivered.
+      // The delay has already passed at the source.
       marked =
           message.toBuilder()
               .delayMillis(0)

@@ -7,9 +7,9 @@ import java.util.function.Consumer;
 /**
  * A message on its way through a bridge.
  *
- * @param id equal for each delivery of the same message to an MQTT broker
+ * @param id identifies the message across redeliveries to an MQTT broker
  * @param settled tells the source that the destination has the message
- * @param refused tells the source that the destination can't take it, and why
+ * @param refused tells the source why the destination cannot accept it
  */
 record Incoming(
     String topic, Message message, Object id, Runnable settled, Consumer<String> refused) {

@@ -21,9 +21,10 @@ import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 
 /**
- * One connection to an MQTT broker: its handshake, its subscriptions and the messages that come in.
- * At QoS 1 they are acknowledged when they are settled, in the order in which they came
- * [MQTT-4.6.0-2]; the others come again on the next connection. Any thread; calls back on its own.
+ * One connection to an MQTT broker: its handshake, subscriptions and incoming messages. QoS 1
+ * messages are acknowledged once they are settled, in arrival order [MQTT-4.6.0-2]. The broker
+ * resends unacknowledged ones on the next connection. Any thread; callbacks run on the connection's
+ * own threads.
  */
 final class MqttConnection implements AutoCloseable {
   /** The lowest reason code that is a refusal. */
@@ -36,7 +37,10 @@ final class MqttConnection implements AutoCloseable {
   private static final int RECEIVE_MAXIMUM = 1_000;
   private static final int RESUBSCRIBE_TIMEOUTS = 3;
 
-  /** QoS 1, no echo, the retain flag as published, retained messages if the subscription is new. */
+  /**
+   * Asks for QoS 1, No Local, Retain As Published, and retained messages for a new subscription
+   * only.
+   */
   private static final int V5_SUBSCRIPTION = 0x1D;
 
   /** The same options without No Local, which a shared subscription forbids [MQTT-3.8.3-4]. */
@@ -58,7 +62,7 @@ final class MqttConnection implements AutoCloseable {
 
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** What came at QoS 1 and is not acknowledged, in its order. */
+  /** The unacknowledged QoS 1 messages, in arrival order. */
   private final ArrayDeque<Unsettled> unsettled = new ArrayDeque<>();
 
   private final Condition fewerUnsettled = lock.newCondition();
@@ -74,7 +78,7 @@ final class MqttConnection implements AutoCloseable {
     }
   }
 
-  /** The broker says that it does not speak this version. */
+  /** The broker does not support the requested protocol version. */
   static final class UnsupportedVersionException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -98,7 +102,7 @@ final class MqttConnection implements AutoCloseable {
     this.ended = ended;
   }
 
-  /** Takes up the session at that protocol level, or closes the socket and throws. */
+  /** Connects at the given protocol level. On failure, closes the socket and throws. */
   static MqttConnection open(
       MqttSession session,
       MqttSocket socket,
@@ -195,7 +199,7 @@ final class MqttConnection implements AutoCloseable {
   }
 
   /**
-   * Subscribes to each pattern by itself, because brokers limit the filters in a packet. The future
+   * Sends one SUBSCRIBE per pattern, because brokers limit the filters in a packet. The future
    * completes when all are answered, or when the answers are overdue.
    */
   CompletableFuture<Void> subscribe() {
@@ -272,7 +276,7 @@ final class MqttConnection implements AutoCloseable {
     }
   }
 
-  /** Returns whether more can follow. */
+  /** Handles a packet, and returns false if the broker has disconnected. */
   private boolean take(MqttSocket.Packet packet) throws IOException {
     ByteBuffer body = packet.body();
     switch (packet.type()) {
@@ -334,7 +338,7 @@ final class MqttConnection implements AutoCloseable {
     if (qos > 0) {
       lock.lock();
       try {
-        // Version 3.1.1 has no limit, and mosquitto exceeds it when it has been started again.
+        // MQTT 3.1.1 has no receive maximum, and mosquitto exceeds it after a restart.
         while (unsettled.size() >= RECEIVE_MAXIMUM && !closed) {
           fewerUnsettled.awaitUninterruptibly();
         }

@@ -12,12 +12,12 @@ import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Messages as PUBLISH packets, by the table in docs/protocols.md. Stateless. */
+/** Converts messages to PUBLISH packets and back, as docs/protocols.md describes. Stateless. */
 final class MqttMessages {
   private static final String CONTENT_TYPE = "content-type";
   private static final String KEY = "blip-key";
 
-  /** Headers of the broker's own MQTT side, which other brokers don't need. */
+  /** The prefix of the local broker's internal MQTT headers, which are not forwarded. */
   private static final String OWN = "mqtt-";
 
   private static final int PUBLISH = 0x30;
@@ -26,17 +26,17 @@ final class MqttMessages {
   private static final int MOST_TEXT_BYTES = 0xFFFF;
 
   /**
-   * Of user properties; the properties with a header of their own need three more, and the bridge
-   * three.
+   * The limit for user properties. It leaves three headers for other properties and three for the
+   * bridge.
    */
   private static final int MOST_HEADERS = Headers.MAX_COUNT - 6;
 
   private MqttMessages() {}
 
   /**
-   * The packet of a message.
+   * Encodes a message as a PUBLISH packet.
    *
-   * @param packetId for QoS 1; 0 for QoS 0
+   * @param packetId the identifier at QoS 1; 0 at QoS 0
    * @param v5 false for version 3.1.1, which has no properties
    * @throws BlipException.TooLarge if a header is longer than MQTT allows
    * @throws BlipException.InvalidRequest if a text has characters that MQTT does not allow
@@ -55,7 +55,7 @@ final class MqttMessages {
     return packet(PUBLISH | (packetId > 0 ? AT_LEAST_ONCE : 0) | (retained ? RETAINED : 0), body);
   }
 
-  /** A body with its fixed header. */
+  /** Prepends the fixed header to a packet's body. */
   static byte[] packet(int first, ByteArrayOutputStream body) {
     ByteArrayOutputStream packet = new ByteArrayOutputStream(body.size() + 5);
     packet.write(first);
@@ -107,7 +107,7 @@ final class MqttMessages {
     return text;
   }
 
-  /** A broker may close the connection for these, each time they are sent [MQTT 5, 1.5.4]. */
+  /** A broker may close the connection whenever it receives such a character [MQTT 5, 1.5.4]. */
   private static boolean isForbidden(int c) {
     return Character.isISOControl(c) || (c & 0xFFFE) == 0xFFFE || (c >= 0xFDD0 && c <= 0xFDEF);
   }
@@ -116,14 +116,14 @@ final class MqttMessages {
     try {
       return Base64.getDecoder().decode(text);
     } catch (IllegalArgumentException e) {
-      // From another protocol, as text.
+      // Another protocol has set the header to plain text.
       return text.getBytes(StandardCharsets.UTF_8);
     }
   }
 
   /**
-   * The message of a packet. Of user properties with the same name the first one counts; those that
-   * are too many for a message are left out.
+   * Builds the message of a PUBLISH packet. If user properties share a name, the first one wins.
+   * Those beyond the limit for headers are dropped.
    */
   static Message message(MqttProperties properties, byte[] payload, int qos, boolean retained) {
     Message.Builder message =

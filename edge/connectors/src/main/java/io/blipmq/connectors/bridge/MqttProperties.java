@@ -32,12 +32,12 @@ final class MqttProperties {
 
   private final Map<Integer, Object> values = new HashMap<>();
 
-  /** Name, value, name, value … */
+  /** The user properties, as alternating names and values. */
   private final List<String> user = new ArrayList<>();
 
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-  /** Reads them from a packet's body, and leaves it behind them. */
+  /** Reads the properties from a packet's body, and advances the buffer past them. */
   static MqttProperties read(ByteBuffer body) throws IOException {
     MqttProperties properties = new MqttProperties();
     try {
@@ -86,7 +86,7 @@ final class MqttProperties {
     return values.get(id) instanceof byte[] value ? value : null;
   }
 
-  /** Returns a reason code and the broker's words for it, to be appended to a sentence. */
+  /** Returns a reason code and the broker's reason string, to be appended to a sentence. */
   String describe(int reason) {
     String words = text(REASON);
     return ", reason 0x%02X%s"
@@ -126,7 +126,7 @@ final class MqttProperties {
     return this;
   }
 
-  /** With their length before them. */
+  /** Writes the properties, preceded by their length. */
   void writeTo(ByteArrayOutputStream out) {
     writeVariable(out, bytes.size());
     out.writeBytes(bytes.toByteArray());
@@ -167,7 +167,7 @@ final class MqttProperties {
     write(out, text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Bytes with their length before them. */
+  /** Writes bytes, preceded by their length. */
   static void write(ByteArrayOutputStream out, byte[] value) {
     out.write(value.length >>> 8);
     out.write(value.length);

@@ -15,23 +15,23 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 
 /**
- * The messages that go out on one MQTT connection. Each is settled by its own PUBACK. Any thread;
- * {@link #run} sends.
+ * Sends the outgoing messages of one MQTT connection, and settles each when its PUBACK arrives. Any
+ * thread may add messages; the thread in {@link #run} sends them.
  *
- * <p>A message that the broker refuses for now goes again, before all others, when everything in
- * flight has been answered and the {@link Throttle} allows it.
+ * <p>A temporarily refused message is resent before all others, once everything in flight has been
+ * answered and the {@link Throttle} allows it.
  *
  * <p>Some brokers discard a message without an answer, as AWS IoT does above its rate limit. MQTT
  * allows resending only on a new connection [MQTT-4.4.0-1], so the connection ends when one message
  * has been the oldest unconfirmed one for too long. Silence is never blamed on a message.
  *
- * <p>Some brokers refuse a message by ending the connection. The next connection starts with one
- * message at a time, and sends the suspect alone. A message collects blame only while it is alone,
- * and is given up at {@value #GUILTY} points: quickly if the broker names a reason that concerns a
- * message, slowly if it might as well be the broker that has a problem.
+ * <p>Some brokers refuse a message by disconnecting. The next connection starts with one message at
+ * a time, and sends the suspect alone. A message collects blame only while it is alone, and becomes
+ * a dead letter at {@value #GUILTY} points: quickly if the broker's reason concerns the message,
+ * and slowly if the broker itself might be at fault.
  */
 final class MqttPublisher implements Sink {
-  /** In place of a reason code: the broker closed the connection without a word. */
+  /** In place of a reason code: the broker closed the connection without a DISCONNECT. */
   static final int CLOSED = -1;
 
   /** In place of a reason code: the connection ended for a reason that is no message's fault. */
@@ -55,7 +55,7 @@ final class MqttPublisher implements Sink {
   private final ArrayDeque<Incoming> waiting = new ArrayDeque<>();
   private final List<Incoming> refused = new ArrayList<>();
 
-  /** By packet identifier, the oldest first. */
+  /** The messages in flight by packet identifier, oldest first. */
   private final SequencedMap<Integer, Incoming> unconfirmed = new LinkedHashMap<>();
 
   private int lastId;
@@ -64,7 +64,9 @@ final class MqttPublisher implements Sink {
   /** When the oldest unconfirmed message became the oldest. */
   private long oldestSinceNanos;
 
-  /** Whether a message at QoS 0, which could be the one to blame, followed the last PUBACK. */
+  /**
+   * Whether a QoS 0 message was sent after the last PUBACK, and so could have caused a disconnect.
+   */
   private boolean unanswered;
 
   private boolean over;
@@ -161,7 +163,7 @@ final class MqttPublisher implements Sink {
     return !session.suspects.isEmpty() && session.suspects.containsKey(incoming.id());
   }
 
-  /** Returns what is to be done without the lock. */
+  /** Sends a message, and returns the callback to run after the lock is released. */
   private Runnable publish(Incoming next) {
     boolean once = next.message().qos() == QoS.AT_MOST_ONCE;
     int id = once ? 0 : freeId();
@@ -184,7 +186,7 @@ final class MqttPublisher implements Sink {
     session.throttle.sent(System.nanoTime());
     if (once) {
       unanswered = true;
-      // Not before it is written, or any number could wait for a slow network.
+      // Settles it only once it is written; otherwise a slow network would queue without limit.
       socket.send(packet, next.settled());
     } else {
       if (unconfirmed.isEmpty()) {
@@ -204,7 +206,7 @@ final class MqttPublisher implements Sink {
     return lastId;
   }
 
-  /** Takes a PUBACK; the text describes its reason. */
+  /** Handles a PUBACK; the text describes its reason code. */
   void answered(int id, int reason, String text) {
     Runnable then = () -> {};
     lock.lock();
@@ -276,16 +278,19 @@ final class MqttPublisher implements Sink {
     return () -> {};
   }
 
-  /** Returns whether the message is to be given up now. */
+  /** Adds blame to a message, and returns whether to give up on it. */
   private boolean blame(Incoming one, int points) {
     if (session.suspects.size() > 2 * MAX_UNCONFIRMED) {
-      // They have expired, or were purged.
+      // Those messages have expired, or were purged.
       session.suspects.clear();
     }
     return session.suspects.merge(one.id(), points, Integer::sum) >= GUILTY;
   }
 
-  /** Malformed, protocol error, not authorized, topic, size, payload format, retain, QoS. */
+  /**
+   * Matches malformed packet, protocol error, not authorized, and a bad topic, size, payload
+   * format, retain flag or QoS.
+   */
   private static boolean concernsMessage(int reason) {
     return switch (reason) {
       case 0x81, 0x82, 0x87, 0x90, 0x95, 0x99, 0x9A, 0x9B -> true;
@@ -293,16 +298,16 @@ final class MqttPublisher implements Sink {
     };
   }
 
-  /** Server busy, message rate too high, quota exceeded. */
+  /** Matches server busy, message rate too high, and quota exceeded. */
   private static boolean asksToSlowDown(int reason) {
     return reason == 0x89 || reason == 0x96 || reason == 0x97;
   }
 
   /**
-   * Ends the sending; what is unconfirmed stays with its source.
+   * Stops sending. Unconfirmed messages stay with their source.
    *
-   * @param reason of the broker's DISCONNECT, {@link #CLOSED} or {@link #BLAMELESS}
-   * @return {@code why}, with the topic of the message in doubt if there is one
+   * @param reason the code of the broker's DISCONNECT, {@link #CLOSED} or {@link #BLAMELESS}
+   * @return {@code why}, followed by the topic of the suspected message if there is one
    */
   String end(int reason, String why) {
     Incoming oldest;

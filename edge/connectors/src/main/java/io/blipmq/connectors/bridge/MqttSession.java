@@ -15,14 +15,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/** A bridge's relation with an MQTT broker, over all its connections. Any thread. */
+/** The state of a bridge to an MQTT broker that outlasts its connections. Any thread. */
 final class MqttSession {
   static final int V5 = 5;
   private static final int V3 = 4;
 
   /**
-   * Version 3.1.1 as mosquitto's bridges announce it. A broker that knows this level sends nothing
-   * back to its publisher, and passes the retain flag on.
+   * The protocol level with which mosquitto's bridges announce version 3.1.1. A broker that knows
+   * it does not echo a client's messages, and forwards the retain flag.
    */
   private static final int V3_BRIDGE = 0x84;
 
@@ -40,7 +40,7 @@ final class MqttSession {
   final Throttle throttle;
   final AtomicLong lost = new AtomicLong();
 
-  /** How much each message in doubt has been blamed, by {@link Incoming#id}. */
+  /** The blame points of each suspected message, by {@link Incoming#id}. */
   final Map<Object, Integer> suspects = new ConcurrentHashMap<>();
 
   /** The ids of unconfirmed retained messages that a newer one has overtaken. */
@@ -49,7 +49,7 @@ final class MqttSession {
   /** How many connections in a row ended for a missing PUBACK without confirming anything. */
   volatile int silentConnections;
 
-  /** Whether the last connection ended over a message, so that waiting would gain nothing. */
+  /** Whether a message caused the last disconnect, so that a backoff would not help. */
   volatile boolean reconnectsSoon;
 
   /** Whether the broker's session has all of the bridge's subscriptions. */
@@ -86,7 +86,7 @@ final class MqttSession {
    * Connects with the best version that the broker accepts.
    *
    * @param ended is completed with the reason when the connection ends
-   * @throws IOException if the broker is not there, or refuses
+   * @throws IOException if the broker is unreachable or refuses the connection
    */
   MqttConnection connect(Consumer<Incoming> received, CompletableFuture<String> ended)
       throws IOException {
@@ -109,7 +109,7 @@ final class MqttSession {
     }
   }
 
-  /** Reports what the broker's CONNACK means for the bridge's promises. */
+  /** Raises a warning for each guarantee that the broker's CONNACK weakens. */
   void accepted(int level, boolean present, MqttProperties granted) {
     warnings.set(
         "downgraded",

@@ -18,12 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Packets to and from an MQTT broker. One thread reads; any thread gives packets to write, without
- * waiting for the network: a thread of this one's writes them, and says now and then that it is
- * there. Who gives packets bounds their number.
+ * Exchanges packets with an MQTT broker. One thread reads. Any thread may queue packets without
+ * blocking; a writer thread sends them, and the keep-alive pings. Callers must limit how many
+ * packets they queue.
  */
 final class MqttSocket implements AutoCloseable {
-  /** What the broker is told; it hears from this side three times as often. */
+  /** The keep-alive interval in CONNECT. The writer pings three times as often. */
   static final int KEEP_ALIVE_SECONDS = 30;
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
@@ -34,18 +34,18 @@ final class MqttSocket implements AutoCloseable {
   /** The limit for one write, against a broker that keeps sending but has stopped reading. */
   private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(5);
 
-  /** The longest packet that this side takes, but for its first bytes. */
+  /** The largest incoming packet, without its fixed header. */
   static final int MOST_BODY_BYTES = 64 << 20;
 
-  /** How long the last packets may take. */
+  /** How long closing waits for queued packets to be written. */
   private static final int CLOSE_SECONDS = 5;
 
   private static final byte[] PING = {(byte) 0xC0, 0};
 
-  /** No packet: the writer has nothing more to do. */
+  /** The marker that ends the writer thread. */
   private static final Outgoing END = new Outgoing(ByteBuffer.allocate(0), () -> {});
 
-  /** The one below TLS, which can be closed while a writer waits. */
+  /** The plain socket under TLS, which can be closed while the writer is blocked. */
   private final Socket socket;
 
   private final boolean webSocket;
@@ -59,7 +59,7 @@ final class MqttSocket implements AutoCloseable {
   private record Outgoing(ByteBuffer packet, Runnable written) {}
 
   /**
-   * A packet as it came.
+   * A received packet.
    *
    * @param first the first byte: type and flags
    */
@@ -77,7 +77,7 @@ final class MqttSocket implements AutoCloseable {
     this.in = webSocket ? new DataInputStream(new WebSocketStream(bytes, this::pong)) : bytes;
   }
 
-  /** Reads the files for TLS each time, so that renewed ones apply to the next connection. */
+  /** Reads the TLS files each time, so that renewed certificates apply to the next connection. */
   static MqttSocket connect(Remote.Mqtt remote, MqttOptions options) throws IOException {
     Socket plain =
         Sockets.connect(
@@ -116,7 +116,7 @@ final class MqttSocket implements AutoCloseable {
     send(packet, () -> {});
   }
 
-  /** Writes a packet, and then runs that, unless the connection ends before. */
+  /** Queues a packet. The callback runs once it is written, unless the connection ends first. */
   void send(byte[] packet, Runnable written) {
     packets.add(new Outgoing(ByteBuffer.wrap(framed(packet)), written));
   }
@@ -125,7 +125,7 @@ final class MqttSocket implements AutoCloseable {
     return webSocket ? WebSocketStream.frame(WebSocketStream.BINARY, packet) : packet;
   }
 
-  /** At most one answer waits, however many pings come. */
+  /** Answers a WebSocket ping. At most one pong is queued, however many pings arrive. */
   private void pong(byte[] ping) {
     if (pongWaits.compareAndSet(false, true)) {
       ByteBuffer frame = ByteBuffer.wrap(WebSocketStream.frame(WebSocketStream.PONG, ping));
@@ -146,7 +146,7 @@ final class MqttSocket implements AutoCloseable {
           out.write(next.packet().array());
           next.written().run();
         }
-        // Also among other packets: those that need no answer get none.
+        // Pings even while busy, because QoS 0 traffic gets no answer to reset the read timeout.
         if (System.nanoTime() - pingedNanos >= pause) {
           out.write(framed(PING));
           pingedNanos = System.nanoTime();
@@ -156,12 +156,12 @@ final class MqttSocket implements AutoCloseable {
         }
       }
     } catch (IOException | InterruptedException e) {
-      // The reader may still find the broker's reason among what has come.
+      // Closes gracefully, so that the reader can still receive the broker's DISCONNECT.
       close();
     }
   }
 
-  /** Waits for the next packet, a limited time. */
+  /** Returns the next packet, or throws if the read times out. */
   Packet read() throws IOException {
     if (System.nanoTime() - pingedNanos > WRITE_TIMEOUT.toNanos()) {
       throw new IOException("the MQTT broker has stopped reading");
@@ -184,9 +184,10 @@ final class MqttSocket implements AutoCloseable {
   }
 
   /**
-   * From now on a broker that is silent for the keep-alive time is gone.
+   * Ends the handshake. From now on, a broker that is silent for the keep-alive interval counts as
+   * gone.
    *
-   * @param seconds the keep-alive time that the broker asks for [MQTT-3.2.2-21]; 0 if it does not
+   * @param seconds the interval that the broker asks for [MQTT-3.2.2-21]; 0 if it names none
    */
   void established(long seconds) throws IOException {
     handshakeTimer.cancel(false);
@@ -197,7 +198,7 @@ final class MqttSocket implements AutoCloseable {
     }
   }
 
-  /** Writes what it has been given, unless that takes long, and closes the connection. */
+  /** Writes the queued packets, for a limited time, and closes the connection. */
   @Override
   public void close() {
     packets.add(END);

@@ -1,19 +1,20 @@
 package io.blipmq.connectors.bridge;
 
 /**
- * Finds how fast an MQTT broker takes messages, which it says only by refusing them. Any thread.
+ * Finds the rate that an MQTT broker accepts, which it reveals only by refusing messages. Any
+ * thread.
  *
  * <p>Two limits apply. The window of unconfirmed messages starts small, so that the first refusal
- * wastes little. The rate is unlimited until then. Each slowdown sets it a little below what was
- * confirmed lately; it then grows slowly at first and ever faster, as in TCP's CUBIC. After a
- * slowdown one message probes, with pauses that double until the broker takes it.
+ * wastes little. The rate is unlimited until then. Each slowdown sets it slightly below the recent
+ * rate of confirmations; it then grows slowly at first and faster later, as in TCP's CUBIC. After a
+ * slowdown, a single message probes the broker, with pauses that double until it is accepted.
  */
 final class Throttle {
   private static final long SECOND_NANOS = 1_000_000_000;
   private static final long FIRST_PAUSE_NANOS = 50_000_000;
   private static final long LONGEST_PAUSE_NANOS = 5 * SECOND_NANOS;
 
-  /** How far a sender may catch up after waking late. */
+  /** How much lost time a sender may make up after waking late. */
   private static final long SLACK_NANOS = 2_000_000;
 
   private static final double FIRST_WINDOW = 4;
@@ -48,7 +49,7 @@ final class Throttle {
     return pauseNanos > 0 ? 1 : (int) window;
   }
 
-  /** Returns how long the next message has to wait; 0 or less if it may go. */
+  /** Returns how long the next message must wait; 0 or less if it may be sent now. */
   synchronized long delayNanos(long nowNanos) {
     return nextNanos - nowNanos;
   }
@@ -58,7 +59,7 @@ final class Throttle {
     nextNanos = nowNanos - lateNanos + (long) (SECOND_NANOS / rate);
   }
 
-  /** Notes a confirmation that came while so many messages, that one included, were in flight. */
+  /** Records a confirmation. {@code inFlight} includes the confirmed message. */
   synchronized void confirmed(long nowNanos, int inFlight) {
     advance(nowNanos);
     confirmedThisSecond++;
@@ -70,7 +71,7 @@ final class Throttle {
     rate = Math.min(maxRate, rate + Math.min(1, seconds * seconds / 100));
   }
 
-  /** Call it once for all refusals of the messages that were in flight together. */
+  /** Slows down. Call it once for all refusals among messages that were in flight together. */
   synchronized void slowDown(long nowNanos) {
     advance(nowNanos);
     slowDownAfterSilence(nowNanos);
@@ -88,7 +89,7 @@ final class Throttle {
     nextNanos = nowNanos + pauseNanos;
   }
 
-  /** Starts again with one message at a time, so that one that ends connections is found. */
+  /** Restarts with one message at a time, to isolate a message that causes disconnects. */
   synchronized void closeWindow() {
     window = 1;
   }

@@ -30,7 +30,7 @@ final class Warnings {
     }
   }
 
-  /** Raises a warning that goes by itself. */
+  /** Raises a warning that expires after the given time. */
   synchronized void raise(String code, String text, Duration time) {
     if (!current().containsKey(code)) {
       log(code, text);

@@ -83,7 +83,7 @@ final class WebSocketStream extends InputStream {
     }
   }
 
-  /** Returns a whole, masked frame. */
+  /** Returns a complete, masked frame. */
   static byte[] frame(int opcode, byte[] payload) {
     int length = payload.length;
     int extra = length < 126 ? 0 : length <= 0xFFFF ? 2 : 8;

@@ -10,9 +10,10 @@ import io.blipmq.api.spi.Logger;
 import java.time.Duration;
 
 /**
- * Subscribes so that only the other system's answer can fail a message. A connector holds messages
- * while it waits for that system, and has time limits of its own. So the ack deadline is extended
- * for as long as it holds them, and a cut link or a power failure is not blamed on them. Stateless.
+ * Joins groups so that only the other system's answer can fail a message. A connector holds
+ * messages while it waits for that system, under its own timeouts. So the ack deadline is extended
+ * for as long as it holds them, and a lost connection or a crash does not count against them.
+ * Stateless.
  */
 public final class ConnectorGroups {
   /** How long a connector may hold a message. */
@@ -42,7 +43,7 @@ public final class ConnectorGroups {
         broker.topics().alterGroup(pattern, group, changes);
       }
     } catch (BlipException | UnsupportedOperationException e) {
-      // An older broker has no settings. Any other failure is tried again with the next consumer.
+      // An older broker has no group settings. After any other failure, the next join tries again.
       LOG.debug("event=group_not_altered group={} reason=\"{}\"", group, e.getMessage());
     }
     return consumer;

@@ -6,11 +6,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Waiting on a connector's own threads, which nobody interrupts. Stateless. */
+/** Timed waits for a connector's own threads, which are never interrupted. Stateless. */
 public final class Waits {
   private Waits() {}
 
-  /** Waits until the future is done in any way, or the time has passed. */
+  /** Waits until the future completes, normally or not, or until the time has passed. */
   public static void atMost(Duration time, Future<?> future) {
     try {
       future.get(TimeUnit.NANOSECONDS.convert(time), TimeUnit.NANOSECONDS);

@@ -24,7 +24,7 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/** TLS with certificates and keys from PEM files. Stateless. */
+/** Builds client TLS from certificates and keys in PEM files. Stateless. */
 public final class PemTls {
   private static final Logger LOG = Logger.of(PemTls.class);
   private static final char[] NO_PASSWORD = {};
@@ -58,7 +58,7 @@ public final class PemTls {
         .toList();
   }
 
-  /** Reads the files of those options. Without any, Java's own settings apply. */
+  /** Builds a socket factory from the options' files. Without files, Java's defaults apply. */
   public static SSLSocketFactory sockets(TlsOptions options) throws IOException {
     if (options.equals(TlsOptions.defaults())) {
       return (SSLSocketFactory) SSLSocketFactory.getDefault();

@@ -48,14 +48,14 @@ public final class Sockets {
     return timer;
   }
 
-  /** Tries the addresses in turn, each for its share of the time that is left. */
+  /** Tries the addresses in turn, giving each an equal share of the remaining time. */
   public static Socket connect(List<InetAddress> addresses, int port, Duration timeout)
       throws IOException {
     return connect(
         addresses.stream().map(one -> new InetSocketAddress(one, port)).toList(), timeout);
   }
 
-  /** The same for addresses with their ports. */
+  /** Like {@link #connect(List, int, Duration)}, for addresses that include their ports. */
   public static Socket connect(List<InetSocketAddress> addresses, Duration timeout)
       throws IOException {
     long deadlineNanos = System.nanoTime() + TimeUnit.NANOSECONDS.convert(timeout);
@@ -80,7 +80,7 @@ public final class Sockets {
     try {
       socket.close();
     } catch (IOException e) {
-      // It is gone, which is what was wanted.
+      // The socket is unusable either way.
     }
   }
 }

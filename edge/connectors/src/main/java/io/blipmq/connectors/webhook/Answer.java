@@ -9,13 +9,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server answered.
+ * An HTTP server's response.
  *
  * @param status the status code
- * @param retryAfter how long it wants to be left alone; empty unless it says so
+ * @param retryAfter the delay that its {@code Retry-After} header asks for, if any
  */
 record Answer(int status, Optional<Duration> retryAfter) {
-  /** A server that asks for more is asked again after a day. */
+  /** Caps the delay that a server can ask for. */
   private static final Duration LONGEST = Duration.ofDays(1);
 
   private static final int TOO_MANY_REQUESTS = 429;
@@ -33,7 +33,7 @@ record Answer(int status, Optional<Duration> retryAfter) {
         status, waits && retryAfter != null ? duration(retryAfter.strip(), now) : Optional.empty());
   }
 
-  /** Seconds, or a date (RFC 9110, 10.2.3). */
+  /** Parses {@code Retry-After}, which is a number of seconds or a date (RFC 9110, 10.2.3). */
   private static Optional<Duration> duration(String text, Instant now) {
     Duration wait;
     if (text.matches("[0-9]{1,9}")) {
@@ -57,7 +57,9 @@ record Answer(int status, Optional<Duration> retryAfter) {
     return status == TOO_MANY_REQUESTS || status == BAD_GATEWAY || status == GATEWAY_TIMEOUT;
   }
 
-  /** Returns how long the whole webhook pauses, after so many pauses without a success. */
+  /**
+   * Returns how long the whole webhook pauses, given the number of pauses since the last success.
+   */
   Optional<Duration> pause(int earlier) {
     return retryAfter.isEmpty() && isOverloaded(status)
         ? Optional.of(Duration.ofSeconds(1L << Math.min(earlier, MAX_DOUBLINGS)))
@@ -69,7 +71,7 @@ record Answer(int status, Optional<Duration> retryAfter) {
     return status == GONE;
   }
 
-  /** Returns whether an answer that is no success counts against its message. */
+  /** Returns whether an unsuccessful response counts as a failed attempt of its message. */
   boolean isFailedAttempt() {
     boolean busy = retryAfter.isPresent() && (status == TOO_MANY_REQUESTS || status == UNAVAILABLE);
     return !busy && !isGone();

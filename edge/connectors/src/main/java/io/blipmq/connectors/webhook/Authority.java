@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The host and port of a URL, in ASCII. {@link URI} itself finds none if the name has an
- * underscore, as in Docker Compose, or letters beyond ASCII.
+ * The host and port of a URL, in ASCII. {@link URI} cannot parse a host name that contains an
+ * underscore, as in Docker Compose, or non-ASCII letters.
  */
 record Authority(String host, Optional<Integer> port) {
   private static final Pattern FORM =
@@ -26,7 +26,7 @@ record Authority(String host, Optional<Integer> port) {
         }
       }
     } catch (IllegalArgumentException e) {
-      // A part of the name is empty or too long.
+      // A label of the name is empty or too long.
     }
     throw new BlipException.InvalidRequest(
         "a webhook's URL must have a host name or an address, and optionally a port up to 65535");

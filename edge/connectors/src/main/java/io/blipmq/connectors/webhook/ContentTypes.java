@@ -5,9 +5,9 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
-/** Guesses the type of a payload that has none, as from MQTT 3.1.1. Stateless. */
+/** Guesses the content type of a message that has none, such as one from MQTT 3.1.1. Stateless. */
 final class ContentTypes {
-  /** An object or an array of JSON's tokens; whether they nest correctly is left to the server. */
+  /** Matches an object or array made of JSON tokens, without checking how they nest. */
   private static final Pattern JSON =
       Pattern.compile(
           "\\s*+(?=[{\\[])(?:[\\s{}\\[\\]:,]++|\"(?:[^\"\\\\\\x00-\\x1f]++|\\\\.)*+\""
@@ -23,7 +23,7 @@ final class ContentTypes {
         return "application/json";
       }
     } catch (CharacterCodingException e) {
-      // It is no text.
+      // The payload is not UTF-8.
     }
     return "application/octet-stream";
   }

@@ -30,7 +30,7 @@ public record Endpoint(
     boolean allowPrivate,
     TlsOptions tls) {
 
-  /** Those that the webhook sets itself. */
+  /** The headers that the webhook sets itself. */
   private static final List<String> OWN =
       List.of("host", "content-length", "transfer-encoding", "connection", "expect");
 
@@ -121,7 +121,7 @@ public record Endpoint(
     return Authority.of(url).port().orElse(isEncrypted() ? 443 : 80);
   }
 
-  /** Without the brackets of an IPv6 address. */
+  /** Returns the host, without the brackets of an IPv6 address. */
   String host() {
     String host = Authority.of(url).host();
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;

@@ -20,14 +20,17 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request and its answer, on a connection of its own. It is made to an address that has been
- * looked up and checked before, so that a name can't lead elsewhere in between. Redirects are
- * answers like any other. One thread, which waits.
+ * Sends each request on a new connection, and blocks for the response. It connects to an address
+ * that it has already resolved and checked, so that the name cannot lead elsewhere in between. It
+ * does not follow redirects.
  */
 final class HttpExchange {
   private static final int MOST_HEAD_BYTES = 16 << 10;
 
-  /** What is read of an answer's body, for the server's sake: it would see an error otherwise. */
+  /**
+   * How much of a response's body is read. Closing with unread bytes would give the server an
+   * error.
+   */
   private static final int MOST_BODY_BYTES = 64 << 10;
 
   private static final int BODY_MILLIS = 1_000;
@@ -44,9 +47,9 @@ final class HttpExchange {
   }
 
   /**
-   * Sends a request and returns the answer.
+   * Sends a request and returns the response.
    *
-   * @throws IOException if there is none, with a text that says why
+   * @throws IOException if there is no response; the message says why
    */
   Answer send(byte[] request) throws IOException {
     Duration timeout = endpoint.timeout();
@@ -94,7 +97,7 @@ final class HttpExchange {
     while (true) {
       String head = head(in);
       int status = status(head);
-      // Interim answers are followed by another one.
+      // An interim response (1xx) is followed by the final one.
       if (status >= 200) {
         finish(socket, in, field(head, "content-length"));
         return Answer.of(status, field(head, "retry-after"), Instant.now());
@@ -134,7 +137,7 @@ final class HttpExchange {
         .orElse(null);
   }
 
-  /** Reads a short body, whatever comes of it: the answer is known. */
+  /** Drains a short body. Errors do not matter, because the status is already known. */
   private static void finish(Socket socket, InputStream in, @Nullable String length) {
     try {
       socket.setSoTimeout(BODY_MILLIS);
@@ -142,7 +145,7 @@ final class HttpExchange {
       int most = known ? Math.min(Integer.parseInt(length), MOST_BODY_BYTES) : MOST_BODY_BYTES;
       in.skipNBytes(most);
     } catch (IOException e) {
-      // It is shorter, or takes too long.
+      // The body is shorter than expected, or too slow.
     }
   }
 }

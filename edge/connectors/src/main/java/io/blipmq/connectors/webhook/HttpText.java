@@ -2,7 +2,7 @@ package io.blipmq.connectors.webhook;
 
 import java.util.regex.Pattern;
 
-/** What the parts of an HTTP header may consist of (RFC 9110, 5.5 and 5.6.2). Stateless. */
+/** Validates the names and values of HTTP headers (RFC 9110, 5.5 and 5.6.2). Stateless. */
 final class HttpText {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9!#$%&'*+.^_`|~-]+");
   private static final Pattern VALUE = Pattern.compile("[\\t -~]*");

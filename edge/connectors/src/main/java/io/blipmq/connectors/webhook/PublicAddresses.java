@@ -8,11 +8,13 @@ import java.util.Arrays;
 import java.util.regex.Pattern;
 
 /**
- * Tells the addresses of the Internet from those of this machine and its neighbours, by the
- * registries of special-purpose addresses that IANA keeps (RFC 6890). Stateless.
+ * Distinguishes public addresses from local and private ones, according to IANA's registries of
+ * special-purpose addresses (RFC 6890). Stateless.
  */
 final class PublicAddresses {
-  /** Looks public, and gives each virtual machine there its configuration and secrets. */
+  /**
+   * This address looks public, but serves configuration and secrets to Azure's virtual machines.
+   */
   private static final byte[] AZURE_WIRE_SERVER = {(byte) 168, 63, (byte) 129, 16};
 
   private static final String OCTET = "(25[0-5]|2[0-4]\\d|1?\\d?\\d)";
@@ -21,7 +23,7 @@ final class PublicAddresses {
 
   private PublicAddresses() {}
 
-  /** Whether the host of a URL is known to be private without asking a name server. */
+  /** Returns whether the host of a URL is known to be private without a name lookup. */
   static boolean isPlainlyPrivate(String host) {
     try {
       return host.equalsIgnoreCase("localhost")
@@ -31,7 +33,7 @@ final class PublicAddresses {
     }
   }
 
-  /** Whether it is reached through the Internet, wherever this machine stands. */
+  /** Returns whether the address is public. */
   static boolean contains(InetAddress address) {
     if (address.isAnyLocalAddress()
         || address.isLoopbackAddress()
@@ -62,13 +64,13 @@ final class PublicAddresses {
         && !Arrays.equals(v4, AZURE_WIRE_SERVER);
   }
 
-  /** Those that stand for an address of version 4 are as public as that is. */
+  /** An address that embeds an IPv4 address is public if that address is. */
   private static boolean isPublic(Inet6Address address) {
     byte[] v6 = address.getAddress();
     int first = (v6[0] & 0xFF) << 8 | (v6[1] & 0xFF);
     int second = (v6[2] & 0xFF) << 8 | (v6[3] & 0xFF);
     boolean compatible = first == 0;
-    // Other prefixes below 64:ff9b are for a network's own use, and hold the address elsewhere.
+    // Other prefixes under 64:ff9b are for local use, and embed the address at another position.
     boolean translated = first == 0x64 && second == 0xFF9B && isZero(v6, 4, 12);
     if (compatible || translated) {
       return isEmbedded(v6, 12);
@@ -76,9 +78,10 @@ final class PublicAddresses {
     if (first == 0x2002) {
       return isEmbedded(v6, 2);
     }
-    // Teredo and others that lead to somewhere else: 2001::/23.
+    // 2001::/23 holds Teredo and other protocol assignments, which can lead anywhere.
     boolean protocol = first == 0x2001 && second < 0x200;
-    // 2000::/3 is all that has been given out so far; unique local ones are fc00::/7.
+    // Only 2000::/3 is allocated for global unicast. That excludes unique local addresses,
+    // fc00::/7.
     return (first & 0xE000) == 0x2000 && !protocol;
   }
 

@@ -58,7 +58,7 @@ public final class SigningKey {
             .formatted(LEAST_BYTES, MOST_BYTES, got));
   }
 
-  /** The signature of a message, as the header {@code webhook-signature} has it. */
+  /** Returns a message's signature in the format of the header {@code webhook-signature}. */
   String sign(String id, long seconds, byte[] payload) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);

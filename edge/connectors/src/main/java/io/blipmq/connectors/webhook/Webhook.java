@@ -36,13 +36,13 @@ public final class Webhook implements AutoCloseable {
   private static final Executor THREADS =
       task -> Thread.ofVirtual().name("blipmq-webhook").start(task);
 
-  /** About three days in all. */
+  /** With the default backoff, the retries span about three days. */
   private static final int RETRIES = 20;
 
   private static final Duration FIRST_BACKOFF = Duration.ofSeconds(1);
   private static final Duration LONGEST_BACKOFF = Duration.ofHours(12);
 
-  /** How long it waits before it joins its group again, if it could not, or was thrown out. */
+  /** The delay before rejoining the group after a failed join or an ended subscription. */
   private static final Duration REJOIN = Duration.ofSeconds(1);
 
   private final BlipMQ broker;
@@ -56,7 +56,7 @@ public final class Webhook implements AutoCloseable {
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-  /** Pauses since the last success. */
+  /** The number of pauses since the last success. */
   private final AtomicInteger pauses = new AtomicInteger();
 
   private volatile Optional<String> failure = Optional.empty();
@@ -141,7 +141,8 @@ public final class Webhook implements AutoCloseable {
     SubscribeOptions options =
         group.withPrefetch(requests).withMaxProcessingTime(ConnectorGroups.FOREVER);
     if (group.ackDeadline().isZero()) {
-      // For an older broker, which does not extend it: all may have one key, and wait in turn.
+      // An older broker does not extend the deadline. Allow for all messages having one key, and so
+      // waiting in turn.
       options = options.withAckDeadline(endpoint.timeout().multipliedBy(requests + 1L));
     }
     HttpExchange server;
@@ -202,7 +203,7 @@ public final class Webhook implements AutoCloseable {
     return Optional.empty();
   }
 
-  /** Until the server wants a pause, this is closed, or the subscription has ended. */
+  /** Sends until the server asks for a pause, the webhook is closed, or the subscription ends. */
   private void send(Consumer consumer) {
     CompletableFuture<Void> pause = new CompletableFuture<>();
     ListenOptions options =
@@ -218,18 +219,18 @@ public final class Webhook implements AutoCloseable {
             over.exceptionNow().getMessage());
       }
       pause.complete(null);
-      // Requests end by their timeout, but a broker that is away never answers their retries.
+      // Closes on another thread, because an unreachable broker would never answer the nacks.
       THREADS.execute(listening::close);
       Waits.atMost(endpoint.timeout().plus(REJOIN), over);
     } catch (RuntimeException e) {
-      // Whatever it is, it is seen, and the webhook joins again.
+      // An unexpected error is reported like any other, and the webhook rejoins its group.
       failed(e.toString());
     }
   }
 
   /**
-   * Readers of dead letters see why an attempt failed, so the text has nothing of the URL's path,
-   * the headers or the answer's body.
+   * Sends one message. The text of a failure ends up in dead letters, so it must not contain the
+   * URL's path, the headers or the response body.
    */
   private void deliver(Delivery delivery, CompletableFuture<Void> pause) throws FailedAttempt {
     if (pause.isDone() || closed.isDone()) {
@@ -256,7 +257,7 @@ public final class Webhook implements AutoCloseable {
     if (!counts) {
       throw new LeftUnsettledException();
     }
-    // At QoS 0 nothing comes again, so the next message of its key need not wait.
+    // A QoS 0 message is never retried, so the next message with its key need not wait.
     if (delivery.message().qos().min(group.qos()) == QoS.AT_LEAST_ONCE) {
       throw new FailedAttempt(problem);
     }

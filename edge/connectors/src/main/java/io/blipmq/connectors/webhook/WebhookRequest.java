@@ -12,9 +12,9 @@ import java.util.HexFormat;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** A message as the bytes of an HTTP request. Stateless. */
+/** Encodes a message as an HTTP request. Stateless. */
 final class WebhookRequest {
-  /** The header of a message that an HTTP request has, too. */
+  /** This message header becomes the request's own {@code Content-Type}. */
   private static final String CONTENT_TYPE = "content-type";
 
   private static final int ID_BYTES = 16;
@@ -57,7 +57,7 @@ final class WebhookRequest {
     return request.toByteArray();
   }
 
-  /** What the message has beside its payload, under the names that publishing by HTTP has. */
+  /** Writes the message's metadata, with the header names that publishing over HTTP uses. */
   private static void message(StringBuilder head, Delivery delivery) {
     Message message = delivery.message();
     line(head, "Blipmq-Topic", encoded(delivery.topic()));
@@ -85,7 +85,7 @@ final class WebhookRequest {
     head.append(name).append(": ").append(value).append("\r\n");
   }
 
-  /** What a header can't have, and {@code %}, as a URL has it. */
+  /** Percent-encodes {@code %} and the characters that a header cannot contain. */
   private static String encoded(String text) {
     if (HttpText.isValue(text) && text.indexOf('%') < 0) {
       return text;
@@ -102,8 +102,8 @@ final class WebhookRequest {
   }
 
   /**
-   * The same for each attempt, and another one for each message, even if the topic is deleted and
-   * its offsets begin again.
+   * Returns an id that is the same for every attempt, and unique to the message even if the topic
+   * is deleted and its offsets start again.
    */
   private static String id(Delivery delivery) {
     String place =
