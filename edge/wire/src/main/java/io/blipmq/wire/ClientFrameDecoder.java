@@ -22,7 +22,7 @@ public final class ClientFrameDecoder {
   private static final int ONLY_PARTITION = 0xFFFF;
 
   /** Limits the work for one frame, so that it does not delay the server's other connections. */
-  private static final int MOST_RANGES = 0xFFFF;
+  private static final int MAX_RANGES = 0xFFFF;
 
   /** Higher than the options' own limit, so that they refuse a long list with their own error. */
   private static final int MAX_PRIORITY_PARTS = 1_000;
@@ -180,9 +180,9 @@ public final class ClientFrameDecoder {
 
   static List<ClientFrame.Range> ranges(ByteBuf in) {
     int count = Fields.readElements(in, RANGE_BYTES);
-    if (count > MOST_RANGES) {
+    if (count > MAX_RANGES) {
       throw MalformedFrameException.payload(
-          count + " ranges in one frame; send at most " + MOST_RANGES);
+          count + " ranges in one frame; send at most " + MAX_RANGES);
     }
     List<ClientFrame.Range> ranges = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {

@@ -50,9 +50,9 @@ final class Fields {
   }
 
   /** Reads a count of elements, and checks that the remaining bytes can hold that many. */
-  static int readElements(ByteBuf in, int leastBytesEach) {
+  static int readElements(ByteBuf in, int minBytesEach) {
     long count = Integer.toUnsignedLong(readInt(in));
-    need(in, count * leastBytesEach);
+    need(in, count * minBytesEach);
     return (int) count;
   }
 

@@ -27,7 +27,7 @@ public class JsonWriter {
   private static final byte[] REPLACEMENT = "\uFFFD".getBytes(StandardCharsets.UTF_8);
   private static final Duration LONGEST = Duration.ofMillis(Long.MAX_VALUE);
   private static final byte[] NONE = {};
-  private static final int LEAST_BYTES = 256;
+  private static final int MIN_BYTES = 256;
 
   private byte[] bytes = NONE;
   private int length;
@@ -272,7 +272,7 @@ public class JsonWriter {
 
   private void reserve(int count) {
     if (bytes.length - length < count) {
-      int most = Math.max(Math.max(LEAST_BYTES, bytes.length * 2), length + count);
+      int most = Math.max(Math.max(MIN_BYTES, bytes.length * 2), length + count);
       bytes = Arrays.copyOf(bytes, most);
     }
   }

@@ -30,7 +30,7 @@ final class BlipSink implements Sink {
    * The deadline exceeds the time for which a client tries to reconnect. So the client itself
    * resends unconfirmed messages, and the broker stores them only once.
    */
-  private static final PublishOptions PATIENT =
+  private static final PublishOptions LONG_DEADLINE =
       PublishOptions.defaults().withDeadline(Duration.ofMinutes(10));
 
   private static final int MAX_BATCH_MESSAGES = 256;
@@ -145,7 +145,7 @@ final class BlipSink implements Sink {
   }
 
   private void confirm(List<Incoming> batch, boolean retain) {
-    Topic topic = broker.topic(batch.getFirst().topic(), PATIENT);
+    Topic topic = broker.topic(batch.getFirst().topic(), LONG_DEADLINE);
     Message first = batch.getFirst().message();
     try {
       if (batch.size() > 1) {

@@ -38,7 +38,7 @@ import java.util.function.Supplier;
 public final class Bridge implements AutoCloseable {
   private static final Logger LOG = Logger.of(Bridge.class);
   private static final long FIRST_WAIT_MILLIS = 250;
-  private static final long LONGEST_WAIT_MILLIS = 30_000;
+  private static final long MAX_WAIT_MILLIS = 30_000;
   private static final int RETAINED_PAGE = 256;
 
   /**
@@ -47,7 +47,7 @@ public final class Bridge implements AutoCloseable {
   private static final String ALL_SENT = "#";
 
   /** After a connection that lasted this long, the reconnect backoff starts again. */
-  private static final Duration GOOD = Duration.ofSeconds(5);
+  private static final Duration STABLE_CONNECTION = Duration.ofSeconds(5);
 
   /** Applies only to an older broker, which does not extend the deadline while the bridge waits. */
   private static final Duration ACK_DEADLINE = Duration.ofHours(1);
@@ -58,8 +58,8 @@ public final class Bridge implements AutoCloseable {
   private final BridgeOptions options;
   private final InboundPatterns inbound;
   private final SubscribeOptions group;
-  private final Forwarder.Tally sent = new Forwarder.Tally();
-  private final Forwarder.Tally received = new Forwarder.Tally();
+  private final Forwarder.Counters sent = new Forwarder.Counters();
+  private final Forwarder.Counters received = new Forwarder.Counters();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private final BridgeState state;
@@ -171,12 +171,12 @@ public final class Bridge implements AutoCloseable {
         }
         failure = Optional.of(reason);
         connected = false;
-        if (System.nanoTime() - before > GOOD.toNanos()
+        if (System.nanoTime() - before > STABLE_CONNECTION.toNanos()
             || session.filter(mqtt -> mqtt.reconnectsSoon).isPresent()) {
           waitMillis = FIRST_WAIT_MILLIS;
         }
         Waits.atMost(Duration.ofMillis(waitMillis), closed);
-        waitMillis = Math.min(2 * waitMillis, LONGEST_WAIT_MILLIS);
+        waitMillis = Math.min(2 * waitMillis, MAX_WAIT_MILLIS);
       }
     } finally {
       connected = false;

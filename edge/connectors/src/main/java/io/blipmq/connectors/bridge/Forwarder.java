@@ -22,20 +22,20 @@ final class Forwarder {
 
   private final String bridge;
   private final Sink sink;
-  private final Tally tally;
+  private final Counters counters;
   private final AtomicLong heldBytes = new AtomicLong();
 
   /** The counts of one direction, over all connections. Any thread. */
-  record Tally(LongAdder forwarded, LongAdder refused) {
-    Tally() {
+  record Counters(LongAdder forwarded, LongAdder refused) {
+    Counters() {
       this(new LongAdder(), new LongAdder());
     }
   }
 
-  Forwarder(String bridge, Sink sink, Tally tally) {
+  Forwarder(String bridge, Sink sink, Counters counters) {
     this.bridge = bridge;
     this.sink = sink;
-    this.tally = tally;
+    this.counters = counters;
   }
 
   void forward(Incoming incoming) {
@@ -74,12 +74,12 @@ final class Forwarder {
   private void settle(Incoming incoming) {
     heldBytes.addAndGet(-incoming.message().memoryBytes());
     incoming.settled().run();
-    tally.forwarded().increment();
+    counters.forwarded().increment();
   }
 
   private void refuse(Incoming incoming, String reason) {
     heldBytes.addAndGet(-incoming.message().memoryBytes());
     incoming.refused().accept(reason);
-    tally.refused().increment();
+    counters.refused().increment();
   }
 }

@@ -148,7 +148,7 @@ final class MqttConnection implements AutoCloseable {
           .withInt(
               MqttProperties.SESSION_EXPIRY, clean ? 0 : session.mqtt.sessionExpiry().toSeconds())
           .withShort(MqttProperties.RECEIVE_MAXIMUM, RECEIVE_MAXIMUM)
-          .withInt(MqttProperties.MAXIMUM_PACKET_SIZE, MqttSocket.MOST_BODY_BYTES)
+          .withInt(MqttProperties.MAXIMUM_PACKET_SIZE, MqttSocket.MAX_BODY_BYTES)
           .writeTo(body);
     }
     MqttProperties.write(body, session.clientId());

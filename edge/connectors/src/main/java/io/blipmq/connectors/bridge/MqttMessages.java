@@ -18,18 +18,18 @@ final class MqttMessages {
   private static final String KEY = "blip-key";
 
   /** The prefix of the local broker's internal MQTT headers, which are not forwarded. */
-  private static final String OWN = "mqtt-";
+  private static final String INTERNAL_PREFIX = "mqtt-";
 
   private static final int PUBLISH = 0x30;
   private static final int AT_LEAST_ONCE = 0x02;
   private static final int RETAINED = 0x01;
-  private static final int MOST_TEXT_BYTES = 0xFFFF;
+  private static final int MAX_TEXT_BYTES = 0xFFFF;
 
   /**
    * The limit for user properties. It leaves three headers for other properties and three for the
    * bridge.
    */
-  private static final int MOST_HEADERS = Headers.MAX_COUNT - 6;
+  private static final int MAX_HEADERS = Headers.MAX_COUNT - 6;
 
   private MqttMessages() {}
 
@@ -87,7 +87,7 @@ final class MqttMessages {
         }
         case Requester.CORRELATION_DATA ->
             properties.withBinary(MqttProperties.CORRELATION_DATA, correlation(value));
-        case String name when name.startsWith(OWN) -> {}
+        case String name when name.startsWith(INTERNAL_PREFIX) -> {}
         case String name -> properties.withUser(checked(name), value);
       }
     }
@@ -95,10 +95,10 @@ final class MqttMessages {
   }
 
   private static String checked(String text) {
-    if (text.length() > MOST_TEXT_BYTES / 3
-        && text.getBytes(StandardCharsets.UTF_8).length > MOST_TEXT_BYTES) {
+    if (text.length() > MAX_TEXT_BYTES / 3
+        && text.getBytes(StandardCharsets.UTF_8).length > MAX_TEXT_BYTES) {
       throw new BlipException.TooLarge(
-          "a header is longer than " + MOST_TEXT_BYTES + " bytes, the most that MQTT can carry");
+          "a header is longer than " + MAX_TEXT_BYTES + " bytes, the most that MQTT can carry");
     }
     if (text.codePoints().anyMatch(MqttMessages::isForbidden)) {
       throw new BlipException.InvalidRequest(
@@ -137,7 +137,7 @@ final class MqttMessages {
       if (name.equals(KEY)) {
         message.key(user.get(i + 1));
       } else if (isHeader(name)
-          && headers.size() < MOST_HEADERS
+          && headers.size() < MAX_HEADERS
           && headers.getOrNull(name) == null) {
         headers = headers.with(name, user.get(i + 1));
       }
@@ -155,7 +155,9 @@ final class MqttMessages {
   }
 
   private static boolean isHeader(String name) {
-    return !name.isEmpty() && name.length() <= Headers.MAX_NAME_LENGTH && !name.startsWith(OWN);
+    return !name.isEmpty()
+        && name.length() <= Headers.MAX_NAME_LENGTH
+        && !name.startsWith(INTERNAL_PREFIX);
   }
 
   private static Headers with(Headers headers, String name, @Nullable String value) {

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  *
  * <p>Some brokers refuse a message by disconnecting. The next connection starts with one message at
  * a time, and sends the suspect alone. A message collects blame only while it is alone, and becomes
- * a dead letter at {@value #GUILTY} points: quickly if the broker's reason concerns the message,
+ * a dead letter at {@value #MAX_BLAME} points: quickly if the broker's reason concerns the message,
  * and slowly if the broker itself might be at fault.
  */
 final class MqttPublisher implements Sink {
@@ -38,7 +38,7 @@ final class MqttPublisher implements Sink {
   static final int BLAMELESS = 0;
 
   private static final int MAX_UNCONFIRMED = 1_000;
-  private static final int GUILTY = 10;
+  private static final int MAX_BLAME = 10;
   private static final int NAMED_REASON_BLAME = 5;
   private static final int CLOSED_BLAME = 2;
   private static final int VAGUE_REFUSAL_BLAME = 1;
@@ -69,7 +69,7 @@ final class MqttPublisher implements Sink {
    */
   private boolean unanswered;
 
-  private boolean over;
+  private boolean stopped;
 
   MqttPublisher(MqttSession session, MqttSocket socket, boolean v5, MqttProperties granted) {
     this.session = session;
@@ -86,7 +86,7 @@ final class MqttPublisher implements Sink {
   public void send(Incoming incoming) {
     lock.lock();
     try {
-      if (!over) {
+      if (!stopped) {
         waiting.add(incoming);
         changed.signal();
       }
@@ -105,10 +105,10 @@ final class MqttPublisher implements Sink {
       Runnable then;
       lock.lock();
       try {
-        for (long nanos = waitNanos(); !over && nanos > 0; nanos = waitNanos()) {
+        for (long nanos = waitNanos(); !stopped && nanos > 0; nanos = waitNanos()) {
           var ignored = changed.awaitNanos(nanos);
         }
-        if (over) {
+        if (stopped) {
           return;
         }
         then = publish(waiting.remove());
@@ -284,7 +284,7 @@ final class MqttPublisher implements Sink {
       // Those messages have expired, or were purged.
       session.suspects.clear();
     }
-    return session.suspects.merge(one.id(), points, Integer::sum) >= GUILTY;
+    return session.suspects.merge(one.id(), points, Integer::sum) >= MAX_BLAME;
   }
 
   /**
@@ -317,7 +317,7 @@ final class MqttPublisher implements Sink {
       oldest = unconfirmed.isEmpty() ? null : unconfirmed.firstEntry().getValue();
       alone = unconfirmed.size() == 1 && !unanswered;
       session.reconnectsSoon |= oldest != null && (anyConfirmed || concernsMessage(reason));
-      over = true;
+      stopped = true;
       unconfirmed.clear();
       refused.clear();
       waiting.clear();

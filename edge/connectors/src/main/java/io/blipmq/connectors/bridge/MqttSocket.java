@@ -35,7 +35,7 @@ final class MqttSocket implements AutoCloseable {
   private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(5);
 
   /** The largest incoming packet, without its fixed header. */
-  static final int MOST_BODY_BYTES = 64 << 20;
+  static final int MAX_BODY_BYTES = 64 << 20;
 
   /** How long closing waits for queued packets to be written. */
   private static final int CLOSE_SECONDS = 5;
@@ -175,7 +175,7 @@ final class MqttSocket implements AutoCloseable {
       length |= (b & 0x7F) << shift;
       shift += 7;
     } while (b > 0x7F && shift < 28);
-    if (length > MOST_BODY_BYTES) {
+    if (length > MAX_BODY_BYTES) {
       throw new IOException("the MQTT broker sent a packet of " + length + " bytes");
     }
     byte[] body = new byte[length];

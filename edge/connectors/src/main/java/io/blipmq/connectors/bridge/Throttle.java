@@ -12,7 +12,7 @@ package io.blipmq.connectors.bridge;
 final class Throttle {
   private static final long SECOND_NANOS = 1_000_000_000;
   private static final long FIRST_PAUSE_NANOS = 50_000_000;
-  private static final long LONGEST_PAUSE_NANOS = 5 * SECOND_NANOS;
+  private static final long MAX_PAUSE_NANOS = 5 * SECOND_NANOS;
 
   /** How much lost time a sender may make up after waking late. */
   private static final long SLACK_NANOS = 2_000_000;
@@ -84,7 +84,7 @@ final class Throttle {
       rate = Math.min(maxRate, Math.max(MIN_RATE, DECREASE * taken));
       window = Math.max(1, window * 0.75);
     }
-    pauseNanos = Math.clamp(2 * pauseNanos, FIRST_PAUSE_NANOS, LONGEST_PAUSE_NANOS);
+    pauseNanos = Math.clamp(2 * pauseNanos, FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS);
     slowedNanos = nowNanos;
     nextNanos = nowNanos + pauseNanos;
   }

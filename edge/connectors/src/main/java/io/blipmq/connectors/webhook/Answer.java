@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Answer(int status, Optional<Duration> retryAfter) {
   /** Caps the delay that a server can ask for. */
-  private static final Duration LONGEST = Duration.ofDays(1);
+  private static final Duration MAX_PAUSE = Duration.ofDays(1);
 
   private static final int TOO_MANY_REQUESTS = 429;
   private static final int GONE = 410;
@@ -50,7 +50,7 @@ record Answer(int status, Optional<Duration> retryAfter) {
     if (wait.isNegative() || wait.isZero()) {
       return Optional.empty();
     }
-    return Optional.of(wait.compareTo(LONGEST) > 0 ? LONGEST : wait);
+    return Optional.of(wait.compareTo(MAX_PAUSE) > 0 ? MAX_PAUSE : wait);
   }
 
   private static boolean isOverloaded(int status) {

@@ -31,7 +31,7 @@ public record Endpoint(
     TlsOptions tls) {
 
   /** The headers that the webhook sets itself. */
-  private static final List<String> OWN =
+  private static final List<String> RESERVED_HEADERS =
       List.of("host", "content-length", "transfer-encoding", "connection", "expect");
 
   public Endpoint {
@@ -104,7 +104,7 @@ public record Endpoint(
 
   private static void check(String name, String value) {
     String lower = name.toLowerCase(Locale.ROOT);
-    boolean taken = OWN.contains(lower) || lower.startsWith("webhook-");
+    boolean taken = RESERVED_HEADERS.contains(lower) || lower.startsWith("webhook-");
     if (taken || !HttpText.isName(name) || !HttpText.isValue(value)) {
       throw new BlipException.InvalidRequest(
           "a webhook can't send the header "

@@ -25,13 +25,13 @@ import org.jspecify.annotations.Nullable;
  * does not follow redirects.
  */
 final class HttpExchange {
-  private static final int MOST_HEAD_BYTES = 16 << 10;
+  private static final int MAX_HEAD_BYTES = 16 << 10;
 
   /**
    * How much of a response's body is read. Closing with unread bytes would give the server an
    * error.
    */
-  private static final int MOST_BODY_BYTES = 64 << 10;
+  private static final int MAX_BODY_BYTES = 64 << 10;
 
   private static final int BODY_MILLIS = 1_000;
 
@@ -110,7 +110,7 @@ final class HttpExchange {
     int ending = 0;
     while (ending < 2) {
       int b = in.read();
-      if (b < 0 || head.size() == MOST_HEAD_BYTES) {
+      if (b < 0 || head.size() == MAX_HEAD_BYTES) {
         throw new IOException(
             b < 0
                 ? "the server closed the connection without an answer"
@@ -142,7 +142,7 @@ final class HttpExchange {
     try {
       socket.setSoTimeout(BODY_MILLIS);
       boolean known = length != null && length.matches("[0-9]{1,9}");
-      int most = known ? Math.min(Integer.parseInt(length), MOST_BODY_BYTES) : MOST_BODY_BYTES;
+      int most = known ? Math.min(Integer.parseInt(length), MAX_BODY_BYTES) : MAX_BODY_BYTES;
       in.skipNBytes(most);
     } catch (IOException e) {
       // The body is shorter than expected, or too slow.

@@ -17,8 +17,8 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class SigningKey {
   private static final String PREFIX = "whsec_";
-  private static final int LEAST_BYTES = 24;
-  private static final int MOST_BYTES = 64;
+  private static final int MIN_BYTES = 24;
+  private static final int MAX_BYTES = 64;
   private static final String ALGORITHM = "HmacSHA256";
 
   private final SecretKeySpec secret;
@@ -39,7 +39,7 @@ public final class SigningKey {
     } catch (IllegalArgumentException e) {
       throw refused("text in another format");
     }
-    if (secret.length < LEAST_BYTES || secret.length > MOST_BYTES) {
+    if (secret.length < MIN_BYTES || secret.length > MAX_BYTES) {
       throw refused(secret.length + " bytes");
     }
     return new SigningKey(secret);
@@ -55,7 +55,7 @@ public final class SigningKey {
   private static BlipException refused(String got) {
     return new BlipException.InvalidRequest(
         "a webhook's secret must be whsec_ followed by the base64 of %d to %d random bytes, got %s; \"echo whsec_$(openssl rand -base64 32)\" generates one"
-            .formatted(LEAST_BYTES, MOST_BYTES, got));
+            .formatted(MIN_BYTES, MAX_BYTES, got));
   }
 
   /** Returns a message's signature in the format of the header {@code webhook-signature}. */

@@ -40,7 +40,7 @@ public final class Webhook implements AutoCloseable {
   private static final int RETRIES = 20;
 
   private static final Duration FIRST_BACKOFF = Duration.ofSeconds(1);
-  private static final Duration LONGEST_BACKOFF = Duration.ofHours(12);
+  private static final Duration MAX_BACKOFF = Duration.ofHours(12);
 
   /** The delay before rejoining the group after a failed join or an ended subscription. */
   private static final Duration REJOIN = Duration.ofSeconds(1);
@@ -118,7 +118,7 @@ public final class Webhook implements AutoCloseable {
         GroupSettings.unchanged()
             .withMaxRetries(RETRIES)
             .withRetryBackoff(FIRST_BACKOFF)
-            .withRetryBackoffMax(LONGEST_BACKOFF));
+            .withRetryBackoffMax(MAX_BACKOFF));
   }
 
   /**

@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Test;
 
 final class ForwarderTest {
   private final List<Incoming> sent = new ArrayList<>();
-  private final Forwarder.Tally tally = new Forwarder.Tally();
+  private final Forwarder.Counters counters = new Forwarder.Counters();
   private int settled;
   private int refused;
 
-  private final Forwarder forwarder = new Forwarder("b", sent::add, tally);
+  private final Forwarder forwarder = new Forwarder("b", sent::add, counters);
 
   private void forward(QoS qos) {
     Message message = Message.builder(new byte[1 << 20]).qos(qos).build();
@@ -38,6 +38,6 @@ final class ForwarderTest {
 
     forward(QoS.AT_MOST_ONCE);
     assertThat(refused).isEqualTo(5);
-    assertThat(tally.refused().sum()).isEqualTo(5);
+    assertThat(counters.refused().sum()).isEqualTo(5);
   }
 }
