@@ -77,7 +77,7 @@ final class ConfigKeys {
           "server.max_message_size_bytes",
           integer(1, 16 * MIB - 65_536),
           MIB,
-          "The maximum message size: the payload, plus the key and headers beyond their first"
+          "The maximum size of a payload. The key and headers may take as much again, plus 256"
               + " KiB.");
   static final ConfigKey<Integer> HELLO_TIMEOUT_MS =
       key(

@@ -8,6 +8,9 @@ public sealed interface Action {
   /** Delivers a group's dead letters to it again. */
   record ResendDeadLetters(String topic, String group) implements Action {}
 
+  /** Delivers one dead letter again, by its offset in the dead-letter topic. */
+  record ResendDeadLetter(String topic, String group, long letter) implements Action {}
+
   /** Reads messages without consuming them. */
   record ReadMessages(String topic) implements Action {}
 

@@ -527,7 +527,8 @@ public final class Cursor extends PartitionReader {
         backlog.position(),
         partition.visible(),
         lag(),
-        Duration.ofMillis(oldest == 0 ? 0 : Math.max(0, nowMillis - oldest)));
+        Duration.ofMillis(
+            oldest == 0 ? 0 : subscription.services().clock().ageMillis(oldest, nowMillis)));
   }
 
   /** Messages that are not settled, those in flight included. */

@@ -30,7 +30,7 @@ record SubscriptionReport(
     for (ConsumerState consumer : consumers) {
       inFlight += consumer.inFlight.count(topic);
     }
-    long age = oldest == 0 ? 0 : Math.max(0, subscription.services().millis() - oldest);
+    long age = oldest == 0 ? 0 : subscription.services().clock().ageMillis(oldest);
     return new SubscriptionStats(
         subscription.pattern(),
         subscription.name(),

@@ -90,9 +90,9 @@ final class DeadLetterRequests {
 
   private static void deal(Exchange exchange, Deal asked) {
     Request request = exchange.request();
-    request.query().allow(List.of(TopicRequests.DRY_RUN));
+    request.query().allow(List.of(TopicRequests.DRY_RUN, "letter"));
     Deal deal = request.query().flag(TopicRequests.DRY_RUN) ? Admin::countDeadLetters : asked;
-    DeadLetterSelection selection = selection(request.body());
+    DeadLetterSelection selection = selection(request);
     Api.answer(
         exchange,
         admin -> {
@@ -101,12 +101,13 @@ final class DeadLetterRequests {
         });
   }
 
-  private static DeadLetterSelection selection(byte[] body) {
-    if (body.length == 0) {
-      return DeadLetterSelection.all();
-    }
+  private static DeadLetterSelection selection(Request request) {
     Wish wish = new Wish();
-    Json.object("the body", body, 0, body.length, wish::member);
+    request.query().text("letter").ifPresent(wish::add);
+    byte[] body = request.body();
+    if (body.length > 0) {
+      Json.object("the body", body, 0, body.length, wish::member);
+    }
     if (wish.named && wish.offsets.isEmpty()) {
       throw new BlipException.InvalidRequest(
           "the list of letters is empty; name some, or omit the list to select all");
@@ -121,11 +122,16 @@ final class DeadLetterRequests {
     private boolean named;
     private String filter = "";
 
+    void add(String letter) {
+      named = true;
+      offsets.add(offset(letter));
+    }
+
     boolean member(String name, JsonParser json) {
       switch (name) {
         case "letters" -> {
           named = true;
-          Json.strings(name, json, MOST_LETTERS).forEach(letter -> offsets.add(offset(letter)));
+          Json.strings(name, json, MOST_LETTERS).forEach(this::add);
         }
         case "filter" -> filter = Json.string(name, json);
         default -> {

@@ -67,6 +67,15 @@ final class FindingJson {
               ShellCommand.of("blipmq resend").argument(topic).option("--group", group),
               HttpMethod.POST,
               group(topic, group) + "/resend");
+      case Action.ResendDeadLetter(String topic, String group, long letter) ->
+          new Help(
+              "Resend it",
+              ShellCommand.of("blipmq dead-letters resend")
+                  .argument(topic)
+                  .option("--group", group)
+                  .option("--letter", "0:" + letter),
+              HttpMethod.POST,
+              group(topic, group) + "/dead-letters/resend?letter=0:" + letter);
       case Action.ReadMessages(String topic) ->
           new Help(
               "Read them",

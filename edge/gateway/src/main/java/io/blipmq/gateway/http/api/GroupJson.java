@@ -32,6 +32,11 @@ final class GroupJson {
   /** Writes the members of a subscription. One without a name has only its figures. */
   void writeMembers(SubscriptionStats stats) {
     json.subscription(stats);
+    stats.positions().stream()
+        .findFirst()
+        .ifPresent(position ->
+            json.name("pending_dead_letters")
+                .value(broker.pendingDeadLetters(position.topic(), stats.name())));
     broker
         .findGroup(stats.pattern(), stats.name())
         .ifPresent(group -> {
