@@ -68,7 +68,7 @@ public final class Gateway implements AutoCloseable {
   private final List<ConnectionInitializer> entrances = new ArrayList<>();
   private volatile @Nullable Tls tls;
 
-  /** The event loops for relayed JDK sockets, which epoll loops cannot serve. */
+  /** For sockets of the JDK, which the other event loops may be unable to serve. */
   private @Nullable EventLoopGroup relayLoops;
 
   private Runnable atEnd = () -> {};
@@ -85,9 +85,13 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Checks for errors that would make {@link #start} fail, before a journal is opened. It binds
-   * each address briefly without listening, so no client can connect. Another program may still
-   * take an address afterwards. Throws as {@link #start} does.
+   * Says what of {@link #start} is known to fail before there is a broker, so that nobody opens a
+   * journal for nothing. Binds to each address and lets go of it, without listening: nobody can
+   * connect.
+   *
+   * @throws CannotListenException as start does; another program may still be faster
+   * @throws IOException as start does
+   * @throws IllegalArgumentException as start does
    */
   public static void check(GatewayConfig config) throws IOException {
     checkTls(config);
@@ -115,12 +119,13 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Starts listening on all addresses, or on none.
+   * Listens.
    *
-   * @throws CannotListenException if an address cannot be bound, for example because it is in use
-   * @throws IOException if a TLS file is invalid
-   * @throws IllegalArgumentException if a listener names an unknown protocol, or uses TLS without a
-   *     certificate
+   * @throws CannotListenException if one of the addresses can't be listened on, for example because
+   *     it is in use; then none is
+   * @throws IOException if a file of TLS is not right
+   * @throws IllegalArgumentException if a listener is for a protocol that there is not, or for TLS
+   *     without a certificate
    */
   public static Gateway start(GatewayConfig config, Broker broker, Authenticator authenticator)
       throws IOException {
@@ -128,10 +133,10 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Starts listening, with additional HTTP routes.
+   * The same, with more to be asked for over HTTP.
    *
-   * @param more the routes, to which the API's rules for keys, hosts and origins apply
-   * @throws IOException as {@link #start(GatewayConfig, Broker, Authenticator)} does
+   * @param more routes beside the API's own, with its rules for keys, hosts and web pages
+   * @throws IOException as start does
    */
   public static Gateway start(
       GatewayConfig config, Broker broker, Authenticator authenticator, List<Route> more)
@@ -141,7 +146,7 @@ public final class Gateway implements AutoCloseable {
         .explaining(broker.explainer());
   }
 
-  /** Creates a gateway without listening sockets, for the connections from {@link NodeGateway}. */
+  /** The same without sockets of its own: it serves what {@link NodeGateway} hands to it. */
   static Gateway behind(
       Gateway front,
       GatewayConfig config,
@@ -170,7 +175,7 @@ public final class Gateway implements AutoCloseable {
         .explaining(broker.explainer());
   }
 
-  /** Adds the checks of connections to the broker's explainer. */
+  /** Has what is wrong with connections explained with the rest of the broker. */
   private Gateway explaining(Explainer explainer) {
     List<Check> checks =
         List.of(
@@ -183,13 +188,13 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Serves only these HTTP routes, on separate event loops, so that they answer while the clients'
-   * loops are busy and before the broker has started. At the connection limit, a new connection
-   * replaces the oldest, so unfinished requests cannot lock others out. A PROXY header is skipped,
+   * Serves HTTP routes and nothing else, on event loops of their own: they answer while those of
+   * clients are busy, and before there is a broker. A connection too many takes the place of the
+   * oldest, so that nobody keeps others out by not finishing a request. A PROXY header is skipped,
    * because some load balancers put one before their health checks.
    *
-   * @param broker supplies the broker to endpoints that need it; may throw until it has started
-   * @throws IOException as {@link #start(GatewayConfig, Broker, Authenticator)} does
+   * @param broker for endpoints that need one; may throw until it has started
+   * @throws IOException as start does
    */
   public static Gateway serve(
       GatewayConfig config, Routes routes, Supplier<Broker> broker, Authenticator authenticator)
@@ -211,7 +216,7 @@ public final class Gateway implements AutoCloseable {
     return gateway;
   }
 
-  /** Creates a gateway that does not listen yet. */
+  /** All but the listeners. */
   static Gateway prepare(
       GatewayConfig config,
       Protocols protocols,
@@ -236,10 +241,9 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Binds all listeners, or closes the gateway and throws.
+   * Closes itself if it can't listen on all addresses.
    *
-   * @param diverted gets each new connection with its listener's index; returns true if it takes
-   *     the connection
+   * @param diverted may take a new connection away; it gets the number of its listener
    */
   void listen(Function<Listener, List<Protocol>> spoken, BiPredicate<Integer, Channel> diverted)
       throws IOException {
@@ -263,7 +267,7 @@ public final class Gateway implements AutoCloseable {
     }
   }
 
-  /** Returns all protocols, so that their names and properties can be inspected. */
+  /** The protocols that a listener can have, to ask for their names and properties. */
   public static List<Protocol> protocols() {
     return Protocols.all(HttpConfig.defaults(), MqttConfig.defaults(), List.of()).all();
   }
@@ -308,7 +312,7 @@ public final class Gateway implements AutoCloseable {
     addresses.add((InetSocketAddress) bound.channel().localAddress());
   }
 
-  /** Serves a connection that another gateway has accepted on the listener with this index. */
+  /** Serves a connection that the listener of that number has accepted in another gateway. */
   void adopt(int listener, Channel client) {
     client.pipeline().addLast(entrances.get(listener));
     var ignored = loops.register(client);
@@ -348,29 +352,27 @@ public final class Gateway implements AutoCloseable {
     whenStopped = action;
   }
 
-  /** Returns the address of the first listener. */
+  /** Where the first listener listens. */
   public InetSocketAddress address() {
     return addresses().getFirst();
   }
 
-  /** Returns the addresses of the listeners, in their configured order. */
+  /** Where it listens, in the order of the listeners. */
   public List<InetSocketAddress> addresses() {
     return List.copyOf(addresses);
   }
 
-  /** Returns the port of the first listener. */
+  /** The port that the first listener listens on. */
   public int port() {
     return address().getPort();
   }
 
-  /** Closes the connections of a principal whose credentials are no longer valid. */
+  /** Closes the connections of somebody whose API key is not valid any more. */
   public void disconnect(Principal principal) {
     connections.closeAll(principal);
   }
 
-  /**
-   * Reloads the TLS files if they have changed. If the new ones are invalid, keeps the old ones.
-   */
+  /** Reads the files of TLS again if they have changed; if they are wrong, the old ones stay. */
   public void reloadCertificates() {
     Tls current = tls;
     if (current != null) {
@@ -414,8 +416,9 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Stops listening and closes all connections immediately, so that clients see what they would see
-   * after a crash. When this returns, nothing more is sent, and the addresses are free.
+   * Stops listening and closes all connections at once, without a farewell: clients are to see what
+   * they see of a server that has crashed. When this returns, nobody is told anything any more, and
+   * others can listen on the same addresses.
    */
   public void abort() {
     stopListening();
@@ -425,7 +428,7 @@ public final class Gateway implements AutoCloseable {
     var ignored = endLoops();
   }
 
-  /** Flushes and closes all connections. Idempotent. */
+  /** Closes all connections, after what is gathered for them has been written. Idempotent. */
   @Override
   public void close() {
     beginShutdown();

@@ -17,17 +17,17 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.function.IntFunction;
 
 /**
- * The socket implementation: epoll if it loads, otherwise the JDK's.
+ * How sockets are served: by epoll where it loads, else by what the JDK has.
  *
- * @param handlers creates the I/O handler of an event loop
+ * @param handlers makes the I/O handler of an event loop
  * @param listener the type of a listening socket
- * @param balance creates the policy that assigns connections to a given number of event loops
+ * @param balance decides for so many event loops which connections belong to which
  */
 record Transport(
     IoHandlerFactory handlers,
     Class<? extends ServerChannel> listener,
     IntFunction<LoopBalance> balance) {
-  /** Returns the best transport that this machine supports. */
+  /** The best that this machine has. */
   static Transport best() {
     return Epoll.isAvailable()
         ? new Transport(
@@ -35,19 +35,19 @@ record Transport(
         : jdk();
   }
 
-  /** Returns the JDK's transport. */
+  /** That of the JDK. */
   static Transport jdk() {
     return new Transport(NioIoHandler.newFactory(), NioServerSocketChannel.class, FewestLoops::new);
   }
 
-  /** Creates an outgoing socket that this transport's event loops can serve. */
+  /** A socket to connect with, which its event loops can serve. */
   SocketChannel socket() {
     return listener == NioServerSocketChannel.class
         ? new NioSocketChannel()
         : new EpollSocketChannel();
   }
 
-  /** Creates up to this many event loops; 0 means one per core. */
+  /** That many event loops at the most; 0 for one per core. */
   EventLoopGroup loops(int threads) {
     int count = threads == 0 ? Runtime.getRuntime().availableProcessors() : threads;
     return new EventLoops(count, handlers, balance.apply(count));

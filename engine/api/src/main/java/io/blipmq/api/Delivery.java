@@ -1,6 +1,5 @@
 package io.blipmq.api;
 
-import io.blipmq.api.internal.JobId;
 import java.time.Instant;
 import java.util.Optional;
 

@@ -1,6 +1,5 @@
 package io.blipmq.api;
 
-import io.blipmq.api.internal.KeptResults;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.time.Duration;

@@ -18,16 +18,17 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory that all connections together hold for incomplete requests, and for output that
- * their peers have not read. Any thread.
+ * The memory that all connections together may hold for requests of which more is to come, and for
+ * answers and deliveries that their peers have not read. Any thread.
  *
- * <p>Once half of it is used, a connection gets more output only after its peer has read the
- * previous output. Above the limit, connections are closed, starting with the one whose buffer has
- * been stalled longest, so a stalled peer cannot starve active ones. A stall of less than a second
- * is tolerated, since a disk or network may pause, unless twice the limit is reached.
+ * <p>Once half of it is used, a connection is given more only when its peer has read what it had.
+ * Beyond the limit, connections are closed, the one first whose buffer has made no progress for the
+ * longest time: a peer that stops in the middle takes nothing from those that send and read. Within
+ * a second nobody is closed, unless twice the limit is reached, so that a disk or a network may
+ * stand still for a moment.
  *
- * <p>Buffers of up to {@value #UNCOUNTED_BYTES} bytes are not counted, because the number of
- * connections bounds them.
+ * <p>Buffers of up to {@value #UNCOUNTED_BYTES} bytes do not count: there are no more of them than
+ * connections.
  */
 public final class BufferMemory {
   private static final long UNCOUNTED_BYTES = 1_024;
@@ -36,30 +37,31 @@ public final class BufferMemory {
   private final long limit;
   private final GatewayStats stats;
 
-  /** The counted buffers, the longest stalled first. Guarded by this. */
+  /** Those that count, the one without progress for the longest time first. Guarded by this. */
   private final Set<Buffer> held = new LinkedHashSet<>();
 
-  /** The buffers whose connections must close, until their event loops have closed them. */
+  /** Those that are to be closed, but whose event loop has not done so yet. */
   private final Queue<Buffer> victims = new ConcurrentLinkedQueue<>();
 
   /** Written under the lock. */
   private volatile long used;
 
+  /** Memory of that many bytes. */
   public BufferMemory(long limitBytes, GatewayStats stats) {
     this.limit = limitBytes;
     this.stats = stats;
   }
 
   /**
-   * Returns the account for a connection's unprocessed input.
+   * Something that a connection holds of what its peer sends.
    *
-   * @param bytes returns its size; called on the connection's event loop
+   * @param bytes how much that is; asked on the connection's event loop
    */
   public Buffer received(Channel channel, LongSupplier bytes) {
     return new Buffer(channel, bytes);
   }
 
-  /** Returns the account for a connection's unsent output. */
+  /** What is written to a connection, and has not gone to the peer yet. */
   public Buffer written(Channel channel) {
     return new Written(channel);
   }
@@ -70,14 +72,14 @@ public final class BufferMemory {
   }
 
   /**
-   * A connection whose peer has stopped reading.
+   * A connection whose peer takes nothing of what is written to it.
    *
-   * @param bytes the approximate size of its unsent output
-   * @param since how long it has been stalled
+   * @param bytes what waits for it, about
+   * @param since for how long
    */
   record Stalled(SocketAddress peer, long bytes, Duration since) {}
 
-  /** Returns the connections that have been unwritable for longer than the limit, longest first. */
+  /** Connections that could not be written to for longer than that, the longest first. */
   synchronized List<Stalled> stalled(Duration limit) {
     long now = System.nanoTime();
     List<Stalled> found = new ArrayList<>();
@@ -94,9 +96,9 @@ public final class BufferMemory {
   }
 
   /**
-   * Updates a buffer's size.
+   * A buffer holds so much now.
    *
-   * @param progress whether its earlier contents have been consumed
+   * @param progress whether it has got rid of what it held before
    */
   private synchronized void count(Buffer buffer, long bytes, boolean progress) {
     long total = used + bytes - buffer.counted;
@@ -121,8 +123,8 @@ public final class BufferMemory {
   }
 
   /**
-   * Closes the victims on the caller's event loop immediately. Their own tasks may be queued behind
-   * hundreds of others, each of which writes a large message to another stalled reader.
+   * Closes the victims of the caller's event loop now. Their own tasks may wait behind hundreds of
+   * others, each of which writes a large message to another reader that has stopped.
    */
   private void evictOnThisLoop(Channel caller) {
     for (Buffer victim : victims) {
@@ -134,7 +136,7 @@ public final class BufferMemory {
     }
   }
 
-  /** Returns the next buffer to evict, or null if none has to be evicted. */
+  /** The buffer that has to go first, if one has to. */
   private @Nullable Buffer longest(long total) {
     if (total <= limit || held.isEmpty()) {
       return null;
@@ -144,19 +146,17 @@ public final class BufferMemory {
     return due && !first.channel.eventLoop().isShuttingDown() ? first : null;
   }
 
-  /**
-   * The account of one connection's buffer. Used on its event loop, except for the guarded fields.
-   */
+  /** Bytes that one connection holds. On its event loop, but for what the memory guards. */
   public class Buffer {
     final Channel channel;
     private final LongSupplier bytes;
 
-    /** The size that was last counted. */
+    /** What was counted last. */
     private long last;
 
     private boolean everCounted;
 
-    // Guarded by the BufferMemory.
+    // Guarded by the memory.
     private long counted;
     private long sinceNanos;
 
@@ -165,7 +165,7 @@ public final class BufferMemory {
       this.bytes = bytes;
     }
 
-    /** Recounts the buffer after its size may have changed. */
+    /** It may hold more or less than before. */
     public void changed() {
       long now = now();
       if (now != last) {
@@ -193,7 +193,7 @@ public final class BufferMemory {
       }
     }
 
-    /** Closes the connection, unless its peer has made progress since it was chosen. */
+    /** As far as was known, it was the longest without progress; the peer may have read since. */
     private void closeUnlessProgress() {
       long now = now();
       if (now == 0 || (now < last && used <= 2 * limit)) {
@@ -210,8 +210,7 @@ public final class BufferMemory {
       stats
           .incidents()
           .log(DetailEvent.CONNECTION_EVICTED, ClientConnection.of(channel).address(), now, limit);
-      // Closes from the pipeline's head, because a later handler might wait for a closing
-      // handshake.
+      // From the head: a handler behind it may want to say goodbye, and wait for an answer.
       var ignored = head().close();
     }
 
@@ -220,9 +219,7 @@ public final class BufferMemory {
     }
   }
 
-  /**
-   * Unsent output. While memory is short, the channel is unwritable until the peer has read it all.
-   */
+  /** Where memory is short, its channel is not writable until the peer has read all of it. */
   private final class Written extends Buffer {
     private static final int WRITABILITY = 1;
     private boolean paused;
@@ -238,7 +235,7 @@ public final class BufferMemory {
           });
     }
 
-    /** A further write implies that the channel was writable, and so counts as progress. */
+    /** Whoever writes more has seen that the channel was writable: the peer has read something. */
     @Override
     public void changed() {
       long now = now();

@@ -21,11 +21,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a connection as operators see it. Its event loop writes it and any thread reads it,
- * so a value may be slightly stale. The counters are written without a fence, so that they cost
- * only an addition per socket read or write.
+ * What is known of a connection, for those who look after the broker. Its event loop says it, any
+ * thread reads it: a figure may be a moment old. The counters are written without a fence, so that
+ * a read or a write of the socket costs an addition.
  *
- * <p>Listing connections therefore needs no task on an event loop, and no counting handler in the
+ * <p>Listing connections thus needs no task on an event loop, and no counting handler in the
  * pipeline.
  */
 public final class ClientConnection {
@@ -52,10 +52,10 @@ public final class ClientConnection {
   private record Ending(Cause cause, String detail) {}
 
   /**
-   * The identity of the client.
+   * Who is at the other end.
    *
    * @param protocol empty until it is known
-   * @param client the client's own name for itself; empty if the protocol has none
+   * @param client what it calls itself; empty where the protocol has no name for it
    */
   private record Peer(String protocol, Principal principal, String client) {}
 
@@ -63,7 +63,7 @@ public final class ClientConnection {
     this.channel = channel;
   }
 
-  /** Returns the channel's instance, creating it on first use. */
+  /** The one of that channel. */
   public static ClientConnection of(Channel channel) {
     ClientConnection known = channel.attr(KEY).get();
     if (known != null) {
@@ -74,17 +74,17 @@ public final class ClientConnection {
     return first == null ? made : first;
   }
 
-  // ---- written by its event loop
+  // ---- said by its event loop
 
-  /** Starts reporting the connection's refusals, drops and end. */
+  /** Reports its refusals and drops there from now on, and its end. */
   void reportTo(Incidents target) {
     incidents = target;
-    // Caches the peer's address, which a closed socket no longer knows.
+    // A closed socket no longer knows its peer, unless the channel has asked before.
     var ignored = origin();
     channel.closeFuture().addListener(closed -> ended());
   }
 
-  /** Records that the connect was logged, so that the disconnect is logged too. */
+  /** The log has its connect, so it gets its disconnect too. */
   void announced() {
     announced = true;
   }
@@ -115,9 +115,7 @@ public final class ClientConnection {
     report(Incidents.Action.DROPPED, cause, this::pairs, detail);
   }
 
-  /**
-   * Reports the disconnect, except for a normal end after an unlogged connect: a probe, or HTTP.
-   */
+  /** Leaves out the ordinary end of a connection that was not logged: a probe, or HTTP. */
   private void ended() {
     Ending why = Objects.requireNonNullElse(ending.get(), new Ending(Cause.CLOSED, ""));
     Incidents target = incidents;
@@ -147,7 +145,7 @@ public final class ClientConnection {
     }
   }
 
-  /** Returns the fields that identify the client in a log line. */
+  /** What is known of the peer, for a line of the log. */
   Map<String, Object> pairs() {
     Peer known = peer;
     Map<String, Object> pairs = new LinkedHashMap<>();
@@ -169,12 +167,12 @@ public final class ClientConnection {
     return pairs;
   }
 
-  /** Records the id that the connection got when it was admitted. */
+  /** It has been let in, as the connection of that number. */
   void admitted(long number) {
     id = number;
   }
 
-  /** Records the client's identity. May be called again. */
+  /** The peer has shown who it is, perhaps once more. */
   public void introduced(String protocol, Principal principal, String client) {
     Peer known = peer;
     if (!known.principal().equals(principal)
@@ -184,7 +182,7 @@ public final class ClientConnection {
     }
   }
 
-  /** Sets the source of its subscription count. */
+  /** Where the number of its subscriptions is read. */
   public void countSubscriptions(IntSupplier count) {
     subscriptions = count;
   }
@@ -193,17 +191,19 @@ public final class ClientConnection {
     gate = reads;
   }
 
+  /** Bytes have come from its socket. */
   public void countReceived(int bytes) {
     receivedBytes.setOpaque(receivedBytes.getPlain() + bytes);
   }
 
+  /** Bytes are on their way to its socket. */
   public void countSent(int bytes) {
     sentBytes.setOpaque(sentBytes.getPlain() + bytes);
   }
 
   // ---- read by any thread
 
-  /** Returns its id in the gateway, which increases with each connection; 0 before admission. */
+  /** Its number in the gateway, rising; 0 before it is let in. */
   public long id() {
     return id;
   }
@@ -228,12 +228,12 @@ public final class ClientConnection {
     return peer.protocol();
   }
 
-  /** Returns the client's identity; over HTTP, that of the last request. */
+  /** Who it acts for; over HTTP, who has sent the last request. */
   public Principal principal() {
     return peer.principal();
   }
 
-  /** Returns the client's own name for itself; empty if the protocol has none. */
+  /** What the peer calls itself; empty where the protocol has no name for it. */
   public String client() {
     return peer.client();
   }
@@ -250,7 +250,7 @@ public final class ClientConnection {
     return sentBytes.getOpaque();
   }
 
-  /** Returns the size of the output that has not been sent yet. */
+  /** What has been written to it and not gone to the peer yet. */
   public long bufferedBytes() {
     ChannelOutboundBuffer written = channel.unsafe().outboundBuffer();
     return written == null ? 0 : written.totalPendingWriteBytes();
@@ -260,7 +260,7 @@ public final class ClientConnection {
     return subscriptions.getAsInt();
   }
 
-  /** Returns why the connection is being held back; empty if it is not. */
+  /** What it waits for; empty if nothing slows it down. */
   public Optional<String> waiting() {
     ReadGate reads = gate;
     if (!channel.isWritable()) {

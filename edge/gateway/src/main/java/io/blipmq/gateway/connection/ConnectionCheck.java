@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Reports clients that have stopped reading.
+ * Whether clients read what is sent to them.
  *
- * @param patience how long a client may read nothing
+ * @param patience how long they may take nothing
  */
 public record ConnectionCheck(BufferMemory buffers, Duration patience) implements Check {
   private static final int MOST_NAMED = 3;

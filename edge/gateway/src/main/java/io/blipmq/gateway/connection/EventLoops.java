@@ -11,17 +11,17 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
- * The event loops, between which connections can move. Each active loop measures its own load and
- * asks the {@link LoopBalance} what to do; a sleeping loop is never woken for that. Any thread.
+ * The event loops, and the connections that move between them. Each loop looks at itself while it
+ * works, and asks the {@link LoopBalance} what to do; one that sleeps is left alone. Any thread.
  */
 public final class EventLoops extends MultiThreadIoEventLoopGroup {
-  /** The fraction of a processor that must be idle before another loop may use it. */
+  /** How much of a processor must be idle to be one that another loop can have. */
   private static final double IDLE = 0.75;
 
   private final List<Loop> loops = new ArrayList<>();
   private final LoopBalance balance;
 
-  /** Creates the event loops. Their threads start on first use. */
+  /** That many event loops, whose threads start when they are needed. */
   public EventLoops(int threads, IoHandlerFactory handlers, LoopBalance balance) {
     super(threads, LoopThread.factory(), handlers);
     this.balance = balance;
@@ -32,7 +32,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     }
   }
 
-  /** Returns the loop for a new connection. */
+  /** The one for a new connection. */
   @Override
   public IoEventLoop next() {
     return loops.get(balance.place(System.nanoTime()));
@@ -43,7 +43,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     return new Loop(this, executor, handlers);
   }
 
-  /** One event loop. Used on its own thread. */
+  /** One of them. On its thread. */
   static final class Loop extends SingleThreadIoEventLoop {
     private int number;
     private long window = 1;
@@ -103,9 +103,9 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     }
 
     /**
-     * Records a connection's activity, and returns the loop that it should belong to. When only
-     * some connections move, one that is busier than all others together stays, because it would
-     * make the next loop just as busy.
+     * A connection has had something to do; returns the loop that it should belong to. One that has
+     * more to do than all others together stays when only some go: it would make the next loop as
+     * busy as this one.
      */
     Loop worked(ChannelExecutor connection) {
       works++;

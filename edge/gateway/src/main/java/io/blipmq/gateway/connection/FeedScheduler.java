@@ -9,13 +9,14 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * Delivers to one connection by polling its ready feeds in turn into the outbound buffer. The
- * buffer is flushed when it is full or the flush interval has passed. Polling stops while the
- * socket is unwritable, so a client that does not read holds only the socket's buffer and the last
- * write. A blocked feed is skipped until {@link #unblock}. Used on the connection's event loop.
+ * Delivers to one connection: its feeds that may have something are polled in turn, each into the
+ * outbound buffer. Once that is full enough, or the flush interval is over, it is written. When the
+ * socket takes no more, polling stops until it does; a client that does not read thus holds the
+ * socket's buffer and what was written last, no more. A feed whose client takes no more is left out
+ * until {@link #unblock}. On the connection's event loop.
  */
 public final class FeedScheduler {
-  /** The number of flushes before the event loop's other connections get a turn. */
+  /** Writes before other connections of the event loop get their turn. */
   private static final int MOST_WRITES = 16;
 
   private final GatewayServices services;
@@ -27,17 +28,17 @@ public final class FeedScheduler {
   private final List<Feed> blocked = new ArrayList<>(0);
   private BooleanSupplier priorityWork = () -> false;
 
-  /** Prevents reentry, since a write during a poll can report that the socket is writable. */
+  /** Whether feeds are being polled: a write among them may report that the socket takes more. */
   private boolean delivering;
 
-  /** Posted to continue after the other connections have had their turn. */
+  /** Posted to go on after other connections' work. */
   private final Mailbox.Letter next =
       new Mailbox.Letter() {
         @Override
         protected void read() {}
       };
 
-  /** The mailbox's owner must call {@link #deliver} and flush after reading it. */
+  /** Whoever reads the mailbox calls {@link #deliver} afterwards, and flushes. */
   FeedScheduler(GatewayServices services, OutboundBuffer outbound, Mailbox mailbox) {
     this.services = services;
     this.outbound = outbound;
@@ -46,9 +47,9 @@ public final class FeedScheduler {
   }
 
   /**
-   * Sets work that takes precedence over all feeds.
+   * Sets work that goes before any feed.
    *
-   * @param work writes one part; returns false if it can write nothing now
+   * @param work writes a part of it; false if there is nothing that the client takes now
    */
   public void writeFirst(BooleanSupplier work) {
     priorityWork = work;
@@ -76,7 +77,7 @@ public final class FeedScheduler {
     return outbound;
   }
 
-  /** Queues a feed, to be polled after the mailbox has been read. */
+  /** There may be something for a feed; it is polled once all mail is read. */
   void activate(Feed feed) {
     if (!feed.active && feed.started) {
       feed.active = true;
@@ -84,13 +85,13 @@ public final class FeedScheduler {
     }
   }
 
-  /** Resumes the blocked feeds. */
+  /** The client takes more again. */
   public void unblock() {
     blocked.forEach(this::activate);
     blocked.clear();
   }
 
-  /** Stops polling a feed, and closes its consumer. */
+  /** Polls a feed no more, and ends its consumer. */
   public void remove(Feed feed) {
     feed.started = false;
     if (feed.active) {
@@ -102,7 +103,7 @@ public final class FeedScheduler {
     services.broker().unsubscribe(feed.consumer());
   }
 
-  /** Writes a feed's remaining messages while the socket is writable. */
+  /** Writes what a feed still has, as far as the socket takes it. */
   public void finish(Feed feed) {
     while (outbound.writable() && feed.poll() == Feed.Polled.MORE) {
       outbound.flush();
@@ -110,8 +111,8 @@ public final class FeedScheduler {
   }
 
   /**
-   * Polls while there are messages and the socket is writable. The caller flushes the remainder
-   * together with its answers.
+   * Polls as long as there is something and the socket takes it. What is gathered at the end is the
+   * caller's to flush, with its answers.
    */
   public void deliver() {
     if (delivering) {

@@ -2,7 +2,7 @@ package io.blipmq.gateway.connection;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** The gateway's counters since its start. Written by event loops, read by any thread. */
+/** What the gateway has done since it started. Counted by event loops, read by any thread. */
 public final class GatewayStats {
   private final LongAdder accepted = new LongAdder();
   private final LongAdder ended = new LongAdder();
@@ -24,11 +24,12 @@ public final class GatewayStats {
   private final ConnectionLog log = new ConnectionLog();
   private final Incidents incidents = new Incidents(System::nanoTime);
 
-  /** Returns the sink for disconnects, refusals and drops. */
+  /** Where disconnects, refusals and drops are reported. */
   public Incidents incidents() {
     return incidents;
   }
 
+  /** Where it is logged who connects. */
   ConnectionLog log() {
     return log;
   }
@@ -38,7 +39,7 @@ public final class GatewayStats {
     return Math.max(0, accepted.sum() - ended.sum());
   }
 
-  /** Connections that were accepted. */
+  /** Connections that were let in. */
   public long accepted() {
     return accepted.sum();
   }
@@ -53,7 +54,7 @@ public final class GatewayStats {
     return evicted.sum();
   }
 
-  /** Connections that were closed for invalid input or a timeout. */
+  /** Connections that were closed for what they sent, or for what they did not send in time. */
   public long protocolErrors() {
     return protocolErrors.sum();
   }
@@ -63,7 +64,7 @@ public final class GatewayStats {
     return authenticationFailures.sum();
   }
 
-  /** Invalid API keys in the last ten minutes. */
+  /** Those of the last ten minutes. */
   long wrongKeysLately() {
     return wrongKeys.sum();
   }
@@ -73,16 +74,17 @@ public final class GatewayStats {
     return notPermitted.sum();
   }
 
-  /** Messages that were settled without delivery, because the subscriber may not read them. */
+  /** Messages that were not delivered because their reader may not have them, and are settled. */
   public long deliveriesNotPermitted() {
     return deliveriesNotPermitted.sum();
   }
 
+  /** Bytes that came from sockets. */
   public long receivedBytes() {
     return receivedBytes.sum();
   }
 
-  /** Bytes written to sockets. */
+  /** Bytes that went to sockets. */
   public long flushBytes() {
     return flushBytes.sum();
   }
@@ -92,12 +94,12 @@ public final class GatewayStats {
     return flushBatches.sum();
   }
 
-  /** Persistent MQTT sessions, connected or not. */
+  /** MQTT sessions that can outlive their connection, with one or without. */
   public long sessions() {
     return sessions.sum();
   }
 
-  /** MQTT clients that were refused because there were too many persistent sessions. */
+  /** MQTT clients that were not let in because there were too many such sessions. */
   public long sessionsRefused() {
     return sessionsRefused.sum();
   }
@@ -112,70 +114,73 @@ public final class GatewayStats {
     return refusedUnanswered.sum();
   }
 
-  /** Adjusts the number of persistent MQTT sessions. */
+  /** There are so many more MQTT sessions that can outlive their connection. */
   public void countSessions(int more) {
     sessions.add(more);
   }
 
-  /** Counts a client that was refused for the limit on sessions. */
+  /** There was one such session too many. */
   public void countSessionRefused() {
     sessionsRefused.increment();
   }
 
-  /** Counts messages that were dropped for an MQTT queue's limit. */
+  /** So many messages that waited have been dropped. */
   public void countQueueDropped(long messages) {
     queueDropped.add(messages);
   }
 
-  /** Counts a refused publish whose client cannot be told. */
+  /** A publish was refused, and nobody can be told. */
   public void countRefusedUnanswered() {
     refusedUnanswered.increment();
   }
 
-  /** Counts an accepted connection. */
+  /** A connection was let in. */
   public void countAccepted() {
     accepted.increment();
   }
 
-  /** Counts the end of an accepted connection. */
+  /** A connection that was let in has ended. */
   public void countEnded() {
     ended.increment();
   }
 
-  /** Counts a connection that was refused for the limit on connections. */
+  /** A connection was one too many. */
   public void countRefused() {
     refused.increment();
   }
 
-  /** Counts a connection that was closed to free its buffers. */
+  /** A connection had to give back its buffers. */
   public void countEvicted() {
     evicted.increment();
   }
 
+  /** A connection was closed for breaking the protocol. */
   public void countProtocolError() {
     protocolErrors.increment();
   }
 
+  /** A key was wrong. */
   public void countAuthenticationFailure() {
     authenticationFailures.increment();
     wrongKeys.add();
   }
 
-  /** Counts a denied request. */
+  /** Something was asked for that is not permitted. */
   public void countNotPermitted() {
     notPermitted.increment();
   }
 
-  /** Counts a message that was dropped because the subscriber may not read it. */
+  /** A message was dropped that its reader may not have. */
   public void countDeliveryNotPermitted() {
     deliveriesNotPermitted.increment();
   }
 
+  /** Bytes were read. */
   public void countReceived(int bytes) {
     receivedBytes.add(bytes);
   }
 
-  /** Counts one write to a socket. */
+  /** Bytes were written in one go. */
   public void countFlush(int bytes) {
     flushBytes.add(bytes);
     flushBatches.increment();

@@ -8,10 +8,10 @@ import java.util.function.Consumer;
 
 /** Reports disconnects, refusals and drops that keep happening for the same cause. */
 public record IncidentCheck(GatewayStats stats) implements Check {
-  /** The number of incidents in ten minutes that causes a warning. */
+  /** In ten minutes, for a warning. */
   private static final int FEW = 5;
 
-  /** The same threshold for a cause that healthy installations see occasionally. */
+  /** In ten minutes, for a cause that healthy installations see now and then. */
   private static final int MANY = 20;
 
   @Override

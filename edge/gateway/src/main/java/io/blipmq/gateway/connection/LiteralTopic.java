@@ -8,11 +8,12 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * Maps the topics of protocols that allow any text as a name. Most texts map to the topic of the
- * same name. A text that the engine would refuse gets the prefix {@code %}, and its NUL, {@code +},
- * {@code #} and {@code %} are percent-encoded: {@code $SYS} becomes {@code %$SYS}, and the empty
- * text becomes {@code %}. A text that itself begins with {@code %} is escaped too, so no two texts
- * get the same name. If the result would be too long, the text's SHA-256 is used instead.
+ * The topics of protocols in which every text is one. Most are topics of the same name. Those that
+ * the engine does not take get a name that begins with {@code %}, in which NUL, {@code +}, {@code
+ * #} and {@code %} are written as {@code %} and two hexadecimal digits; {@code $SYS} becomes {@code
+ * %$SYS}, the empty text {@code %}. What begins with {@code %} itself is written so too, and
+ * therefore no two texts get the same name. Only a text that would be longer than a name may be is
+ * called by its SHA-256.
  */
 public final class LiteralTopic {
   private static final char ESCAPE = '%';
@@ -21,7 +22,7 @@ public final class LiteralTopic {
 
   private LiteralTopic() {}
 
-  /** Returns the engine's topic name for a text. */
+  /** The engine's name for any text. */
   public static String name(String text) {
     byte[] bytes = Wtf8.encode(text);
     boolean plain =
@@ -41,9 +42,9 @@ public final class LiteralTopic {
   }
 
   /**
-   * Reverses {@link #name}; returns any other name unchanged.
+   * The text that a name stands for; the name itself where it stands for itself.
    *
-   * @param name a topic's name, which another protocol may have chosen
+   * @param name that of a topic, perhaps made by another protocol
    */
   public static String text(String name) {
     if (name.isEmpty() || name.charAt(0) != ESCAPE || isHash(name)) {
@@ -64,7 +65,7 @@ public final class LiteralTopic {
     return Wtf8.decode(out, 0, length);
   }
 
-  /** Returns whether a name is the hash of a text that was too long. */
+  /** Whether a name is that of a text too long for one. */
   public static boolean isHash(String name) {
     return name.startsWith(LONG);
   }

@@ -6,9 +6,9 @@ import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
 import java.util.function.Consumer;
 
-/** Reports repeated attempts with an invalid API key. */
+/** Whether somebody keeps coming with a wrong API key. */
 public record LoginCheck(GatewayStats stats) implements Check {
-  /** Fewer attempts may be typing mistakes. */
+  /** Anybody may mistype one. */
   static final int MANY = 5;
 
   @Override

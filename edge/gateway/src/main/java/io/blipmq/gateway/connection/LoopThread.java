@@ -14,6 +14,7 @@ final class LoopThread extends FastThreadLocalThread implements EventLoopThread 
     super(group, loop, name);
   }
 
+  /** Makes such threads. */
   static ThreadFactory factory() {
     return new DefaultThreadFactory("blipmq-loop", true) {
       @Override
@@ -32,7 +33,7 @@ final class LoopThread extends FastThreadLocalThread implements EventLoopThread 
     return true;
   }
 
-  /** Called on this thread before the event loop waits for its sockets. */
+  /** The event loop is about to wait for its sockets; on its thread. */
   static void tasksDone() {
     if (Thread.currentThread() instanceof LoopThread thread) {
       Runnable task = thread.last;

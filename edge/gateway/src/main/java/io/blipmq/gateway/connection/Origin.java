@@ -21,9 +21,7 @@ public final class Origin {
   private final SocketAddress socket;
   private volatile List<AddressRange> trustedProxies = List.of();
 
-  /**
-   * The sender of the bytes: the socket's peer, or the client named by a PROXY header or a relay.
-   */
+  /** Who sends the bytes: the peer of the socket, or whom a PROXY header or a node names. */
   private volatile SocketAddress sender;
 
   /** The sender, or the client for whom it has forwarded the last HTTP request. */
@@ -40,7 +38,7 @@ public final class Origin {
     listener = channel.localAddress();
   }
 
-  /** Returns the channel's origin, creating it on first use. */
+  /** The origin of that channel. */
   public static Origin of(Channel channel) {
     Origin known = channel.attr(KEY).get();
     if (known != null) {

@@ -1,11 +1,11 @@
 package io.blipmq.core.admin;
 
 import io.blipmq.api.Headers;
+import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
+import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
-import io.blipmq.api.internal.JobId;
-import io.blipmq.api.internal.KeptResults;
 import io.blipmq.core.admin.MessageFinder.Found;
 import io.blipmq.core.admin.MessageFinder.Kind;
 import io.blipmq.core.port.LogRecord;

@@ -1,8 +1,8 @@
 package io.blipmq.core.admin;
 
+import io.blipmq.api.JobId;
+import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
-import io.blipmq.api.internal.JobId;
-import io.blipmq.api.internal.KeptResults;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MessageScan;

@@ -2,9 +2,9 @@ package io.blipmq.gateway.connection.auth;
 
 import java.util.Optional;
 
-/** Identifies clients by their credentials. Called on event loops, so it must not block. */
+/** Says who may come in. Called by event loops: any thread, must not block. */
 public interface Authenticator {
-  /** Admits every client, with any key or none. */
+  /** Lets everybody in, and takes any key from those who present one. */
   Authenticator OPEN =
       new Authenticator() {
         @Override
@@ -21,30 +21,30 @@ public interface Authenticator {
   /** Whether a connection must present a key before it may do anything. */
   boolean required();
 
-  /** Returns the owner of an API key; empty if the key is not valid. */
+  /** Who has that key; empty if nobody. */
   Optional<Principal> authenticate(String apiKey);
 
-  /** Returns the principal of a browser's login cookie; empty if it is unknown or has ended. */
+  /** Who has logged in with a browser and got that cookie; empty if nobody, or not any more. */
   default Optional<Principal> loggedIn(String cookie) {
     return Optional.empty();
   }
 
-  /** Returns the principal of a client without a key, where none is required. */
+  /** Who comes without a key, where none is required. */
   default Principal anonymous() {
     return Principal.ANYONE;
   }
 
-  /** Finds a principal by name, for deferred work such as a will; empty if it no longer exists. */
+  /** Who has that name, for what somebody has left to be done; empty if nobody has it any more. */
   default Optional<Principal> named(String name) {
     return Optional.of(anonymous()).filter(one -> one.name().equals(name));
   }
 
-  /** Like {@link #named(String)}, with the client ID on which a user's permissions may depend. */
+  /** The same for a client with that ID, on which the permissions of a user may depend. */
   default Optional<Principal> named(String name, String clientId) {
     return users().named(name, clientId).or(() -> named(name));
   }
 
-  /** Returns the users who can log in with a password. */
+  /** Who may log in with a password. */
   default Users users() {
     return Users.NONE;
   }
@@ -54,24 +54,22 @@ public interface Authenticator {
     return false;
   }
 
-  /** Returns a copy with these users. */
+  /** The same keys, and these users. */
   default Authenticator withUsers(Users users) {
     return new DerivedAuthenticator(this, Optional.empty(), users, ignoresUnknownLogins());
   }
 
-  /** Returns a copy that {@linkplain #ignoresUnknownLogins ignores unknown logins}. */
+  /** The same, but it {@linkplain #ignoresUnknownLogins ignores unknown logins}. */
   default Authenticator ignoringUnknownLogins() {
     return new DerivedAuthenticator(this, Optional.empty(), users(), true);
   }
 
-  /**
-   * Returns a copy in which a client without a key acts as the principal. A wrong key is refused.
-   */
+  /** The same keys, but who comes without one is that; a wrong one is refused all the same. */
   default Authenticator withoutKey(Principal one) {
     return new DerivedAuthenticator(this, Optional.of(() -> one), users(), ignoresUnknownLogins());
   }
 
-  /** Returns a copy that requires no key. The anonymous permissions still follow reloads. */
+  /** The same keys, but none is required; what a client without one may do can be reloaded. */
   default Authenticator withOptionalKey() {
     return new DerivedAuthenticator(
         this, Optional.of(this::anonymous), users(), ignoresUnknownLogins());

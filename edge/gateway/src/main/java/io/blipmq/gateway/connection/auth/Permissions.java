@@ -4,14 +4,15 @@ import io.blipmq.api.TopicName;
 import java.util.List;
 
 /**
- * A principal's permissions, as topic patterns. Immutable. They never change during a connection:
- * revoking a key disconnects its clients.
+ * What somebody may do, as patterns of topics. Immutable, any thread. What somebody may do does not
+ * change while they are connected: whose API key is revoked is disconnected.
  */
 public final class Permissions {
-  /** Permits everything. Checks recognize this instance by identity, and skip matching. */
+  /** Everything; asking costs a look at this reference. */
   public static final Permissions ALL =
       new Permissions(List.of("#"), List.of("#", "$SYS/#", "$dlq/#"), true);
 
+  /** Nothing. */
   public static final Permissions NONE = new Permissions(List.of(), List.of(), false);
 
   private final List<String> publish;
@@ -41,13 +42,13 @@ public final class Permissions {
   }
 
   /**
-   * Returns permissions that allow only these patterns.
+   * What the patterns allow, and nothing else.
    *
-   * @param publish the patterns of topics that may be published to
-   * @param subscribe the patterns of topics that may be read
-   * @param manage whether topics and groups may be created, changed and deleted, and statistics
+   * @param publish to topics that one of them matches
+   * @param subscribe to topics that one of them matches
+   * @param manage whether topics and subscriptions may be made, changed and deleted, and statistics
    *     seen
-   * @throws io.blipmq.api.BlipException.InvalidRequest if a pattern is invalid
+   * @throws io.blipmq.api.BlipException.InvalidRequest if one of them is no pattern
    */
   public static Permissions of(List<String> publish, List<String> subscribe, boolean manage) {
     publish.forEach(TopicName::checkPattern);
@@ -55,14 +56,14 @@ public final class Permissions {
     return new Permissions(publish, subscribe, manage);
   }
 
-  /** Returns a copy with or without the permission to see all statistics. */
+  /** The same, with or without the permission to see all figures. */
   public Permissions withWatch(boolean permitted) {
     return new Permissions(publish, subscribe, manage, permitted, denied, filtered);
   }
 
   /**
-   * Returns a copy that behaves like an access control list: topics that match a denied pattern can
-   * be neither read nor written, and {@link #maySubscribeFiltered} accepts every pattern.
+   * The same as the rules of an access control list: topics that a denied pattern matches are
+   * neither read nor written, and {@link #maySubscribeFiltered} accepts every pattern.
    */
   public Permissions asAccessList(List<String> deniedPatterns) {
     deniedPatterns.forEach(TopicName::checkPattern);
@@ -79,19 +80,17 @@ public final class Permissions {
     return this == ALL || (matches(subscribe, topic) && !matches(denied, topic));
   }
 
-  /** Whether a single permission covers every topic that a valid pattern can match. */
+  /** Whether every topic that a valid pattern can match may be read, because of one permission. */
   public boolean maySubscribe(String pattern) {
     return this == ALL || (covers(subscribe, pattern) && !touchesDenied(pattern));
   }
 
-  /**
-   * Like {@link #maySubscribe}, for a subscription that checks each message with {@link #mayRead}.
-   */
+  /** The same for a subscription whose messages are each checked by {@link #mayRead}. */
   public boolean maySubscribeFiltered(String pattern) {
     return filtered || maySubscribe(pattern);
   }
 
-  /** Whether all statistics may be seen. That does not include payloads or changes. */
+  /** Whether all figures may be seen. That includes no payload and no change. */
   public boolean mayWatch() {
     return watch || manage;
   }
@@ -122,14 +121,16 @@ public final class Permissions {
   }
 
   /**
-   * Whether a subscription may block or fail publishers. That requires the permission to manage, or
-   * to publish to every topic that the pattern can match.
+   * Whether a subscription may make publishers wait or fail: for who manages, or may publish to
+   * every topic that the pattern can match.
    */
   public boolean mayHoldPublishersBack(String pattern) {
     return manage || (covers(publish, pattern) && !touchesDenied(pattern));
   }
 
-  /** Whether these permissions include all of the others, and so may grant them. */
+  /**
+   * Whether everything that another one allows is allowed here too: nobody gives what he has not.
+   */
   public boolean covers(Permissions other) {
     return this == ALL
         || (other.publish.stream().allMatch(each -> covers(publish, each))
@@ -139,12 +140,12 @@ public final class Permissions {
             && denied.isEmpty());
   }
 
-  /** Returns the patterns of topics that may be published to. */
+  /** The patterns of what may be published to. */
   public List<String> publish() {
     return publish;
   }
 
-  /** Returns the patterns of topics that may be read. */
+  /** The patterns of what may be read. */
   public List<String> subscribe() {
     return subscribe;
   }
@@ -153,7 +154,7 @@ public final class Permissions {
     return permitted.stream().anyMatch(wider -> covers(wider, pattern));
   }
 
-  /** Whether topics and groups may be created, changed, deleted and inspected. */
+  /** Whether topics and subscriptions may be made, changed, deleted and looked at. */
   public boolean mayManage() {
     return manage;
   }
@@ -167,7 +168,7 @@ public final class Permissions {
     return false;
   }
 
-  /** Rewrites a pattern so that it cannot match the empty text, which is not a topic name. */
+  /** No name is empty: where a pattern could match the empty text, it needs a level more. */
   private static String full(String pattern) {
     return switch (pattern) {
       case "#" -> "+/#";
@@ -176,7 +177,7 @@ public final class Permissions {
     };
   }
 
-  /** Whether the wider pattern matches every name that the other one matches. */
+  /** Whether every name that the one pattern matches is matched by the wider one, too. */
   static boolean covers(String wider, String pattern) {
     if (wider.startsWith("$") != pattern.startsWith("$")) {
       return false;
@@ -197,6 +198,7 @@ public final class Permissions {
     return wide.length == narrow.length;
   }
 
+  /** What is permitted, for logs and tests. */
   @Override
   public String toString() {
     return this == ALL

@@ -2,9 +2,9 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
+import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.api.internal.JobId;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.http.Json;

@@ -1,8 +1,5 @@
-package io.blipmq.api.internal;
+package io.blipmq.api;
 
-import io.blipmq.api.BlipException;
-import io.blipmq.api.Message;
-import io.blipmq.api.Requester;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

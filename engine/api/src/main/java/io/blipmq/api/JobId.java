@@ -1,8 +1,5 @@
-package io.blipmq.api.internal;
+package io.blipmq.api;
 
-import io.blipmq.api.BlipException;
-import io.blipmq.api.Confirmation;
-import io.blipmq.api.Message;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
@@ -12,7 +9,7 @@ import java.util.zip.CRC32C;
 
 /**
  * The id of a published message. It holds what is needed to find the message, so the broker keeps
- * no index of ids. Users store ids, so every form must stay readable. Immutable.
+ * no index of ids. Applications treat ids as text, and do not need this class. Immutable.
  *
  * <pre>
  *   0-17-TIME               partition 0, offset 17
@@ -23,16 +20,24 @@ import java.util.zip.CRC32C;
  *
  * <p>The creation time and the fingerprint are in base 36. The time tells the message from a later
  * one with the same offset, in a topic that was deleted and created again.
- *
- * @param offset {@link Confirmation#UNKNOWN_OFFSET} if the message has to be searched for
- * @param createdMillis 0 if unknown
- * @param fingerprint 0 if there is none
  */
-public record JobId(int partition, long offset, long createdMillis, long fingerprint) {
+public final class JobId {
   private static final int RADIX = 36;
   private static final Pattern FORM =
       Pattern.compile(
           "(?:([0-9]{1,9})[-:]([0-9]{1,18})|d(?=-.*-))(?:-([0-9a-z]{1,13})(?:-([0-9a-z]{1,13}))?)?");
+
+  private final int partition;
+  private final long offset;
+  private final long createdMillis;
+  private final long fingerprint;
+
+  private JobId(int partition, long offset, long createdMillis, long fingerprint) {
+    this.partition = partition;
+    this.offset = offset;
+    this.createdMillis = createdMillis;
+    this.fingerprint = fingerprint;
+  }
 
   /** Returns the id of a message that was confirmed or delivered with this position. */
   public static JobId of(Message message, int partition, long offset) {
@@ -87,6 +92,26 @@ public record JobId(int partition, long offset, long createdMillis, long fingerp
     low.update(first);
     low.update(bytes.duplicate());
     return high.getValue() << Integer.SIZE | low.getValue();
+  }
+
+  /** Returns the partition, if the id has a position. */
+  public int partition() {
+    return partition;
+  }
+
+  /** Returns the offset, or {@link Confirmation#UNKNOWN_OFFSET} if the id has no position. */
+  public long offset() {
+    return offset;
+  }
+
+  /** Returns the message's creation time, or 0 if the id has none. */
+  public long createdMillis() {
+    return createdMillis;
+  }
+
+  /** Returns the message's fingerprint, or 0 if the id has none. */
+  public long fingerprint() {
+    return fingerprint;
   }
 
   /** Returns whether the id names a partition and an offset. */
