@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -152,7 +153,7 @@ final class Commands {
   private static Method method(String type, String name) throws ReflectiveOperationException {
     Method method =
         Stream.of(part(type).getDeclaredMethods())
-            .filter(each -> each.getName().equals(name))
+            .filter(each -> each.getName().equals(name) && !Modifier.isPrivate(each.getModifiers()))
             .findFirst()
             .orElseThrow(() -> new NoSuchMethodException(type + "." + name));
     method.setAccessible(true);
