@@ -1,6 +1,7 @@
 package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.gateway.connection.auth.Authenticator;
 import java.io.IOException;
@@ -59,6 +60,25 @@ final class SentinelIT {
       redis.expect("[message, +switch-master, mymaster one 7878 two 1]");
       leader = Optional.of("one:7878");
       redis.expect("[message, +switch-master, mymaster two 1 one 7878]");
+    }
+  }
+
+  @Test
+  void aListenerWhoseLeaderDiesStaysUntilTheElectionIsOver() throws IOException {
+    try (RunningNode first = new RunningNode("n1").lead();
+        NodeGateway node = follower(true);
+        RedisPeer listener = connect(node);
+        RedisPeer other = connect(node)) {
+      leaderNode = Optional.of("127.0.0.1:" + first.nodePort());
+      listener.call("SUBSCRIBE +switch-master");
+      other.call("PING");
+
+      first.abort();
+      other.closed();
+      await().until(() -> node.relayedConnections() == 0);
+      leader = Optional.of("two:1");
+
+      listener.expect("[message, +switch-master, mymaster one 7878 two 1]").closed();
     }
   }
 

@@ -2,6 +2,7 @@ package io.blipmq.gateway.redis;
 
 import io.blipmq.gateway.connection.ChannelExecutor;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.LingeringClose;
 import io.blipmq.gateway.connection.Protocol;
 import io.blipmq.gateway.connection.ProtocolViolation;
 import io.blipmq.gateway.redis.Sentinel.Address;
@@ -37,6 +38,9 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
   private static final int MAX_REQUEST_BYTES = 16 << 10;
   private static final long INTERVAL_MILLIS = 100;
 
+  /** A close waits this many intervals for an election. */
+  private static final int ELECTION_CHECKS = 100;
+
   /** A subscription to a channel or a pattern. */
   private record Interest(String name, boolean pattern) {}
 
@@ -48,6 +52,8 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
   private String masterName;
   private boolean resp3;
   private boolean watching;
+  private int checksLeft = ELECTION_CHECKS;
+  private @Nullable ChannelPromise postponed;
   private @Nullable String leader;
 
   private FailoverAnnouncer(Sentinel sentinel, ChannelHandler next) {
@@ -132,11 +138,23 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
   }
 
   private void watch(ChannelHandlerContext ctx) {
-    if (ctx.channel().isActive() && !ctx.isRemoved()) {
-      announce(ctx);
-      var ignored =
-          ChannelExecutor.of(ctx.channel())
-              .schedule(() -> watch(ctx), INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    if (!ctx.channel().isActive() || ctx.isRemoved()) {
+      closeIfPostponed(ctx);
+      return;
+    }
+    if (announce(ctx) || (postponed != null && --checksLeft <= 0)) {
+      closeIfPostponed(ctx);
+    }
+    var ignored =
+        ChannelExecutor.of(ctx.channel())
+            .schedule(() -> watch(ctx), INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void closeIfPostponed(ChannelHandlerContext ctx) {
+    ChannelPromise promise = postponed;
+    postponed = null;
+    if (promise != null) {
+      var ignored = ctx.close(promise);
     }
   }
 
@@ -146,27 +164,32 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
     var ignored = ctx.write(bytes, promise);
   }
 
-  /** A relayed connection is closed when the leader changes, so the announcement goes first. */
+  /**
+   * A relayed connection ends with its leader, so the announcement goes first. A leader that dies
+   * closes it before the election, and then the close waits for the result.
+   */
   @Override
   public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
-    if (watching && ctx.channel().isActive()) {
-      announce(ctx);
+    boolean uninformed = watching && ctx.channel().isActive() && !announce(ctx);
+    boolean byLeader =
+        !(next instanceof RedisConnection) && ctx.pipeline().get(LingeringClose.class) != null;
+    if (uninformed && byLeader && postponed == null) {
+      postponed = promise;
+    } else {
+      var ignored = ctx.close(promise);
     }
-    var ignored = ctx.close(promise);
   }
 
-  private void announce(ChannelHandlerContext ctx) {
-    if (!replies.isAtBoundary()) {
-      return;
+  /** Returns whether the leader has changed, and the client has been told. */
+  private boolean announce(ChannelHandlerContext ctx) {
+    if (!replies.isAtBoundary() || !ctx.channel().isWritable()) {
+      return false;
     }
     String before = leader;
     Optional<String> now = sentinel.leader().get();
     leader = now.orElse(before);
-    if (before == null
-        || now.isEmpty()
-        || now.get().equals(before)
-        || !ctx.channel().isWritable()) {
-      return;
+    if (before == null || now.isEmpty() || now.get().equals(before)) {
+      return false;
     }
     Address from = Address.parse(before);
     Address to = Address.parse(now.get());
@@ -182,6 +205,7 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
     // Lettuce heeds this one whatever it calls the master.
     publish(out, "failover-end", "master " + masterName);
     var ignored = ctx.writeAndFlush(bytes);
+    return true;
   }
 
   private void publish(RespWriter out, String channel, String text) {
