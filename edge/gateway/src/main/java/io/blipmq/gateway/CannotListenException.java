@@ -8,7 +8,6 @@ import java.util.Objects;
 public final class CannotListenException extends IOException {
   private static final long serialVersionUID = 1;
 
-  /** Serializable, as every part of an exception must be. */
   private final InetSocketAddress address;
 
   CannotListenException(InetSocketAddress address, Throwable cause) {

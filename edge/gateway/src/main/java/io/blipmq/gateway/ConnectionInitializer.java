@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Lets connections of one listener in, up to the gateway's limit. Called by all event loops. */
+/** Admits the connections of one listener, up to the gateway's limit. Called by all event loops. */
 @Sharable
 final class ConnectionInitializer extends ChannelInitializer<Channel> {
   private static final int SMALLEST_READ = 256;
@@ -24,8 +24,8 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
   private static final int LARGEST_READ = 128 * 1024;
 
   /**
-   * Reads that follow each other as long as they fill their buffer. What came together is answered
-   * together: cut in two, it would go on as two halves that take turns.
+   * The most consecutive reads while each fills its buffer. Requests that arrive together should be
+   * answered together; once split, they would continue as two alternating halves.
    */
   private static final int MOST_READS = 4;
 
@@ -36,7 +36,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
   private final GatewayServices services;
   private final Consumer<ChannelPipeline> handlers;
 
-  /** Adds those handlers behind the ones that every connection has. */
+  /** Creates an initializer that adds these handlers after the common ones. */
   ConnectionInitializer(
       GatewayConfig config, GatewayServices services, Consumer<ChannelPipeline> handlers) {
     this.config = config;

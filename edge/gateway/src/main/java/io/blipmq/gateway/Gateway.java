@@ -68,7 +68,7 @@ public final class Gateway implements AutoCloseable {
   private final List<ConnectionInitializer> entrances = new ArrayList<>();
   private volatile @Nullable Tls tls;
 
-  /** For sockets of the JDK, which the other event loops may be unable to serve. */
+  /** The event loops for relayed JDK sockets, which epoll loops cannot serve. */
   private @Nullable EventLoopGroup relayLoops;
 
   private Runnable atEnd = () -> {};
@@ -85,13 +85,9 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Says what of {@link #start} is known to fail before there is a broker, so that nobody opens a
-   * journal for nothing. Binds to each address and lets go of it, without listening: nobody can
-   * connect.
-   *
-   * @throws CannotListenException as start does; another program may still be faster
-   * @throws IOException as start does
-   * @throws IllegalArgumentException as start does
+   * Checks for errors that would make {@link #start} fail, before a journal is opened. It binds
+   * each address briefly without listening, so no client can connect. Another program may still
+   * take an address afterwards. Throws as {@link #start} does.
    */
   public static void check(GatewayConfig config) throws IOException {
     checkTls(config);
@@ -119,13 +115,12 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Listens.
+   * Starts listening on all addresses, or on none.
    *
-   * @throws CannotListenException if one of the addresses can't be listened on, for example because
-   *     it is in use; then none is
-   * @throws IOException if a file of TLS is not right
-   * @throws IllegalArgumentException if a listener is for a protocol that there is not, or for TLS
-   *     without a certificate
+   * @throws CannotListenException if an address cannot be bound, for example because it is in use
+   * @throws IOException if a TLS file is invalid
+   * @throws IllegalArgumentException if a listener names an unknown protocol, or uses TLS without a
+   *     certificate
    */
   public static Gateway start(GatewayConfig config, Broker broker, Authenticator authenticator)
       throws IOException {
@@ -133,10 +128,10 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * The same, with more to be asked for over HTTP.
+   * Starts listening, with additional HTTP routes.
    *
-   * @param more routes beside the API's own, with its rules for keys, hosts and web pages
-   * @throws IOException as start does
+   * @param more the routes, to which the API's rules for keys, hosts and origins apply
+   * @throws IOException as {@link #start(GatewayConfig, Broker, Authenticator)} does
    */
   public static Gateway start(
       GatewayConfig config, Broker broker, Authenticator authenticator, List<Route> more)
@@ -146,7 +141,7 @@ public final class Gateway implements AutoCloseable {
         .explaining(broker.explainer());
   }
 
-  /** The same without sockets of its own: it serves what {@link NodeGateway} hands to it. */
+  /** Creates a gateway without listening sockets, for the connections from {@link NodeGateway}. */
   static Gateway behind(
       Gateway front,
       GatewayConfig config,
@@ -175,7 +170,7 @@ public final class Gateway implements AutoCloseable {
         .explaining(broker.explainer());
   }
 
-  /** Has what is wrong with connections explained with the rest of the broker. */
+  /** Adds the checks of connections to the broker's explainer. */
   private Gateway explaining(Explainer explainer) {
     List<Check> checks =
         List.of(
@@ -188,13 +183,13 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Serves HTTP routes and nothing else, on event loops of their own: they answer while those of
-   * clients are busy, and before there is a broker. A connection too many takes the place of the
-   * oldest, so that nobody keeps others out by not finishing a request. A PROXY header is skipped,
+   * Serves only these HTTP routes, on separate event loops, so that they answer while the clients'
+   * loops are busy and before the broker has started. At the connection limit, a new connection
+   * replaces the oldest, so unfinished requests cannot lock others out. A PROXY header is skipped,
    * because some load balancers put one before their health checks.
    *
-   * @param broker for endpoints that need one; may throw until it has started
-   * @throws IOException as start does
+   * @param broker supplies the broker to endpoints that need it; may throw until it has started
+   * @throws IOException as {@link #start(GatewayConfig, Broker, Authenticator)} does
    */
   public static Gateway serve(
       GatewayConfig config, Routes routes, Supplier<Broker> broker, Authenticator authenticator)
@@ -216,7 +211,7 @@ public final class Gateway implements AutoCloseable {
     return gateway;
   }
 
-  /** All but the listeners. */
+  /** Creates a gateway that does not listen yet. */
   static Gateway prepare(
       GatewayConfig config,
       Protocols protocols,
@@ -241,9 +236,10 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Closes itself if it can't listen on all addresses.
+   * Binds all listeners, or closes the gateway and throws.
    *
-   * @param diverted may take a new connection away; it gets the number of its listener
+   * @param diverted gets each new connection with its listener's index; returns true if it takes
+   *     the connection
    */
   void listen(Function<Listener, List<Protocol>> spoken, BiPredicate<Integer, Channel> diverted)
       throws IOException {
@@ -267,7 +263,7 @@ public final class Gateway implements AutoCloseable {
     }
   }
 
-  /** The protocols that a listener can have, to ask for their names and properties. */
+  /** Returns all protocols, so that their names and properties can be inspected. */
   public static List<Protocol> protocols() {
     return Protocols.all(HttpConfig.defaults(), MqttConfig.defaults(), List.of()).all();
   }
@@ -312,7 +308,7 @@ public final class Gateway implements AutoCloseable {
     addresses.add((InetSocketAddress) bound.channel().localAddress());
   }
 
-  /** Serves a connection that the listener of that number has accepted in another gateway. */
+  /** Serves a connection that another gateway has accepted on the listener with this index. */
   void adopt(int listener, Channel client) {
     client.pipeline().addLast(entrances.get(listener));
     var ignored = loops.register(client);
@@ -352,27 +348,29 @@ public final class Gateway implements AutoCloseable {
     whenStopped = action;
   }
 
-  /** Where the first listener listens. */
+  /** Returns the address of the first listener. */
   public InetSocketAddress address() {
     return addresses().getFirst();
   }
 
-  /** Where it listens, in the order of the listeners. */
+  /** Returns the addresses of the listeners, in their configured order. */
   public List<InetSocketAddress> addresses() {
     return List.copyOf(addresses);
   }
 
-  /** The port that the first listener listens on. */
+  /** Returns the port of the first listener. */
   public int port() {
     return address().getPort();
   }
 
-  /** Closes the connections of somebody whose API key is not valid any more. */
+  /** Closes the connections of a principal whose credentials are no longer valid. */
   public void disconnect(Principal principal) {
     connections.closeAll(principal);
   }
 
-  /** Reads the files of TLS again if they have changed; if they are wrong, the old ones stay. */
+  /**
+   * Reloads the TLS files if they have changed. If the new ones are invalid, keeps the old ones.
+   */
   public void reloadCertificates() {
     Tls current = tls;
     if (current != null) {
@@ -416,9 +414,8 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Stops listening and closes all connections at once, without a farewell: clients are to see what
-   * they see of a server that has crashed. When this returns, nobody is told anything any more, and
-   * others can listen on the same addresses.
+   * Stops listening and closes all connections immediately, so that clients see what they would see
+   * after a crash. When this returns, nothing more is sent, and the addresses are free.
    */
   public void abort() {
     stopListening();
@@ -428,7 +425,7 @@ public final class Gateway implements AutoCloseable {
     var ignored = endLoops();
   }
 
-  /** Closes all connections, after what is gathered for them has been written. Idempotent. */
+  /** Flushes and closes all connections. Idempotent. */
   @Override
   public void close() {
     beginShutdown();

@@ -4,14 +4,12 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
- * An address to listen on, and what is spoken there.
+ * An address to listen on, with its settings.
  *
- * @param bind address and port; port 0 for any free one
- * @param protocol the name of the one protocol that is spoken there, whatever the first bytes are;
- *     empty where they tell
- * @param encryption whether TLS is spoken
- * @param anonymous whether everybody may come in here without an API key, even where others need
- *     one
+ * @param bind the address and port; port 0 for any free one
+ * @param protocol the only protocol served there; empty to detect it from the first bytes
+ * @param encryption whether TLS is used
+ * @param anonymous whether clients need no API key here, even if other listeners require one
  * @param ignoresUnknownLogins whether an MQTT login that is neither a key nor a user counts as none
  * @param proxyProtocol whether every connection must come from a trusted proxy and begin with a
  *     PROXY header
@@ -28,7 +26,7 @@ public record Listener(
   public enum Encryption {
     /** Never. */
     NONE,
-    /** The first bytes tell, where the gateway has a certificate. */
+    /** Detected from the first bytes, if the gateway has a certificate. */
     TOLD,
     /** Always; anything else is closed. */
     TLS

@@ -9,10 +9,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS for relayed connections. With an authority for nodes, both sides verify each other. Without
- * one, only clients that came by TLS are relayed by TLS, with the certificate that the leader shows
- * to clients. That keeps their bytes from being read on the way, and proves nothing: such nodes
- * trust whoever is on their network. Any thread.
+ * TLS for relayed connections. With a certificate authority for nodes, both sides verify each
+ * other. Without one, only TLS clients are relayed over TLS, using the leader's client-facing
+ * certificate. That prevents eavesdropping but authenticates nobody: such nodes trust their
+ * network. Any thread.
  */
 record NodeTls(@Nullable Tls tls, boolean isRequired, GatewayStats stats) implements RelayTls {
   /**
@@ -30,7 +30,7 @@ record NodeTls(@Nullable Tls tls, boolean isRequired, GatewayStats stats) implem
     return new NodeTls(tls, nodes.isPresent(), new GatewayStats());
   }
 
-  /** The same certificates; failed handshakes are counted there. */
+  /** Returns a copy that counts failed handshakes in the given statistics. */
   NodeTls countingIn(GatewayStats other) {
     return new NodeTls(tls, isRequired, other);
   }

@@ -14,10 +14,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells from a connection's first bytes which protocol it speaks, and makes way for that one's
- * handler. If they are TLS, it looks at what is inside, unless that has been agreed on. Holds at
- * most {@link Protocol#MOST_FIRST_BYTES} and what came with them; how long it waits is limited by
- * the deadline for introducing oneself. On the connection's event loop.
+ * Detects a connection's protocol from its first bytes, and replaces itself with that protocol's
+ * handler. For TLS it inspects the decrypted bytes, unless ALPN has selected a protocol. It buffers
+ * at most {@link Protocol#MOST_FIRST_BYTES} plus the rest of that read, until the hello timeout.
+ * Used on the connection's event loop.
  */
 final class ProtocolSelector extends ChannelInboundHandlerAdapter {
   /** The type of TLS's first record. */
@@ -26,7 +26,7 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
   private final GatewayServices services;
   private final List<Protocol> protocols;
 
-  /** Null where TLS is not spoken, or already is. */
+  /** Null if the listener has no TLS, or if TLS has already been detected. */
   private @Nullable Tls tls;
 
   private @Nullable ByteBuf first;
@@ -114,8 +114,8 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
       return;
     }
     ctx.pipeline().replace(this, null, protocol.handler(services));
-    // From here on, and not from the pipeline's head: a TLS handler may stand before this one. What
-    // a replaced handler fires goes to the one that has replaced it.
+    // Fires from this context, not from the pipeline's head, because a TLS handler may precede it.
+    // Events from a replaced handler go to its replacement.
     if (bytes.isReadable()) {
       ctx.fireChannelRead(bytes);
     }

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Every protocol, in the order in which they look at the first bytes. Immutable.
+ * All protocols, in the order in which detection tries them. Immutable.
  *
  * <p>The rules for telling them apart are in docs/decisions/protocols.md.
  */
@@ -46,21 +46,21 @@ final class Protocols {
   }
 
   /**
-   * All that there are, made anew: what connections of a protocol share is one gateway's.
+   * Creates all protocols. Each gateway needs its own, because they hold shared state.
    *
-   * @param more routes beside the API's own
+   * @param more HTTP routes in addition to the API's
    */
   static Protocols all(GatewayConfig config, List<Route> more) {
     return all(config, more, Sentinel.alone(config.redis().masterName()));
   }
 
-  /** The same for the leader of a cluster, whose address it tells Redis clients that ask. */
+  /** Creates all protocols for a cluster's leader, whose Sentinel answers Redis clients. */
   static Protocols all(GatewayConfig config, List<Route> more, Sentinel sentinel) {
     var redis = new RedisProtocol(config.redis().ackDeadline(), config.redis().exact(), sentinel);
     return all(config.http(), config.mqtt(), redis, more);
   }
 
-  /** The same with the default for Redis. */
+  /** Creates all protocols, with the default Redis settings. */
   static Protocols all(HttpConfig http, MqttConfig kept, List<Route> more) {
     return all(
         http,
@@ -73,7 +73,7 @@ final class Protocols {
       HttpConfig http, MqttConfig kept, RedisProtocol redis, List<Route> more) {
     Protocol lines = new JsonLinesProtocol();
     MqttProtocol mqtt = new MqttProtocol(kept);
-    // Lines are last: whatever else is text.
+    // JSON lines comes last, because it accepts any other text.
     return new Protocols(
         List.of(
             new FlatBuffersProtocol(),
@@ -84,17 +84,17 @@ final class Protocols {
             lines));
   }
 
-  /** HTTP alone, with other routes. */
+  /** Creates only HTTP, with the given routes. */
   static Protocols http(HttpConfig config, Routes routes) {
     return new Protocols(
         List.of(new HttpProtocol(config, routes, new WebSockets(List.of()))), true);
   }
 
   /**
-   * All, as a node of a cluster speaks them that does not lead.
+   * Creates the protocols of a cluster node that is not the leader.
    *
-   * @param own routes that it answers itself
-   * @param sentinel knows where clients reach the leader
+   * @param own the routes that the node answers itself
+   * @param sentinel knows the leader's client address
    */
   static Protocols elsewhere(HttpConfig http, List<Route> own, Sentinel sentinel) {
     Supplier<Optional<String>> leader = sentinel.leader();
@@ -124,12 +124,12 @@ final class Protocols {
                 new WebSockets.SubProtocol("blipmq.jsonlines", true, lines))));
   }
 
-  /** Before the first connection. */
+  /** Called before the first connection. */
   void open(GatewayServices services) {
     all.forEach(protocol -> protocol.open(services));
   }
 
-  /** After the last connection. The broker may live on. */
+  /** Called after the last connection. The broker may keep running. */
   void close() {
     for (Protocol protocol : all) {
       if (protocol instanceof RedisProtocol redis) {
@@ -138,7 +138,7 @@ final class Protocols {
     }
   }
 
-  /** What clients may ask for by ALPN. */
+  /** Returns the ALPN identifiers. */
   List<String> alpn() {
     return all.stream().map(Protocol::alpn).toList();
   }
@@ -148,9 +148,9 @@ final class Protocols {
   }
 
   /**
-   * What is spoken on a listener.
+   * Returns the protocols that a listener serves.
    *
-   * @throws IllegalArgumentException if there is no protocol of that name
+   * @throws IllegalArgumentException if it names an unknown protocol
    */
   List<Protocol> of(Listener listener) {
     if (listener.protocol().isEmpty()) {

@@ -30,12 +30,11 @@ import javax.net.ssl.KeyManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS by the JDK, with certificates from files. Any thread.
+ * TLS using the JDK, with certificates from files. Any thread.
  *
- * <p>Which certificate a client gets, the JDK's key manager decides by the name that the client
- * asks for. Files that have changed are read again, at the earliest 10 seconds after the last look,
- * when somebody connects; new connections get the new ones. If they can't be read, the old ones
- * stay.
+ * <p>The JDK's key manager selects a certificate by the server name that the client asks for. A new
+ * connection triggers a check for changed files, at most every 10 seconds. Reloaded files apply to
+ * new connections; if they cannot be read, the old ones stay.
  */
 final class Tls {
   private static final Logger LOG = Logger.of(Tls.class);
@@ -50,7 +49,7 @@ final class Tls {
   private final AtomicLong lastLook = new AtomicLong(System.nanoTime());
   private volatile Loaded loaded;
 
-  /** The client's side is there only between nodes. */
+  /** The loaded contexts. The client context exists only for connections between nodes. */
   private record Loaded(SslContext context, @Nullable SslContext client, List<FileTime> times) {}
 
   private Tls(TlsConfig config, List<String> protocols, Duration handshakeLimit, Loaded loaded) {
@@ -63,18 +62,20 @@ final class Tls {
   /**
    * Reads the files.
    *
-   * @param protocols what clients may ask for by ALPN
-   * @throws IOException if one of them is not right, with what to do
+   * @param protocols the ALPN identifiers to offer
+   * @throws IOException if a file is invalid; the message says how to fix it
    */
   static Tls open(TlsConfig config, List<String> protocols, Duration handshakeLimit)
       throws IOException {
-    // In version 1.2 a client could ask for one handshake after another. The JDK reads this once,
-    // before the first handshake of a server.
+    // TLS 1.2 would let a client renegotiate endlessly. The JDK reads this property once, before
+    // its first server handshake.
     System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
     return new Tls(config, protocols, handshakeLimit, load(config, protocols));
   }
 
-  /** The same for relayed connections, of which a node may be either side; see {@link NodeTls}. */
+  /**
+   * Reads the files for relayed connections, where a node may be either side; see {@link NodeTls}.
+   */
   static Tls openBetweenNodes(TlsConfig config, Duration handshakeLimit) throws IOException {
     return open(config, BETWEEN_NODES, handshakeLimit);
   }
@@ -86,7 +87,7 @@ final class Tls {
         .newHandler(allocator, node.getHostString(), node.getPort());
   }
 
-  /** What new connections get. */
+  /** Returns the context for new connections. */
   SslContext context() {
     return loaded.context();
   }
@@ -172,7 +173,7 @@ final class Tls {
         .build();
   }
 
-  /** Netty's choice, but for two that version 1.2 could fall back to. */
+  /** Keeps Netty's cipher suites, except the two CBC suites that TLS 1.2 could fall back to. */
   private static String[] withoutCbc(
       Iterable<String> wanted, List<String> defaults, Set<String> supported) {
     return defaults.stream().filter(each -> !each.contains("_CBC_")).toArray(String[]::new);
@@ -188,7 +189,7 @@ final class Tls {
       store.setKeyEntry(
           "key-" + i, own.key(), noPassword, own.chain().toArray(X509Certificate[]::new));
     }
-    // The one that looks at the server's name.
+    // This key manager selects a certificate by server name (SNI).
     KeyManagerFactory factory = KeyManagerFactory.getInstance("NewSunX509");
     factory.init(store, noPassword);
     return factory;

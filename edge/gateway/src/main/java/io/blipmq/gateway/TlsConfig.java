@@ -5,12 +5,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What TLS needs, in PEM files.
+ * The PEM files for TLS.
  *
- * @param certificates a file for each certificate, with those that sign it behind it; a client that
- *     names the server gets the one with that name, others the first
- * @param keys the private key of each, not encrypted
- * @param clientCa whose certificates clients must have; empty if they need none
+ * @param certificates one file per certificate, followed by its chain; a client gets the one for
+ *     the server name that it asks for, or else the first
+ * @param keys the unencrypted private key of each certificate
+ * @param clientCa the authority that must have signed clients' certificates; empty if they need
+ *     none
  */
 public record TlsConfig(List<Path> certificates, List<Path> keys, Optional<Path> clientCa) {
   public TlsConfig {

@@ -14,9 +14,9 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
 /**
- * Behind the TLS handler: what goes wrong there is the peer's doing, and closes its connection
- * without a stack trace in the log. Records the certificate of a client that has shown one. On the
- * connection's event loop.
+ * Follows the TLS handler. A TLS error is the peer's fault, so this closes the connection without
+ * logging a stack trace. It also records a client's certificate. Used on the connection's event
+ * loop.
  */
 final class TlsFailures extends ChannelInboundHandlerAdapter {
   private final GatewayStats stats;
@@ -48,7 +48,7 @@ final class TlsFailures extends ChannelInboundHandlerAdapter {
     ctx.fireUserEventTriggered(event);
   }
 
-  /** Not again for a relayed client: its follower has said what it showed. */
+  /** Skips a relayed connection, whose follower has already reported the client's certificate. */
   private static void recordCertificate(ChannelHandlerContext ctx) {
     SSLEngine engine = ctx.pipeline().get(SslHandler.class).engine();
     Origin origin = Origin.of(ctx.channel());

@@ -17,17 +17,17 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.function.IntFunction;
 
 /**
- * How sockets are served: by epoll where it loads, else by what the JDK has.
+ * The socket implementation: epoll if it loads, otherwise the JDK's.
  *
- * @param handlers makes the I/O handler of an event loop
+ * @param handlers creates the I/O handler of an event loop
  * @param listener the type of a listening socket
- * @param balance decides for so many event loops which connections belong to which
+ * @param balance creates the policy that assigns connections to a given number of event loops
  */
 record Transport(
     IoHandlerFactory handlers,
     Class<? extends ServerChannel> listener,
     IntFunction<LoopBalance> balance) {
-  /** The best that this machine has. */
+  /** Returns the best transport that this machine supports. */
   static Transport best() {
     return Epoll.isAvailable()
         ? new Transport(
@@ -35,19 +35,19 @@ record Transport(
         : jdk();
   }
 
-  /** That of the JDK. */
+  /** Returns the JDK's transport. */
   static Transport jdk() {
     return new Transport(NioIoHandler.newFactory(), NioServerSocketChannel.class, FewestLoops::new);
   }
 
-  /** A socket to connect with, which its event loops can serve. */
+  /** Creates an outgoing socket that this transport's event loops can serve. */
   SocketChannel socket() {
     return listener == NioServerSocketChannel.class
         ? new NioSocketChannel()
         : new EpollSocketChannel();
   }
 
-  /** That many event loops at the most; 0 for one per core. */
+  /** Creates up to this many event loops; 0 means one per core. */
   EventLoopGroup loops(int threads) {
     int count = threads == 0 ? Runtime.getRuntime().availableProcessors() : threads;
     return new EventLoops(count, handlers, balance.apply(count));

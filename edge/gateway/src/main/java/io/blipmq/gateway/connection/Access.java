@@ -6,27 +6,19 @@ import io.blipmq.gateway.connection.auth.Principal;
 import java.util.Map;
 
 /**
- * What one connection or request may do: refuses what it may not, and counts that. Any thread.
+ * Checks the permissions of one connection or request, and counts the denials. Any thread.
  *
- * @param principal who it acts for
+ * @param principal the client's identity
  */
 public record Access(Principal principal, GatewayStats stats) {
-  /**
-   * Refuses a publish to a topic.
-   *
-   * @throws BlipException.NotPermitted if it may not be published to
-   */
+  /** Throws {@link BlipException.NotPermitted} unless the client may publish to the topic. */
   public void publish(String topic) {
     if (!principal.permissions().mayPublish(topic)) {
       throw refused("publish to " + shown(topic));
     }
   }
 
-  /**
-   * Refuses a subscription to a topic or pattern, unless all that it can match may be read.
-   *
-   * @throws BlipException.NotPermitted if something of it may not be read
-   */
+  /** Throws unless the client may read every topic that the pattern can match. */
   public void subscribe(String pattern) {
     if (!subscribes(pattern)) {
       throw refused("read every topic that " + shown(pattern) + " matches");
@@ -34,9 +26,8 @@ public record Access(Principal principal, GatewayStats stats) {
   }
 
   /**
-   * Refuses a subscription whose overflow policy makes publishers wait or fail.
-   *
-   * @throws BlipException.NotPermitted if it may neither manage nor publish there itself
+   * Throws unless the client may use an overflow policy that blocks or fails publishers. That
+   * requires the permission to manage, or to publish to those topics.
    */
   public void holdPublishersBack(String pattern) {
     if (!principal.permissions().mayHoldPublishersBack(pattern)) {
@@ -48,33 +39,21 @@ public record Access(Principal principal, GatewayStats stats) {
     }
   }
 
-  /**
-   * Refuses what is for those who look after the broker.
-   *
-   * @throws BlipException.NotPermitted if it is not permitted
-   */
+  /** Throws unless the client may manage the broker. */
   public void manage() {
     if (!principal.permissions().mayManage()) {
       throw refused("manage topics and subscriptions");
     }
   }
 
-  /**
-   * Refuses to show figures.
-   *
-   * @throws BlipException.NotPermitted if it may neither watch nor manage
-   */
+  /** Throws unless the client may watch or manage the broker. */
   public void watch() {
     if (!principal.permissions().mayWatch()) {
       throw refused("see statistics without the permission to watch or to manage");
     }
   }
 
-  /**
-   * Refuses a subscription whose messages will each be checked by {@link #takes}.
-   *
-   * @throws BlipException.NotPermitted if it is not permitted
-   */
+  /** Throws unless the client may subscribe, given that {@link #takes} will check each message. */
   public void subscribeFiltered(String pattern) {
     if (!subscribesFiltered(pattern)) {
       subscribe(pattern);
@@ -87,10 +66,9 @@ public record Access(Principal principal, GatewayStats stats) {
   }
 
   /**
-   * Refuses to take over what belongs to somebody else, unless it looks after the broker.
+   * Throws if something belongs to another principal, unless the client may manage the broker.
    *
-   * @param owner as {@link Principal#owner} has it
-   * @throws BlipException.NotPermitted if it is not permitted
+   * @param owner the result of {@link Principal#owner} for the principal that created it
    */
   public void takeOver(String owner, String what) {
     if (!owner.isEmpty()
@@ -110,11 +88,11 @@ public record Access(Principal principal, GatewayStats stats) {
     return principal.permissions().mayRead(topic);
   }
 
-  /** The same for a message that is on its way, which is counted if it may not be. */
+  /** Like {@link #reads} for a message that is being delivered; counts it as dropped if denied. */
   public boolean takes(String topic) {
     boolean takes = reads(topic);
     if (!takes) {
-      // An access control list filters by design; that is nothing to report.
+      // An access control list filters by design, so its drops are not reported.
       if (!subscribesFiltered(topic)) {
         stats.countDeliveryNotPermitted();
         stats

@@ -18,36 +18,35 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * Who has changed what: an event of the log, and a message of {@value #TOPIC}, which is kept as
- * long as the history of any topic. Any thread; never blocks.
- *
- * @param broker whose topic it is
+ * Records who changed what, as a log event and as a message on {@value #TOPIC}. That topic keeps
+ * its history like any other. Any thread; never blocks.
  */
 public record Audit(Supplier<Broker> broker) {
-  /** The broker's own topic that has the events. */
   public static final String TOPIC = "$SYS/audit";
 
   private static final Logger LOG = Logger.of(Audit.class);
 
-  /** A change has been made. */
+  /** Records a change that has no details. */
   public void changed(ClientConnection by, String action, String target) {
     changed(by, action, target, Map.of());
   }
 
   /**
-   * A change has taken effect. Call it once the journal has the change, and not for a request that
-   * changed nothing.
+   * Records a change that has taken effect. Call it once the journal has the change, and not for a
+   * request that changed nothing.
    *
-   * @param by whose request it was
-   * @param action what was done to what, such as {@code topic.deleted}
-   * @param target the name of what has changed
-   * @param detail numbers, truths and texts; never a key or a payload
+   * @param by the connection that requested it
+   * @param action the kind of change, such as {@code topic.deleted}
+   * @param target the name of the changed object
+   * @param detail numbers, booleans and texts; never an API key or a payload
    */
   public void changed(ClientConnection by, String action, String target, Map<String, ?> detail) {
     note(by, action, target, detail, Map.of("outcome", "done"));
   }
 
-  /** The journal has refused a change. While it refuses this event too, only the log has it. */
+  /**
+   * Records a change that the journal refused. If it refuses this event too, only the log has it.
+   */
   public void failed(
       ClientConnection by, String action, String target, Map<String, ?> detail, BlipException why) {
     note(

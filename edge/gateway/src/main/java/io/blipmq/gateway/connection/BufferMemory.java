@@ -18,17 +18,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory that all connections together may hold for requests of which more is to come, and for
- * answers and deliveries that their peers have not read. Any thread.
+ * Limits the memory that all connections together hold for incomplete requests, and for output that
+ * their peers have not read. Any thread.
  *
- * <p>Once half of it is used, a connection is given more only when its peer has read what it had.
- * Beyond the limit, connections are closed, the one first whose buffer has made no progress for the
- * longest time: a peer that stops in the middle takes nothing from those that send and read. Within
- * a second nobody is closed, unless twice the limit is reached, so that a disk or a network may
- * stand still for a moment.
+ * <p>Once half of it is used, a connection gets more output only after its peer has read the
+ * previous output. Above the limit, connections are closed, starting with the one whose buffer has
+ * been stalled longest, so a stalled peer cannot starve active ones. A stall of less than a second
+ * is tolerated, since a disk or network may pause, unless twice the limit is reached.
  *
- * <p>Buffers of up to {@value #UNCOUNTED_BYTES} bytes do not count: there are no more of them than
- * connections.
+ * <p>Buffers of up to {@value #UNCOUNTED_BYTES} bytes are not counted, because the number of
+ * connections bounds them.
  */
 public final class BufferMemory {
   private static final long UNCOUNTED_BYTES = 1_024;
@@ -37,31 +36,30 @@ public final class BufferMemory {
   private final long limit;
   private final GatewayStats stats;
 
-  /** Those that count, the one without progress for the longest time first. Guarded by this. */
+  /** The counted buffers, the longest stalled first. Guarded by this. */
   private final Set<Buffer> held = new LinkedHashSet<>();
 
-  /** Those that are to be closed, but whose event loop has not done so yet. */
+  /** The buffers whose connections must close, until their event loops have closed them. */
   private final Queue<Buffer> victims = new ConcurrentLinkedQueue<>();
 
   /** Written under the lock. */
   private volatile long used;
 
-  /** Memory of that many bytes. */
   public BufferMemory(long limitBytes, GatewayStats stats) {
     this.limit = limitBytes;
     this.stats = stats;
   }
 
   /**
-   * Something that a connection holds of what its peer sends.
+   * Returns the account for a connection's unprocessed input.
    *
-   * @param bytes how much that is; asked on the connection's event loop
+   * @param bytes returns its size; called on the connection's event loop
    */
   public Buffer received(Channel channel, LongSupplier bytes) {
     return new Buffer(channel, bytes);
   }
 
-  /** What is written to a connection, and has not gone to the peer yet. */
+  /** Returns the account for a connection's unsent output. */
   public Buffer written(Channel channel) {
     return new Written(channel);
   }
@@ -72,14 +70,14 @@ public final class BufferMemory {
   }
 
   /**
-   * A connection whose peer takes nothing of what is written to it.
+   * A connection whose peer has stopped reading.
    *
-   * @param bytes what waits for it, about
-   * @param since for how long
+   * @param bytes the approximate size of its unsent output
+   * @param since how long it has been stalled
    */
   record Stalled(SocketAddress peer, long bytes, Duration since) {}
 
-  /** Connections that could not be written to for longer than that, the longest first. */
+  /** Returns the connections that have been unwritable for longer than the limit, longest first. */
   synchronized List<Stalled> stalled(Duration limit) {
     long now = System.nanoTime();
     List<Stalled> found = new ArrayList<>();
@@ -96,9 +94,9 @@ public final class BufferMemory {
   }
 
   /**
-   * A buffer holds so much now.
+   * Updates a buffer's size.
    *
-   * @param progress whether it has got rid of what it held before
+   * @param progress whether its earlier contents have been consumed
    */
   private synchronized void count(Buffer buffer, long bytes, boolean progress) {
     long total = used + bytes - buffer.counted;
@@ -123,8 +121,8 @@ public final class BufferMemory {
   }
 
   /**
-   * Closes the victims of the caller's event loop now. Their own tasks may wait behind hundreds of
-   * others, each of which writes a large message to another reader that has stopped.
+   * Closes the victims on the caller's event loop immediately. Their own tasks may be queued behind
+   * hundreds of others, each of which writes a large message to another stalled reader.
    */
   private void evictOnThisLoop(Channel caller) {
     for (Buffer victim : victims) {
@@ -136,7 +134,7 @@ public final class BufferMemory {
     }
   }
 
-  /** The buffer that has to go first, if one has to. */
+  /** Returns the next buffer to evict, or null if none has to be evicted. */
   private @Nullable Buffer longest(long total) {
     if (total <= limit || held.isEmpty()) {
       return null;
@@ -146,17 +144,19 @@ public final class BufferMemory {
     return due && !first.channel.eventLoop().isShuttingDown() ? first : null;
   }
 
-  /** Bytes that one connection holds. On its event loop, but for what the memory guards. */
+  /**
+   * The account of one connection's buffer. Used on its event loop, except for the guarded fields.
+   */
   public class Buffer {
     final Channel channel;
     private final LongSupplier bytes;
 
-    /** What was counted last. */
+    /** The size that was last counted. */
     private long last;
 
     private boolean everCounted;
 
-    // Guarded by the memory.
+    // Guarded by the BufferMemory.
     private long counted;
     private long sinceNanos;
 
@@ -165,7 +165,7 @@ public final class BufferMemory {
       this.bytes = bytes;
     }
 
-    /** It may hold more or less than before. */
+    /** Recounts the buffer after its size may have changed. */
     public void changed() {
       long now = now();
       if (now != last) {
@@ -193,7 +193,7 @@ public final class BufferMemory {
       }
     }
 
-    /** As far as was known, it was the longest without progress; the peer may have read since. */
+    /** Closes the connection, unless its peer has made progress since it was chosen. */
     private void closeUnlessProgress() {
       long now = now();
       if (now == 0 || (now < last && used <= 2 * limit)) {
@@ -210,7 +210,8 @@ public final class BufferMemory {
       stats
           .incidents()
           .log(DetailEvent.CONNECTION_EVICTED, ClientConnection.of(channel).address(), now, limit);
-      // From the head: a handler behind it may want to say goodbye, and wait for an answer.
+      // Closes from the pipeline's head, because a later handler might wait for a closing
+      // handshake.
       var ignored = head().close();
     }
 
@@ -219,7 +220,9 @@ public final class BufferMemory {
     }
   }
 
-  /** Where memory is short, its channel is not writable until the peer has read all of it. */
+  /**
+   * Unsent output. While memory is short, the channel is unwritable until the peer has read it all.
+   */
   private final class Written extends Buffer {
     private static final int WRITABILITY = 1;
     private boolean paused;
@@ -235,7 +238,7 @@ public final class BufferMemory {
           });
     }
 
-    /** Whoever writes more has seen that the channel was writable: the peer has read something. */
+    /** A further write implies that the channel was writable, and so counts as progress. */
     @Override
     public void changed() {
       long now = now();

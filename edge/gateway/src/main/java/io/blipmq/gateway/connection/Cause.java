@@ -78,7 +78,7 @@ public enum Cause {
   INTERNAL_ERROR(
       Concern.HIGH, "the broker fails", "See the stack trace in the log, and report the fault.");
 
-  /** How soon it becomes a finding. */
+  /** How quickly repeated incidents become a finding. */
   enum Concern {
     /** Part of normal operation. */
     NONE,
@@ -102,7 +102,7 @@ public enum Cause {
     this.remedy = remedy;
   }
 
-  /** The cause of a refusal with that error. */
+  /** Returns the cause that corresponds to an error code. */
   public static Cause of(ErrorCode error) {
     return switch (error) {
       case INVALID_REQUEST, BAD_PAYLOAD -> INVALID_REQUEST;
@@ -121,7 +121,7 @@ public enum Cause {
     };
   }
 
-  /** Its name for operators, such as {@code too-large}. */
+  /** Returns the name that operators see, such as {@code too-large}. */
   public String code() {
     return code;
   }

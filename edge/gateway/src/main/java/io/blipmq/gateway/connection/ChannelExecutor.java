@@ -11,13 +11,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs a connection's tasks on the event loop that it belongs to when they run, which may be
- * another than when they were handed in: {@link EventLoops} moves connections. Any thread.
+ * Runs a connection's tasks on its current event loop. {@link EventLoops} can move a connection, so
+ * that may differ from its loop when the task was submitted. Any thread.
  *
- * <p>A connection moves between two tasks, never within one, and only while nothing that was
- * written to it is on its way. So no handler sees a second thread, and no listener of a write is
- * left behind. A task that finds the connection gone goes after it. While the connection is on its
- * way, it belongs to the new loop and is not registered there yet: tasks wait until it is.
+ * <p>A connection moves only between tasks, and only while it has no write in progress. So no
+ * handler runs on two threads, and no write listener is left on the old loop. A task that finds the
+ * connection moved follows it. During a move, the connection belongs to the new loop but is not
+ * registered there yet, and tasks wait until it is.
  */
 public final class ChannelExecutor implements Executor {
   private static final AttributeKey<ChannelExecutor> KEY =
@@ -25,13 +25,13 @@ public final class ChannelExecutor implements Executor {
 
   private final Channel channel;
 
-  // On the event loop, which uses these to see who has how much to do.
+  // Used on the event loop, to measure the activity of each connection.
   boolean moving;
 
-  /** The last window of its event loop in which the connection had something to do. */
+  /** The last measuring window of the event loop in which the connection was active. */
   long window;
 
-  /** How often it had in that window, and in the one before. */
+  /** How often it was active in that window, and in the previous one. */
   int works;
 
   int worksBefore;
@@ -40,7 +40,7 @@ public final class ChannelExecutor implements Executor {
     this.channel = channel;
   }
 
-  /** The one of that connection. */
+  /** Returns the channel's executor, creating it on first use. */
   public static ChannelExecutor of(Channel channel) {
     ChannelExecutor known = channel.attr(KEY).get();
     if (known != null) {
@@ -70,7 +70,7 @@ public final class ChannelExecutor implements Executor {
     return channel.eventLoop().inEventLoop();
   }
 
-  /** A task to {@link #submit} again and again. */
+  /** Wraps a task so that it can be passed to {@link #submit} repeatedly. */
   Runnable bind(Runnable task) {
     return new Runnable() {
       @Override
@@ -93,7 +93,7 @@ public final class ChannelExecutor implements Executor {
 
   // ---- moving, on the event loop
 
-  /** The connection has had something to do; now it may move, if its event loop is busy. */
+  /** Records activity. The connection may now move if its event loop is busy. */
   public void worked() {
     if (channel.eventLoop() instanceof EventLoops.Loop loop) {
       EventLoop next = loop.worked(this);
@@ -105,7 +105,7 @@ public final class ChannelExecutor implements Executor {
 
   private void move(EventLoop next) {
     moving = true;
-    // Once no handler is running any more; the listener runs in the same task.
+    // Deregisters once no handler is running; the listener runs in the same task.
     channel.deregister().addListener(left -> register(next));
   }
 
@@ -120,18 +120,19 @@ public final class ChannelExecutor implements Executor {
         || !written.isEmpty()
         || channel.eventLoop().isShuttingDown()) {
       var ignored = channel.eventLoop().register(channel);
-      // The transport has forgotten that it was waiting for the socket to take more.
+      // Registering made the transport forget that it was waiting for the socket to become
+      // writable.
       channel.unsafe().flush();
       return;
     }
     ChannelPromise arrived = new DefaultChannelPromise(channel, next);
     arrived.addListener(registered -> {
       if (!registered.isSuccess()) {
-        // It was closed on its way, when there was no event loop to tell its handlers.
+        // It was closed during the move, when no event loop could notify its handlers.
         channel.pipeline().fireChannelInactive().fireChannelUnregistered();
       }
     });
-    // One task later: the transport may have left one behind that still writes.
+    // Registers one task later, because the transport may have queued a task that still writes.
     channel
         .eventLoop()
         .execute(() -> {

@@ -21,11 +21,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of a connection, for those who look after the broker. Its event loop says it, any
- * thread reads it: a figure may be a moment old. The counters are written without a fence, so that
- * a read or a write of the socket costs an addition.
+ * The state of a connection as operators see it. Its event loop writes it and any thread reads it,
+ * so a value may be slightly stale. The counters are written without a fence, so that they cost
+ * only an addition per socket read or write.
  *
- * <p>Listing connections thus needs no task on an event loop, and no counting handler in the
+ * <p>Listing connections therefore needs no task on an event loop, and no counting handler in the
  * pipeline.
  */
 public final class ClientConnection {
@@ -52,10 +52,10 @@ public final class ClientConnection {
   private record Ending(Cause cause, String detail) {}
 
   /**
-   * Who is at the other end.
+   * The identity of the client.
    *
    * @param protocol empty until it is known
-   * @param client what it calls itself; empty where the protocol has no name for it
+   * @param client the client's own name for itself; empty if the protocol has none
    */
   private record Peer(String protocol, Principal principal, String client) {}
 
@@ -63,7 +63,7 @@ public final class ClientConnection {
     this.channel = channel;
   }
 
-  /** The one of that channel. */
+  /** Returns the channel's instance, creating it on first use. */
   public static ClientConnection of(Channel channel) {
     ClientConnection known = channel.attr(KEY).get();
     if (known != null) {
@@ -74,17 +74,17 @@ public final class ClientConnection {
     return first == null ? made : first;
   }
 
-  // ---- said by its event loop
+  // ---- written by its event loop
 
-  /** Reports its refusals and drops there from now on, and its end. */
+  /** Starts reporting the connection's refusals, drops and end. */
   void reportTo(Incidents target) {
     incidents = target;
-    // A closed socket no longer knows its peer, unless the channel has asked before.
+    // Caches the peer's address, which a closed socket no longer knows.
     var ignored = origin();
     channel.closeFuture().addListener(closed -> ended());
   }
 
-  /** The log has its connect, so it gets its disconnect too. */
+  /** Records that the connect was logged, so that the disconnect is logged too. */
   void announced() {
     announced = true;
   }
@@ -115,7 +115,9 @@ public final class ClientConnection {
     report(Incidents.Action.DROPPED, cause, this::pairs, detail);
   }
 
-  /** Leaves out the ordinary end of a connection that was not logged: a probe, or HTTP. */
+  /**
+   * Reports the disconnect, except for a normal end after an unlogged connect: a probe, or HTTP.
+   */
   private void ended() {
     Ending why = Objects.requireNonNullElse(ending.get(), new Ending(Cause.CLOSED, ""));
     Incidents target = incidents;
@@ -145,7 +147,7 @@ public final class ClientConnection {
     }
   }
 
-  /** What is known of the peer, for a line of the log. */
+  /** Returns the fields that identify the client in a log line. */
   Map<String, Object> pairs() {
     Peer known = peer;
     Map<String, Object> pairs = new LinkedHashMap<>();
@@ -167,12 +169,12 @@ public final class ClientConnection {
     return pairs;
   }
 
-  /** It has been let in, as the connection of that number. */
+  /** Records the id that the connection got when it was admitted. */
   void admitted(long number) {
     id = number;
   }
 
-  /** The peer has shown who it is, perhaps once more. */
+  /** Records the client's identity. May be called again. */
   public void introduced(String protocol, Principal principal, String client) {
     Peer known = peer;
     if (!known.principal().equals(principal)
@@ -182,7 +184,7 @@ public final class ClientConnection {
     }
   }
 
-  /** Where the number of its subscriptions is read. */
+  /** Sets the source of its subscription count. */
   public void countSubscriptions(IntSupplier count) {
     subscriptions = count;
   }
@@ -191,19 +193,17 @@ public final class ClientConnection {
     gate = reads;
   }
 
-  /** Bytes have come from its socket. */
   public void countReceived(int bytes) {
     receivedBytes.setOpaque(receivedBytes.getPlain() + bytes);
   }
 
-  /** Bytes are on their way to its socket. */
   public void countSent(int bytes) {
     sentBytes.setOpaque(sentBytes.getPlain() + bytes);
   }
 
   // ---- read by any thread
 
-  /** Its number in the gateway, rising; 0 before it is let in. */
+  /** Returns its id in the gateway, which increases with each connection; 0 before admission. */
   public long id() {
     return id;
   }
@@ -228,12 +228,12 @@ public final class ClientConnection {
     return peer.protocol();
   }
 
-  /** Who it acts for; over HTTP, who has sent the last request. */
+  /** Returns the client's identity; over HTTP, that of the last request. */
   public Principal principal() {
     return peer.principal();
   }
 
-  /** What the peer calls itself; empty where the protocol has no name for it. */
+  /** Returns the client's own name for itself; empty if the protocol has none. */
   public String client() {
     return peer.client();
   }
@@ -250,7 +250,7 @@ public final class ClientConnection {
     return sentBytes.getOpaque();
   }
 
-  /** What has been written to it and not gone to the peer yet. */
+  /** Returns the size of the output that has not been sent yet. */
   public long bufferedBytes() {
     ChannelOutboundBuffer written = channel.unsafe().outboundBuffer();
     return written == null ? 0 : written.totalPendingWriteBytes();
@@ -260,7 +260,7 @@ public final class ClientConnection {
     return subscriptions.getAsInt();
   }
 
-  /** What it waits for; empty if nothing slows it down. */
+  /** Returns why the connection is being held back; empty if it is not. */
   public Optional<String> waiting() {
     ReadGate reads = gate;
     if (!channel.isWritable()) {

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Whether clients read what is sent to them.
+ * Reports clients that have stopped reading.
  *
- * @param patience how long they may take nothing
+ * @param patience how long a client may read nothing
  */
 public record ConnectionCheck(BufferMemory buffers, Duration patience) implements Check {
   private static final int MOST_NAMED = 3;

@@ -5,13 +5,13 @@ import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 
-/** Logs who connects. In a crowd it logs some of them, and how many it left out. Any thread. */
+/** Logs new connections at a limited rate, and how many lines it has omitted. Any thread. */
 final class ConnectionLog {
   private static final Logger LOG = Logger.of(ConnectionLog.class);
 
   private final LineBudget budget = new LineBudget(System::nanoTime);
 
-  /** A peer has introduced itself. */
+  /** Logs a client that has completed its handshake. */
   void connected(ClientConnection connection) {
     connection.announced();
     long leftOut = LOG.isInfoEnabled() ? budget.take() : -1;
@@ -23,7 +23,7 @@ final class ConnectionLog {
     }
   }
 
-  /** An address as it is written in logs: {@code 127.0.0.1:51402}. */
+  /** Formats an address for the log: {@code 127.0.0.1:51402}. */
   static String text(SocketAddress address) {
     return address instanceof InetSocketAddress inet
         ? NetUtil.toSocketAddressString(inet)

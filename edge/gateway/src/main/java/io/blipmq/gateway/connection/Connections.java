@@ -18,14 +18,14 @@ public final class Connections {
   private final GatewayStats stats;
   private long last;
 
-  /** At most so many; one more is refused, or takes the place of the oldest. */
+  /** At the limit, a new connection is refused, or replaces the oldest if {@code oldestGoes}. */
   public Connections(int most, boolean oldestGoes, GatewayStats stats) {
     this.most = most;
     this.oldestGoes = oldestGoes;
     this.stats = stats;
   }
 
-  /** Whether there is room for one more; it is counted until it is closed. */
+  /** Returns whether there is room for the connection. If so, counts it until it is closed. */
   public boolean admit(Channel channel) {
     ClientConnection connection = ClientConnection.of(channel);
     connection.reportTo(stats.incidents());
@@ -65,20 +65,20 @@ public final class Connections {
     return List.copyOf(open);
   }
 
-  /** What is known of each, the oldest first. */
+  /** Returns all connections, oldest first. */
   public List<ClientConnection> all() {
     return channels().stream().map(ClientConnection::of).toList();
   }
 
-  /** Tells every one that the server is going down. */
+  /** Notifies every connection that the server is shutting down. */
   public void goingDown() {
     channels().forEach(c -> c.pipeline().fireUserEventTriggered(ShutdownEvent.BEGUN));
   }
 
   /**
-   * Closes those of somebody whose API key is not valid any more. Each is looked at by its own
-   * event loop: there, who shows a key is known by its name in the same task, so that nobody slips
-   * through.
+   * Closes the connections of a principal whose key was revoked. Each is checked on its own event
+   * loop, where a login verifies a key and records its principal in one task. So no concurrent
+   * login is missed.
    */
   public void closeAll(Principal principal) {
     for (Channel channel : channels()) {
@@ -92,7 +92,7 @@ public final class Connections {
     }
   }
 
-  /** Closes every one at once: what has not been written never is, not even a farewell. */
+  /** Closes all connections immediately, discarding their unsent output. */
   public void abort(Duration limit) {
     ChannelGroup last = group();
     for (Channel channel : last) {

@@ -11,17 +11,17 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
- * The event loops, and the connections that move between them. Each loop looks at itself while it
- * works, and asks the {@link LoopBalance} what to do; one that sleeps is left alone. Any thread.
+ * The event loops, between which connections can move. Each active loop measures its own load and
+ * asks the {@link LoopBalance} what to do; a sleeping loop is never woken for that. Any thread.
  */
 public final class EventLoops extends MultiThreadIoEventLoopGroup {
-  /** How much of a processor must be idle to be one that another loop can have. */
+  /** The fraction of a processor that must be idle before another loop may use it. */
   private static final double IDLE = 0.75;
 
   private final List<Loop> loops = new ArrayList<>();
   private final LoopBalance balance;
 
-  /** That many event loops, whose threads start when they are needed. */
+  /** Creates the event loops. Their threads start on first use. */
   public EventLoops(int threads, IoHandlerFactory handlers, LoopBalance balance) {
     super(threads, LoopThread.factory(), handlers);
     this.balance = balance;
@@ -32,7 +32,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     }
   }
 
-  /** The one for a new connection. */
+  /** Returns the loop for a new connection. */
   @Override
   public IoEventLoop next() {
     return loops.get(balance.place(System.nanoTime()));
@@ -43,7 +43,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     return new Loop(this, executor, handlers);
   }
 
-  /** One of them. On its thread. */
+  /** One event loop. Used on its own thread. */
   static final class Loop extends SingleThreadIoEventLoop {
     private int number;
     private long window = 1;
@@ -103,9 +103,9 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     }
 
     /**
-     * A connection has had something to do; returns the loop that it should belong to. One that has
-     * more to do than all others together stays when only some go: it would make the next loop as
-     * busy as this one.
+     * Records a connection's activity, and returns the loop that it should belong to. When only
+     * some connections move, one that is busier than all others together stays, because it would
+     * make the next loop just as busy.
      */
     Loop worked(ChannelExecutor connection) {
       works++;

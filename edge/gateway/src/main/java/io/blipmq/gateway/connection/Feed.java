@@ -11,15 +11,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer whose deliveries are written to a connection as they come: when the engine says that
- * there may be something, {@link FeedScheduler} polls it straight into the outbound buffer. On the
- * connection's event loop, but {@link #ready}.
+ * A consumer whose deliveries are written to a connection. When the engine signals that messages
+ * may be available, {@link FeedScheduler} polls it directly into the outbound buffer. Used on the
+ * connection's event loop, except for {@link #ready}.
  */
 public abstract class Feed extends Mailbox.Letter implements DeliverySink {
-  /** Messages in one poll, so that one feed does not keep the others waiting. */
+  /** The most messages per poll, so that one feed does not delay the others. */
   private static final int POLL_MESSAGES = 512;
 
-  /** Credit where the client does not limit it; what is used is given again in time. */
+  /** The credit if the client sets no limit. It is refilled before it runs out. */
   private static final int UNLIMITED = 1 << 30;
 
   private final FeedScheduler scheduler;
@@ -28,10 +28,10 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
   private int unlimitedUsed;
   private Polled polled = Polled.WAITS;
 
-  /** Whether it is polled at all: from its start until it is removed. */
+  /** Whether it may be polled, which is from its start until its removal. */
   boolean started;
 
-  /** Whether it is on the list of those to be polled. */
+  /** Whether it is queued for polling. */
   boolean active;
 
   protected Feed(FeedScheduler scheduler) {
@@ -41,21 +41,21 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
   // ---- for the protocol
 
   /**
-   * Writes one message, or leaves it out. Called under the subscription's lock: must not block.
+   * Writes or skips one message. Called under the subscription's lock, so it must not block.
    *
-   * @return false if the client takes no more until {@link FeedScheduler#unblock}; then the message
-   *     comes again
+   * @return false if the client accepts no more until {@link FeedScheduler#unblock}; the message is
+   *     then offered again
    */
   protected abstract boolean write(
       ByteBuf out, Cursor cursor, long offset, int attempt, QoS qos, Message message);
 
-  /** A poll is over: completes what {@link #write} has begun. */
+  /** Called after each poll, to complete the output that {@link #write} has begun. */
   protected void polled() {}
 
-  /** The consumer has ended by itself: its topic has been deleted, or the broker shuts down. */
+  /** Called when the engine ends the consumer: its topic was deleted, or the broker shuts down. */
   protected abstract void ended(BlipException reason);
 
-  /** Gives it its consumer, which may have said already that it is ready. It does not begin yet. */
+  /** Sets the consumer, which may already have signaled readiness, without starting the feed. */
   public final void attach(ConsumerState consumer) {
     attached = consumer;
     consumer.peer(scheduler.outbound()::peer);
@@ -65,26 +65,26 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
     return Objects.requireNonNull(attached);
   }
 
-  /** Gives it its consumer, and begins to write what there is, however much. */
+  /** Sets the consumer, and starts delivering with unlimited credit. */
   public final void start(ConsumerState consumer) {
     attach(consumer);
     start();
   }
 
-  /** Begins to write what there is, however much. */
+  /** Starts delivering with unlimited credit. */
   public final void start() {
     unlimited = true;
     start(UNLIMITED, 0);
   }
 
-  /** Begins to write as much as the client allows here, and by the consumer's credit later. */
+  /** Starts delivering with this initial credit. Later credit goes directly to the consumer. */
   public final void start(int messages, long bytes) {
     started = true;
     consumer().addCredit(messages, bytes);
     ready();
   }
 
-  /** A poll may find something. Any thread. */
+  /** Signals that a poll may find messages. Any thread. */
   public final void ready() {
     scheduler.mailbox().postOnce(this);
   }
@@ -97,19 +97,19 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
     scheduler.activate(this);
   }
 
-  /** What a poll came to. */
+  /** The outcome of a poll. */
   enum Polled {
-    /** Nothing more for now: the engine says when there is. */
+    /** No messages are left; the engine signals when there are more. */
     WAITS,
     /** There may be more. */
     MORE,
-    /** There is more, which the client does not take for now. */
+    /** Messages are left, but the client accepts no more for now. */
     BLOCKED,
     /** The consumer has ended. */
     ENDED
   }
 
-  /** Writes what is there, as long as there is room. */
+  /** Writes available messages while the outbound buffer has room. */
   final Polled poll() {
     polled = Polled.WAITS;
 

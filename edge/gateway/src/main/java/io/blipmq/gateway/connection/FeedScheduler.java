@@ -9,14 +9,13 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * Delivers to one connection: its feeds that may have something are polled in turn, each into the
- * outbound buffer. Once that is full enough, or the flush interval is over, it is written. When the
- * socket takes no more, polling stops until it does; a client that does not read thus holds the
- * socket's buffer and what was written last, no more. A feed whose client takes no more is left out
- * until {@link #unblock}. On the connection's event loop.
+ * Delivers to one connection by polling its ready feeds in turn into the outbound buffer. The
+ * buffer is flushed when it is full or the flush interval has passed. Polling stops while the
+ * socket is unwritable, so a client that does not read holds only the socket's buffer and the last
+ * write. A blocked feed is skipped until {@link #unblock}. Used on the connection's event loop.
  */
 public final class FeedScheduler {
-  /** Writes before other connections of the event loop get their turn. */
+  /** The number of flushes before the event loop's other connections get a turn. */
   private static final int MOST_WRITES = 16;
 
   private final GatewayServices services;
@@ -28,17 +27,17 @@ public final class FeedScheduler {
   private final List<Feed> blocked = new ArrayList<>(0);
   private BooleanSupplier priorityWork = () -> false;
 
-  /** Whether feeds are being polled: a write among them may report that the socket takes more. */
+  /** Prevents reentry, since a write during a poll can report that the socket is writable. */
   private boolean delivering;
 
-  /** Posted to go on after other connections' work. */
+  /** Posted to continue after the other connections have had their turn. */
   private final Mailbox.Letter next =
       new Mailbox.Letter() {
         @Override
         protected void read() {}
       };
 
-  /** Whoever reads the mailbox calls {@link #deliver} afterwards, and flushes. */
+  /** The mailbox's owner must call {@link #deliver} and flush after reading it. */
   FeedScheduler(GatewayServices services, OutboundBuffer outbound, Mailbox mailbox) {
     this.services = services;
     this.outbound = outbound;
@@ -47,9 +46,9 @@ public final class FeedScheduler {
   }
 
   /**
-   * Sets work that goes before any feed.
+   * Sets work that takes precedence over all feeds.
    *
-   * @param work writes a part of it; false if there is nothing that the client takes now
+   * @param work writes one part; returns false if it can write nothing now
    */
   public void writeFirst(BooleanSupplier work) {
     priorityWork = work;
@@ -77,7 +76,7 @@ public final class FeedScheduler {
     return outbound;
   }
 
-  /** There may be something for a feed; it is polled once all mail is read. */
+  /** Queues a feed, to be polled after the mailbox has been read. */
   void activate(Feed feed) {
     if (!feed.active && feed.started) {
       feed.active = true;
@@ -85,13 +84,13 @@ public final class FeedScheduler {
     }
   }
 
-  /** The client takes more again. */
+  /** Resumes the blocked feeds. */
   public void unblock() {
     blocked.forEach(this::activate);
     blocked.clear();
   }
 
-  /** Polls a feed no more, and ends its consumer. */
+  /** Stops polling a feed, and closes its consumer. */
   public void remove(Feed feed) {
     feed.started = false;
     if (feed.active) {
@@ -103,7 +102,7 @@ public final class FeedScheduler {
     services.broker().unsubscribe(feed.consumer());
   }
 
-  /** Writes what a feed still has, as far as the socket takes it. */
+  /** Writes a feed's remaining messages while the socket is writable. */
   public void finish(Feed feed) {
     while (outbound.writable() && feed.poll() == Feed.Polled.MORE) {
       outbound.flush();
@@ -111,8 +110,8 @@ public final class FeedScheduler {
   }
 
   /**
-   * Polls as long as there is something and the socket takes it. What is gathered at the end is the
-   * caller's to flush, with its answers.
+   * Polls while there are messages and the socket is writable. The caller flushes the remainder
+   * together with its answers.
    */
   public void deliver() {
     if (delivering) {

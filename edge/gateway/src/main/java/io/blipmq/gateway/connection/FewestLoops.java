@@ -3,23 +3,25 @@ package io.blipmq.gateway.connection;
 import java.util.concurrent.TimeUnit;
 
 /**
- * As few event loops as the load needs: waking a sleeping thread costs more than what it has to do
- * for a message. Connections begin on the first loop that is not busy. A busy one hands some over
- * to the loop that has the least to do, if a processor is idle: without one, another thread adds
- * nothing but its wake-ups. What two loops have to do together goes to the first of them again once
- * it is little.
+ * Uses as few event loops as the load needs, because waking a thread costs more than handling a
+ * message. A connection starts on the first loop that is not busy. A busy loop moves some
+ * connections to the least loaded one, but only if a processor is idle; otherwise another thread
+ * would add only wake-ups. Two loops merge into the first again once their combined load is low.
  */
 public final class FewestLoops implements LoopBalance {
   static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   static final double BUSY = 0.8;
 
-  /** Far enough below what makes one loop two that connections do not go to and fro. */
+  /**
+   * The load below which two loops merge. It is well below the load that splits one, so that
+   * connections do not oscillate.
+   */
   static final double LITTLE = 0.5;
 
-  /** A loop that has not been looked at for so long is asleep. */
+  /** A loop that has reported no measurement for this long is asleep. */
   private static final long ASLEEP_NANOS = 5 * WINDOW_NANOS;
 
-  /** A busy one may be in the middle of what takes long, such as many TLS handshakes. */
+  /** A busy loop gets longer, since it may be in a long task such as many TLS handshakes. */
   private static final long BUSY_ASLEEP_NANOS = 10 * ASLEEP_NANOS;
 
   // Guarded by this.
@@ -86,7 +88,7 @@ public final class FewestLoops implements LoopBalance {
     return nowNanos - measuredNanos[loop] > longest ? 0 : loads[loop];
   }
 
-  /** Counts what is on its way to a loop, so that not every other one sends something too. */
+  /** Adds load that is moving to a loop, so that the other loops do not all choose it too. */
   private void add(int loop, double load, long nowNanos) {
     loads[loop] = load(loop, nowNanos) + load;
     measuredNanos[loop] = nowNanos;

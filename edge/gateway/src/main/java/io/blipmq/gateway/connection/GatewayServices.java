@@ -13,13 +13,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * What every protocol needs of the gateway it belongs to.
+ * The parts of a gateway that every protocol uses.
  *
- * @param startedBroker the broker; throws where pages are served before there is one
- * @param buffers what connections may hold
- * @param connections all of the gateway
- * @param serverName what the server calls itself to clients
- * @param goingDown true once no more publishes and subscriptions are taken
+ * @param startedBroker supplies the broker; throws on the metrics port until the broker has started
+ * @param buffers the memory limit for connections' buffers
+ * @param connections all connections of the gateway
+ * @param serverName the name that the server reports to clients
+ * @param goingDown true once new publishes and subscriptions are refused
  */
 public record GatewayServices(
     Supplier<Broker> startedBroker,
@@ -31,14 +31,10 @@ public record GatewayServices(
     String serverName,
     AtomicBoolean goingDown) {
 
-  /** What a client learns of a server that is going down. */
+  /** The error text for clients during a shutdown. */
   public static final String SHUTTING_DOWN = "the server is shutting down; connect again later";
 
-  /**
-   * Refuses what a server that is going down does not begin any more.
-   *
-   * @throws BlipException.ShuttingDown if it is
-   */
+  /** Throws {@link BlipException.ShuttingDown} if the server is shutting down. */
   public void refuseIfGoingDown() {
     if (goingDown.get()) {
       throw new BlipException.ShuttingDown(SHUTTING_DOWN);
@@ -46,9 +42,7 @@ public record GatewayServices(
   }
 
   /**
-   * Refuses one more subscription to a client that has as many as it may.
-   *
-   * @throws BlipException.QueueFull if it has
+   * Throws {@link BlipException.QueueFull} if a client already has the most subscriptions allowed.
    */
   public void refuseIfFull(int subscriptions) {
     int most = limits.maxSubscriptions();
@@ -64,17 +58,17 @@ public record GatewayServices(
     return startedBroker.get();
   }
 
-  /** Whether clients of a protocol can come in: they can show a key, or need none. */
+  /** Returns whether a protocol's clients can be admitted: they can send a key, or need none. */
   public boolean admits(Protocol protocol) {
     return protocol.showsKeys() || !authenticator.required();
   }
 
-  /** Where changes are noted. */
+  /** Returns the audit trail. */
   public Audit audit() {
     return new Audit(startedBroker);
   }
 
-  /** Who has that key; empty if nobody, which is counted. */
+  /** Returns the owner of an API key. An invalid key is counted, and gives an empty result. */
   public Optional<Principal> authenticate(String apiKey) {
     Optional<Principal> principal = authenticator.authenticate(apiKey);
     if (principal.isEmpty()) {
@@ -84,8 +78,9 @@ public record GatewayServices(
   }
 
   /**
-   * Who logs in: the owner of an API key, a user, or an anonymous client. Empty if the login is
-   * refused. The result is complete at once, unless {@code Users.check} has to hash a password.
+   * Returns the principal for a login: the owner of an API key, a user, or an anonymous client. The
+   * result is empty if the login is refused. It completes immediately, unless {@code Users.check}
+   * has to hash a password.
    */
   public CompletableFuture<Optional<Principal>> login(Login login) {
     String key = login.key();
@@ -121,23 +116,26 @@ public record GatewayServices(
         .orElse(one);
   }
 
-  /** What somebody may do. */
+  /** Returns the permission checks for a principal. */
   public Access access(Principal principal) {
     return new Access(principal, stats);
   }
 
-  /** What who has shown no key may do: nothing where one is required. */
+  /**
+   * Returns the permission checks for a client without a key; they deny everything if one is
+   * required.
+   */
   public Access anonymousAccess() {
     return access(authenticator.required() ? Principal.NOBODY : authenticator.anonymous());
   }
 
-  /** The same, with the settings of a listener. */
+  /** Returns a copy with a listener's login settings. */
   public GatewayServices on(boolean anonymous, boolean ignoresUnknownLogins) {
     Authenticator own = anonymous ? authenticator.withOptionalKey() : authenticator;
     return with(ignoresUnknownLogins ? own.ignoringUnknownLogins() : own);
   }
 
-  /** The same, where who comes without an API key is somebody who is known. */
+  /** Returns a copy in which a client without an API key acts as the given principal. */
   public GatewayServices withoutKey(Principal principal) {
     return with(authenticator.withoutKey(principal));
   }

@@ -2,7 +2,7 @@ package io.blipmq.gateway.connection;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What the gateway has done since it started. Counted by event loops, read by any thread. */
+/** The gateway's counters since its start. Written by event loops, read by any thread. */
 public final class GatewayStats {
   private final LongAdder accepted = new LongAdder();
   private final LongAdder ended = new LongAdder();
@@ -24,12 +24,11 @@ public final class GatewayStats {
   private final ConnectionLog log = new ConnectionLog();
   private final Incidents incidents = new Incidents(System::nanoTime);
 
-  /** Where disconnects, refusals and drops are reported. */
+  /** Returns the sink for disconnects, refusals and drops. */
   public Incidents incidents() {
     return incidents;
   }
 
-  /** Where it is logged who connects. */
   ConnectionLog log() {
     return log;
   }
@@ -39,7 +38,7 @@ public final class GatewayStats {
     return Math.max(0, accepted.sum() - ended.sum());
   }
 
-  /** Connections that were let in. */
+  /** Connections that were accepted. */
   public long accepted() {
     return accepted.sum();
   }
@@ -54,7 +53,7 @@ public final class GatewayStats {
     return evicted.sum();
   }
 
-  /** Connections that were closed for what they sent, or for what they did not send in time. */
+  /** Connections that were closed for invalid input or a timeout. */
   public long protocolErrors() {
     return protocolErrors.sum();
   }
@@ -64,7 +63,7 @@ public final class GatewayStats {
     return authenticationFailures.sum();
   }
 
-  /** Those of the last ten minutes. */
+  /** Invalid API keys in the last ten minutes. */
   long wrongKeysLately() {
     return wrongKeys.sum();
   }
@@ -74,17 +73,16 @@ public final class GatewayStats {
     return notPermitted.sum();
   }
 
-  /** Messages that were not delivered because their reader may not have them, and are settled. */
+  /** Messages that were settled without delivery, because the subscriber may not read them. */
   public long deliveriesNotPermitted() {
     return deliveriesNotPermitted.sum();
   }
 
-  /** Bytes that came from sockets. */
   public long receivedBytes() {
     return receivedBytes.sum();
   }
 
-  /** Bytes that went to sockets. */
+  /** Bytes written to sockets. */
   public long flushBytes() {
     return flushBytes.sum();
   }
@@ -94,12 +92,12 @@ public final class GatewayStats {
     return flushBatches.sum();
   }
 
-  /** MQTT sessions that can outlive their connection, with one or without. */
+  /** Persistent MQTT sessions, connected or not. */
   public long sessions() {
     return sessions.sum();
   }
 
-  /** MQTT clients that were not let in because there were too many such sessions. */
+  /** MQTT clients that were refused because there were too many persistent sessions. */
   public long sessionsRefused() {
     return sessionsRefused.sum();
   }
@@ -114,73 +112,70 @@ public final class GatewayStats {
     return refusedUnanswered.sum();
   }
 
-  /** There are so many more MQTT sessions that can outlive their connection. */
+  /** Adjusts the number of persistent MQTT sessions. */
   public void countSessions(int more) {
     sessions.add(more);
   }
 
-  /** There was one such session too many. */
+  /** Counts a client that was refused for the limit on sessions. */
   public void countSessionRefused() {
     sessionsRefused.increment();
   }
 
-  /** So many messages that waited have been dropped. */
+  /** Counts messages that were dropped for an MQTT queue's limit. */
   public void countQueueDropped(long messages) {
     queueDropped.add(messages);
   }
 
-  /** A publish was refused, and nobody can be told. */
+  /** Counts a refused publish whose client cannot be told. */
   public void countRefusedUnanswered() {
     refusedUnanswered.increment();
   }
 
-  /** A connection was let in. */
+  /** Counts an accepted connection. */
   public void countAccepted() {
     accepted.increment();
   }
 
-  /** A connection that was let in has ended. */
+  /** Counts the end of an accepted connection. */
   public void countEnded() {
     ended.increment();
   }
 
-  /** A connection was one too many. */
+  /** Counts a connection that was refused for the limit on connections. */
   public void countRefused() {
     refused.increment();
   }
 
-  /** A connection had to give back its buffers. */
+  /** Counts a connection that was closed to free its buffers. */
   public void countEvicted() {
     evicted.increment();
   }
 
-  /** A connection was closed for breaking the protocol. */
   public void countProtocolError() {
     protocolErrors.increment();
   }
 
-  /** A key was wrong. */
   public void countAuthenticationFailure() {
     authenticationFailures.increment();
     wrongKeys.add();
   }
 
-  /** Something was asked for that is not permitted. */
+  /** Counts a denied request. */
   public void countNotPermitted() {
     notPermitted.increment();
   }
 
-  /** A message was dropped that its reader may not have. */
+  /** Counts a message that was dropped because the subscriber may not read it. */
   public void countDeliveryNotPermitted() {
     deliveriesNotPermitted.increment();
   }
 
-  /** Bytes were read. */
   public void countReceived(int bytes) {
     receivedBytes.add(bytes);
   }
 
-  /** Bytes were written in one go. */
+  /** Counts one write to a socket. */
   public void countFlush(int bytes) {
     flushBytes.add(bytes);
     flushBatches.increment();

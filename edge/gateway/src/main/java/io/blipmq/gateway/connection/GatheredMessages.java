@@ -8,10 +8,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages of QoS 0 that came together, for one partition. They are published together, which takes
- * one lock and one look for consumers instead of one for each. A protocol {@link #publish
- * publishes} them before it does anything else, and when it has read all that came. On the
- * connection's event loop.
+ * Batches QoS 0 messages that arrive together for one partition, so that they need one lock
+ * acquisition and one wake-up of consumers. A protocol must {@link #publish} them before it does
+ * anything else, and when it has read all its input. Used on the connection's event loop.
  */
 public final class GatheredMessages {
   private static final int MOST = 256;
@@ -21,15 +20,16 @@ public final class GatheredMessages {
   private @Nullable Partition partition;
 
   /**
-   * None yet.
+   * Creates an empty batch.
    *
-   * @param later publishes a message that is not accepted at once: it has to wait, or is refused
+   * @param later publishes a message that is not accepted immediately, because it must wait or is
+   *     refused
    */
   public GatheredMessages(BiConsumer<Partition, Message> later) {
     this.later = later;
   }
 
-  /** Adds a message; those before it are published now if they are for another partition. */
+  /** Adds a message. If the batch is for another partition, publishes the batch first. */
   public void add(Partition to, Message message) {
     if (to != partition || messages.size() == MOST) {
       publish();
@@ -38,7 +38,7 @@ public final class GatheredMessages {
     messages.add(message);
   }
 
-  /** Publishes them. */
+  /** Publishes the batch. */
   public void publish() {
     Partition to = partition;
     if (to == null) {

@@ -18,7 +18,7 @@ public final class HandshakeTimeout extends ChannelInboundHandlerAdapter {
     this.stats = stats;
   }
 
-  /** Ends the wait: the peer has introduced itself. Returns false if it had done so before. */
+  /** Cancels the timeout after a handshake. Returns false if it was already cancelled. */
   public static boolean met(ChannelHandlerContext ctx) {
     boolean waited = ctx.pipeline().get(HandshakeTimeout.class) != null;
     if (waited) {
@@ -44,7 +44,7 @@ public final class HandshakeTimeout extends ChannelInboundHandlerAdapter {
     StreamConnection stream = ctx.pipeline().get(StreamConnection.class);
     if (!ctx.isRemoved() && (stream == null || !stream.abandonPasswordCheck())) {
       stats.countProtocolError();
-      // Through the whole pipeline, in which a WebSocket says goodbye.
+      // Closes through the whole pipeline, so that a WebSocket sends its close frame.
       ClientConnection.of(ctx.channel())
           .close(Cause.HELLO_TIMEOUT, "the limit is " + limit.toMillis() + " ms");
     }

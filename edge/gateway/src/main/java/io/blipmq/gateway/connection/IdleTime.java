@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** How long the machine's processors have had nothing to do. Any thread. */
+/** Reads the idle time of the machine's processors. Any thread. */
 final class IdleTime {
   private static final Path STAT = Path.of("/proc/stat");
   private static final int FIRST_LINE_BYTES = 256;
@@ -18,8 +18,8 @@ final class IdleTime {
   private IdleTime() {}
 
   /**
-   * The idle time of all processors together since some moment; where the system does not say, one
-   * is taken to be always idle.
+   * Returns the total idle time of all processors since an arbitrary origin. If the system does not
+   * report it, assumes that one processor is always idle.
    */
   static long nanos() {
     try (InputStream stat = Files.newInputStream(STAT)) {

@@ -5,9 +5,9 @@ import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 
 /**
- * What has been read from a connection and not been taken yet; the first buffer perhaps in part. It
- * is taken as long as the protocol goes on and the peer reads its answers. While something is left,
- * or the answers are too many, nothing more is read. On the connection's event loop.
+ * The bytes that were read from a connection but not yet consumed by its protocol. They are passed
+ * on while the protocol accepts them and the peer reads its answers. Reading stops while any are
+ * left, or too many answers are unread. Used on the connection's event loop.
  */
 final class InboundBuffer {
   private final OutboundBuffer outbound;
@@ -20,21 +20,21 @@ final class InboundBuffer {
   private boolean feeding;
   private boolean released;
 
-  /** The protocol. */
+  /** The protocol that consumes the bytes. */
   @FunctionalInterface
   interface Taker {
     /**
-     * Takes at least something of what has come, unless it can't go on.
+     * Consumes at least one byte, unless the protocol cannot continue.
      *
-     * @return false if it can't for now; whoever makes it go on calls {@link #feed}
+     * @return false if it cannot continue now; call {@link #feed} when it can
      */
     boolean take(ByteBuf bytes);
   }
 
   /**
-   * Nothing has come yet.
+   * Creates an empty buffer.
    *
-   * @param begun bytes that the protocol has taken of a command that is not complete
+   * @param begun returns how many bytes of an incomplete command the protocol holds
    */
   InboundBuffer(OutboundBuffer outbound, ReadGate gate, Taker taker, LongSupplier begun) {
     this.outbound = outbound;
@@ -53,7 +53,7 @@ final class InboundBuffer {
     return bytes;
   }
 
-  /** Something has been read; it is this one's now. */
+  /** Takes ownership of received bytes. */
   void add(ByteBuf bytes) {
     outbound.connection().countReceived(bytes.readableBytes());
     waiting.addLast(bytes);
@@ -62,10 +62,10 @@ final class InboundBuffer {
     }
   }
 
-  /** Goes on: something has come, the socket takes more, or the protocol can. */
+  /** Passes bytes on. Call it after new input, a change of writability, or the end of a pause. */
   void feed() {
     if (feeding) {
-      // A write has changed the writability while something is being taken.
+      // This is a reentrant call, caused by a write that changed the writability.
       return;
     }
     feeding = true;
@@ -90,7 +90,7 @@ final class InboundBuffer {
     }
   }
 
-  /** The connection is gone. */
+  /** Releases the bytes after the connection has ended. */
   void release() {
     released = true;
     waiting.forEach(ByteBuf::release);

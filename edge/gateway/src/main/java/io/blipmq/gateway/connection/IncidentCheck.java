@@ -8,10 +8,10 @@ import java.util.function.Consumer;
 
 /** Reports disconnects, refusals and drops that keep happening for the same cause. */
 public record IncidentCheck(GatewayStats stats) implements Check {
-  /** In ten minutes, for a warning. */
+  /** The number of incidents in ten minutes that causes a warning. */
   private static final int FEW = 5;
 
-  /** In ten minutes, for a cause that healthy installations see now and then. */
+  /** The same threshold for a cause that healthy installations see occasionally. */
   private static final int MANY = 20;
 
   @Override

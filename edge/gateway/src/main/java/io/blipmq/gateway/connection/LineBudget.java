@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the log lines about something that strangers can cause: a burst at once, and one line for
- * each interval from then on. Any thread.
+ * Limits the rate of log lines that clients can cause: an initial burst, then one line per
+ * interval. Any thread.
  */
 final class LineBudget {
   static final int BURST = 100;
@@ -14,7 +14,7 @@ final class LineBudget {
   private final long lineNanos;
   private final LongSupplier nanos;
 
-  /** When the lines so far are paid for. */
+  /** The time at which the lines written so far will have been paid for at the steady rate. */
   private long paidAtNanos;
 
   private long leftOut;
@@ -31,7 +31,7 @@ final class LineBudget {
     this.paidAtNanos = nanos.getAsLong();
   }
 
-  /** Negative if there may be no line now; else how many were left out since the last one. */
+  /** Returns how many lines were suppressed since the last one, or −1 to suppress this one. */
   synchronized long take() {
     long ahead = Math.max(0, paidAtNanos - nanos.getAsLong());
     if (ahead > (burst - 1) * lineNanos) {

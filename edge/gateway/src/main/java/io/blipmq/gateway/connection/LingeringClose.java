@@ -9,11 +9,11 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Closes a connection so that its peer gets what was written last: first the way to the peer, then,
- * when that has closed too or a second later, the rest. What comes meanwhile is thrown away. To
- * close with bytes unread would reset the connection, and a peer that is still sending would never
- * read why. Stands behind TLS and WebSocket, which have last words of their own. On the
- * connection's event loop.
+ * Closes a connection so that the peer can read the last output. It shuts down the output, discards
+ * further input, and closes when the peer does or after a second. Closing with unread input would
+ * reset the connection, and a peer that is still sending would never read the reason. This handler
+ * is nearer the socket than TLS and WebSocket, which send closing messages of their own. Used on
+ * the connection's event loop.
  */
 public final class LingeringClose extends ChannelDuplexHandler {
   private static final long LONGEST_MILLIS = 1_000;
@@ -22,7 +22,7 @@ public final class LingeringClose extends ChannelDuplexHandler {
 
   private LingeringClose() {}
 
-  /** Closes a connection for which everything has been written. */
+  /** Starts closing a connection whose output is complete. */
   public static void begin(ChannelHandlerContext ctx) {
     ctx.pipeline().addFirst(new LingeringClose());
     var ignored = ctx.close();

@@ -8,12 +8,11 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * The topics of protocols in which every text is one. Most are topics of the same name. Those that
- * the engine does not take get a name that begins with {@code %}, in which NUL, {@code +}, {@code
- * #} and {@code %} are written as {@code %} and two hexadecimal digits; {@code $SYS} becomes {@code
- * %$SYS}, the empty text {@code %}. What begins with {@code %} itself is written so too, and
- * therefore no two texts get the same name. Only a text that would be longer than a name may be is
- * called by its SHA-256.
+ * Maps the topics of protocols that allow any text as a name. Most texts map to the topic of the
+ * same name. A text that the engine would refuse gets the prefix {@code %}, and its NUL, {@code +},
+ * {@code #} and {@code %} are percent-encoded: {@code $SYS} becomes {@code %$SYS}, and the empty
+ * text becomes {@code %}. A text that itself begins with {@code %} is escaped too, so no two texts
+ * get the same name. If the result would be too long, the text's SHA-256 is used instead.
  */
 public final class LiteralTopic {
   private static final char ESCAPE = '%';
@@ -22,7 +21,7 @@ public final class LiteralTopic {
 
   private LiteralTopic() {}
 
-  /** The engine's name for any text. */
+  /** Returns the engine's topic name for a text. */
   public static String name(String text) {
     byte[] bytes = Wtf8.encode(text);
     boolean plain =
@@ -42,9 +41,9 @@ public final class LiteralTopic {
   }
 
   /**
-   * The text that a name stands for; the name itself where it stands for itself.
+   * Reverses {@link #name}; returns any other name unchanged.
    *
-   * @param name that of a topic, perhaps made by another protocol
+   * @param name a topic's name, which another protocol may have chosen
    */
   public static String text(String name) {
     if (name.isEmpty() || name.charAt(0) != ESCAPE || isHash(name)) {
@@ -65,7 +64,7 @@ public final class LiteralTopic {
     return Wtf8.decode(out, 0, length);
   }
 
-  /** Whether a name is that of a text too long for one. */
+  /** Returns whether a name is the hash of a text that was too long. */
   public static boolean isHash(String name) {
     return name.startsWith(LONG);
   }

@@ -6,9 +6,9 @@ import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
 import java.util.function.Consumer;
 
-/** Whether somebody keeps coming with a wrong API key. */
+/** Reports repeated attempts with an invalid API key. */
 public record LoginCheck(GatewayStats stats) implements Check {
-  /** Anybody may mistype one. */
+  /** Fewer attempts may be typing mistakes. */
   static final int MANY = 5;
 
   @Override

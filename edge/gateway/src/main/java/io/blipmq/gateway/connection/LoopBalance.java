@@ -5,24 +5,24 @@ public interface LoopBalance {
   /** All connections, in a {@link Move}. */
   int ALL = Integer.MAX_VALUE;
 
-  /** How long an event loop works before it is looked at. */
+  /** Returns the interval at which an active event loop is measured. */
   long windowNanos();
 
-  /** The event loop for a new connection. */
+  /** Returns the event loop for a new connection. */
   int place(long nowNanos);
 
-  /** What is to change after an event loop has been looked at. */
+  /** Returns the connections to move, given a loop's latest measurement. */
   Move measured(Work work);
 
   /**
-   * What an event loop had to do since it was looked at last.
+   * The measurement of one event loop over one window.
    *
-   * @param load the part of the time in which it was not waiting, from 0 to 1
-   * @param connections how many had something to do
-   * @param processorIdle whether a processor had nothing to do in that time
+   * @param load the fraction of the time in which it was not waiting, from 0 to 1
+   * @param connections the number of active connections
+   * @param processorIdle whether a processor was idle during the window
    */
   record Work(int loop, double load, int connections, boolean processorIdle, long nowNanos) {}
 
-  /** So many connections go to that event loop, those first that have something to do. */
+  /** Moves this many connections to a loop, active ones first. */
   record Move(int loop, int connections) {}
 }

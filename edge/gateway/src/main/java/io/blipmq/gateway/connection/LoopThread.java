@@ -14,7 +14,6 @@ final class LoopThread extends FastThreadLocalThread implements EventLoopThread 
     super(group, loop, name);
   }
 
-  /** Makes such threads. */
   static ThreadFactory factory() {
     return new DefaultThreadFactory("blipmq-loop", true) {
       @Override
@@ -33,7 +32,7 @@ final class LoopThread extends FastThreadLocalThread implements EventLoopThread 
     return true;
   }
 
-  /** The event loop is about to wait for its sockets; on its thread. */
+  /** Called on this thread before the event loop waits for its sockets. */
   static void tasksDone() {
     if (Thread.currentThread() instanceof LoopThread thread) {
       Runnable task = thread.last;

@@ -6,13 +6,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What other threads have to tell a connection: any thread posts letters, the connection's event
- * loop reads them in the order in which they were posted.
+ * Passes notifications ("letters") from any thread to a connection's event loop, which reads them
+ * in the order in which they were posted.
  *
- * <p>Letters are linked to each other, so posting makes no object. The one who posts to an empty
- * box schedules the task that empties it; whoever posts until that task has run rides with it, so
- * that under load one task, and one write to the socket, serves many letters. The compare-and-set
- * of the head publishes what was written to a letter before.
+ * <p>Letters form an intrusive linked list, so posting does not allocate. Posting to an empty
+ * mailbox schedules a task that drains it, and later letters share that task. Under load, one task
+ * and one socket write therefore serve many letters. The compare-and-set of the head makes earlier
+ * writes to a letter visible to the reader.
  */
 public final class Mailbox {
   private final ChannelExecutor executor;
@@ -22,10 +22,10 @@ public final class Mailbox {
   private final AtomicReference<@Nullable Letter> last = new AtomicReference<>();
 
   /**
-   * A box.
+   * Creates a mailbox.
    *
-   * @param delivered run on the event loop after letters have been read
-   * @param failed told on the event loop if reading letters went wrong: the connection's end
+   * @param delivered runs on the event loop after letters have been read
+   * @param failed receives an exception from reading a letter, and must end the connection
    */
   public Mailbox(ChannelExecutor executor, Runnable delivered, Consumer<RuntimeException> failed) {
     this.executor = executor;
@@ -34,7 +34,7 @@ public final class Mailbox {
     this.failed = failed;
   }
 
-  /** Posts a letter that is not in any box. Any thread, never blocks. */
+  /** Posts a letter that is not in any mailbox. Any thread; never blocks. */
   public void post(Letter letter) {
     Letter before;
     do {
@@ -46,7 +46,7 @@ public final class Mailbox {
     }
   }
 
-  /** Posts a letter unless {@code postOnce} has posted it already and nobody has read it yet. */
+  /** Posts a letter, unless an earlier {@code postOnce} of it is still unread. */
   public void postOnce(Letter letter) {
     if (Letter.WAITING.compareAndSet(letter, 0, 1)) {
       post(letter);
@@ -84,7 +84,7 @@ public final class Mailbox {
     executor.worked();
   }
 
-  /** Something to tell; may be posted again once it is being read. */
+  /** A notification. It may be posted again once {@link #read} has begun. */
   public abstract static class Letter {
     private static final AtomicIntegerFieldUpdater<Letter> WAITING =
         AtomicIntegerFieldUpdater.newUpdater(Letter.class, "waiting");

@@ -12,13 +12,13 @@ import java.util.Optional;
  */
 public interface MqttAdministration {
   /**
-   * A session that can outlive its connection.
+   * A persistent session.
    *
-   * @param owner the name of the key that it belongs to; empty if it is anybody's
-   * @param offlineSince when its client went; empty while it is connected
-   * @param expires when it ends unless its client comes back; empty while that is connected, and if
-   *     it never does
-   * @param subscriptions the quality of service by filter
+   * @param owner the name of the key that owns it; empty if anyone may resume it
+   * @param offlineSince when its client disconnected; empty while it is connected
+   * @param expires when it ends unless its client returns; empty while connected, or if it never
+   *     expires
+   * @param subscriptions the QoS of each filter
    */
   record KeptSession(
       String client,
@@ -27,14 +27,14 @@ public interface MqttAdministration {
       Optional<Instant> expires,
       Map<String, Integer> subscriptions) {}
 
-  /** Sessions by their clients' identifiers, from behind one on. */
+  /** Returns the sessions whose client identifiers sort after the given one. */
   List<KeptSession> sessions(String after, int most);
 
   /**
-   * Ends a session with all that waits in it; a client that has it is disconnected.
+   * Ends a session, drops its backlog, and disconnects its client.
    *
-   * @param ended told when no restart can bring it back, or that the journal refused; any thread
-   * @return false if there is none
+   * @param ended learns, on any thread, that the journal has recorded or refused the removal
+   * @return false if there is no such session
    */
   boolean endSession(String client, RecordedListener ended);
 }

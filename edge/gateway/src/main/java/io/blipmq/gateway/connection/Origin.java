@@ -21,7 +21,9 @@ public final class Origin {
   private final SocketAddress socket;
   private volatile List<AddressRange> trustedProxies = List.of();
 
-  /** Who sends the bytes: the peer of the socket, or whom a PROXY header or a node names. */
+  /**
+   * The sender of the bytes: the socket's peer, or the client named by a PROXY header or a relay.
+   */
   private volatile SocketAddress sender;
 
   /** The sender, or the client for whom it has forwarded the last HTTP request. */
@@ -38,7 +40,7 @@ public final class Origin {
     listener = channel.localAddress();
   }
 
-  /** The origin of that channel. */
+  /** Returns the channel's origin, creating it on first use. */
   public static Origin of(Channel channel) {
     Origin known = channel.attr(KEY).get();
     if (known != null) {

@@ -7,8 +7,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes on their way to one connection: frames are encoded into one buffer, which goes to the
- * socket in one write. On the connection's event loop only. Between writes it holds nothing.
+ * Collects the output of one connection in a single buffer, which goes to the socket in one write.
+ * It holds no memory between writes. Used only on the connection's event loop.
  */
 public final class OutboundBuffer {
   private static final int SMALLEST = 256;
@@ -35,7 +35,7 @@ public final class OutboundBuffer {
     this.unread = memory.written(channel);
   }
 
-  /** Where it goes: {@code 127.0.0.1:51402}. Any thread. */
+  /** Returns the peer's address, such as {@code 127.0.0.1:51402}. Any thread. */
   public String peer() {
     return connection.address();
   }
@@ -44,19 +44,18 @@ public final class OutboundBuffer {
     return PendingInput.of(channel);
   }
 
-  /** The connection that it writes to. */
   public ClientConnection connection() {
     return connection;
   }
 
-  /** Something that the connection holds of what its peer sends. */
+  /** Returns a memory account for input that the connection holds. */
   BufferMemory.Buffer received(LongSupplier bytes) {
     return memory.received(channel, bytes);
   }
 
   /**
-   * Where to encode to; valid until the next {@link #flush}. An answer that comes when the
-   * connection is gone goes nowhere, into memory that nobody has to release.
+   * Returns the buffer to encode into, which is valid until the next {@link #flush}. After the
+   * connection has ended, it is a scratch buffer that needs no release.
    */
   public ByteBuf buffer() {
     assert channel.eventLoop().inEventLoop();
@@ -70,7 +69,7 @@ public final class OutboundBuffer {
     return buffer;
   }
 
-  /** Whether so much is gathered that it should be written before more is added. */
+  /** Returns whether the buffer should be flushed before more is added. */
   public boolean isFull() {
     return gatheredBytes() >= enough;
   }
@@ -80,24 +79,24 @@ public final class OutboundBuffer {
   }
 
   /**
-   * Whether far more than deliveries alone can amount to waits for a peer that does not read.
-   * Writes what is gathered first if that is much.
+   * Returns whether the unread output far exceeds what deliveries alone can cause. Flushes first if
+   * the buffer is large.
    */
   public boolean overfull() {
     if (gatheredBytes() >= LARGEST) {
       flush();
     }
-    // Once the output is closed, answers go nowhere, and requests need not wait for them.
+    // Once the output is closed, answers are discarded, so requests need not wait for them.
     long waiting = channel.bytesBeforeWritable();
     return waiting > OVERFULL && waiting != Long.MAX_VALUE;
   }
 
-  /** Whether the socket takes more; if not, a change of writability says when it does. */
+  /** Returns whether the socket accepts more. If not, a writability event follows when it does. */
   public boolean writable() {
     return channel.isWritable();
   }
 
-  /** Writes what is gathered. */
+  /** Writes the buffer to the socket. */
   public void flush() {
     ByteBuf buffer = gathered;
     if (buffer == null) {
@@ -116,7 +115,7 @@ public final class OutboundBuffer {
     unread.changed();
   }
 
-  /** Forgets what is gathered; the connection is gone. */
+  /** Discards the buffer after the connection has ended. */
   public void discard() {
     gone = true;
     if (gathered != null) {

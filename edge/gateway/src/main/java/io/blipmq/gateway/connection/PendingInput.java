@@ -27,7 +27,7 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
   private static final AttributeKey<PendingInput> KEY =
       AttributeKey.valueOf(PendingInput.class, "");
 
-  /** The longest wait for a protocol that cannot go on, such as behind a full topic. */
+  /** The longest wait for a protocol that is blocked, for example by a full topic. */
   private static final long PATIENCE_SECONDS = 30;
 
   private final Channel channel;
@@ -43,7 +43,7 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
     this.channel = channel;
   }
 
-  /** The one of that channel. */
+  /** Returns the channel's handler. */
   public static PendingInput of(Channel channel) {
     PendingInput known = channel.attr(KEY).get();
     if (known == null) {
@@ -53,14 +53,14 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
     return known;
   }
 
-  /** Takes over the closing of a new connection whose peer has gone. */
+  /** Adds the handler to a new connection, and disables Netty's automatic closing. */
   public static void install(Channel channel) {
     channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
     channel.config().setOption(ChannelOption.AUTO_CLOSE, false);
     channel.pipeline().addFirst(of(channel));
   }
 
-  /** Says whether bytes have been received that the protocol has yet to look at. */
+  /** Records whether the protocol has unprocessed input. */
   public void pending(boolean now) {
     pending = now;
     if (!now && !waiting.isEmpty()) {
@@ -69,7 +69,7 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Sets what makes the protocol go on if it waits for the peer to read, and the peer is gone. */
+  /** Sets the action that resumes a protocol which is waiting for a vanished peer to read. */
   void resumeWith(Runnable action) {
     resume = action;
   }
@@ -129,8 +129,8 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * A failed read is followed by the end of the input. After a failed write, the socket still has
-   * what the peer sent before it left, and then ends too; a timer covers the other cases.
+   * A failed read is followed by the end of the input. After a failed write, the socket still
+   * delivers what the peer sent earlier, and then ends too. A timer covers all other cases.
    */
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
@@ -151,7 +151,10 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
     runWaiting();
   }
 
-  /** Closes from here: nobody is left to read the farewell of TLS or a WebSocket. */
+  /**
+   * Closes from this handler, skipping the TLS and WebSocket closing messages that nobody would
+   * read.
+   */
   private void close(ChannelHandlerContext ctx) {
     if (failure == null) {
       ClientConnection.of(channel).closing(Cause.CLOSED, "");

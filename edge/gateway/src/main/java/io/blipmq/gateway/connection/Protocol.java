@@ -4,60 +4,60 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import java.util.Optional;
 
-/** One way to speak to the broker. Stateless, or shared by all connections: any thread. */
+/** A protocol that the gateway serves. One instance is shared by all connections. Any thread. */
 public interface Protocol {
-  /** The most bytes of a connection that are looked at before it is known what it speaks. */
+  /** The most bytes that protocol detection inspects. */
   int MOST_FIRST_BYTES = 16;
 
-  /** What listeners are configured with. */
+  /** Returns its name in a listener's configuration. */
   String name();
 
-  /** What clients may ask for by ALPN. */
+  /** Returns its ALPN identifier. */
   default String alpn() {
     return name();
   }
 
   /**
-   * Whether a connection that begins so speaks it. The rules of all protocols exclude each other;
-   * where one says {@link Match#MORE}, those behind it are not asked yet.
+   * Returns whether a connection that begins with these bytes uses this protocol. No two protocols
+   * match the same bytes. After {@link Match#MORE}, later protocols are not asked yet.
    *
-   * @param first at least one byte, to be read by index: the reader index stays
+   * @param first at least one byte; the reader index must not change
    */
   Match match(ByteBuf first);
 
   /**
-   * Whether its clients can show an API key. One that can't is spoken only where no key is
-   * demanded.
+   * Returns whether its clients can send an API key. If not, it is served only where none is
+   * required.
    */
   default boolean showsKeys() {
     return true;
   }
 
-  /** Called once, before the first connection: for what a protocol does between connections. */
+  /** Called once before the first connection, to set up state that outlasts connections. */
   default void open(GatewayServices services) {}
 
   /**
-   * A handler for one connection, which gets its bytes from the first one on. It removes {@link
-   * HandshakeTimeout} when the peer has introduced itself.
+   * Creates the handler for one connection, which receives all its bytes. The handler removes
+   * {@link HandshakeTimeout} after the client's handshake.
    */
   ChannelHandler handler(GatewayServices services);
 
   /**
-   * Tells a client that this node of a cluster does not lead, as far as the protocol has words for
-   * it; then the connection is closed.
+   * Writes the answer of a cluster node that is not the leader, if the protocol has one. The
+   * connection is closed afterwards.
    *
-   * @param first all that has come, to be read by index
-   * @param leader where clients reach the node that leads, as host:port; empty if nobody does
-   * @param out for the answer
-   * @return false if the answer depends on more, within {@link #MOST_FIRST_BYTES}
+   * @param first the bytes received so far; the reader index must not change
+   * @param leader the leader's client address, as host:port; empty if there is no leader
+   * @param out receives the answer
+   * @return false if more bytes are needed, up to {@link #MOST_FIRST_BYTES}
    */
   default boolean redirect(ByteBuf first, Optional<String> leader, ByteBuf out) {
     return true;
   }
 
   /**
-   * The least that a length at the beginning can be, an unsigned integer in big-endian order of
-   * which perhaps only a part has come.
+   * Returns the smallest value that the leading big-endian length can have, when only some of its
+   * bytes may have arrived.
    */
   static long leastLength(ByteBuf first) {
     long length = 0;
@@ -68,14 +68,13 @@ public interface Protocol {
     return length;
   }
 
-  /** What the first bytes of a connection say about a protocol. */
+  /** Whether a connection's first bytes belong to a protocol. */
   enum Match {
     YES,
     NO,
     /** More bytes are needed, at most {@link Protocol#MOST_FIRST_BYTES} in all. */
     MORE;
 
-    /** Yes or no. */
     public static Match of(boolean yes) {
       return yes ? YES : NO;
     }

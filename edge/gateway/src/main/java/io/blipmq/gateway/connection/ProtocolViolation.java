@@ -1,14 +1,12 @@
 package io.blipmq.gateway.connection;
 
-/** What a peer has sent is not of its protocol, and its connection is to be closed for it. */
+/** A peer has violated its protocol, so its connection must be closed. */
 public final class ProtocolViolation extends Exception {
   private static final long serialVersionUID = 1;
 
   private final Cause reason;
 
-  /**
-   * With what is wrong, for the log. Without a stack trace: a stranger decides how many there are.
-   */
+  /** Creates one with a detail for the log. It has no stack trace, so hostile input stays cheap. */
   public ProtocolViolation(String detail) {
     this(Cause.PROTOCOL_ERROR, detail);
   }

@@ -13,12 +13,11 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The publishes of one connection that are not answered yet. They are answered in the order in
- * which they came, but for those whose answer does not wait for its turn. On the connection's event
- * loop; only the engine calls an {@link Answer} from any thread.
+ * Tracks a connection's unanswered publishes, and answers them in arrival order unless an answer
+ * opts out of that order. Used on the connection's event loop; only the engine calls an {@link
+ * Answer} from other threads.
  *
- * <p>Back pressure: while there are more unanswered publishes than the limits allow, nothing is
- * read from the connection.
+ * <p>It provides backpressure: reading stops while the unanswered publishes exceed the limits.
  */
 public final class PublishAnswers {
   private final Mailbox mailbox;
@@ -28,13 +27,13 @@ public final class PublishAnswers {
   private final ArrayDeque<Answer> unanswered = new ArrayDeque<>(2);
   private long bytes;
 
-  /** Whether a publish call is on the stack: what it answers at once is not worth a letter. */
+  /** Whether a publish call is on the stack. An outcome known by then needs no letter. */
   private boolean publishing;
 
   /**
-   * No publish is unanswered.
+   * Creates the tracker.
    *
-   * @param mailbox whose owner calls {@link #write} when letters have been read
+   * @param mailbox its owner must call {@link #write} after reading letters
    * @param maxCount how many publishes may be unanswered before reading stops
    */
   PublishAnswers(Limits limits, ReadGate gate, Mailbox mailbox, int maxCount) {
@@ -45,8 +44,8 @@ public final class PublishAnswers {
   }
 
   /**
-   * The answer to one publish: first the engine's listener, then a letter to the connection, which
-   * writes it when its turn has come. The mailbox orders the two.
+   * The answer to one publish. It is first the engine's listener, and then a letter to the
+   * connection, which writes it in turn. The mailbox makes the outcome visible to the event loop.
    */
   public abstract static class Answer extends Mailbox.Letter implements PublishListener {
     private final PublishAnswers answers;
@@ -57,10 +56,10 @@ public final class PublishAnswers {
     private String text = "";
 
     /**
-     * The answer to a publish that is about to begin.
+     * Creates the answer for a new publish.
      *
-     * @param bytes what it holds of the connection's unconfirmed bytes
-     * @param inTurn whether it waits for the answers before it
+     * @param bytes its share of the connection's unconfirmed bytes
+     * @param inTurn whether it waits for the earlier answers
      */
     protected Answer(PublishAnswers answers, int bytes, boolean inTurn) {
       this.answers = answers;
@@ -68,7 +67,7 @@ public final class PublishAnswers {
       this.inTurn = inTurn;
     }
 
-    /** Writes it; on the event loop. */
+    /** Writes the answer. Called on the event loop. */
     protected abstract void write();
 
     /** Whether the client learns of a refusal. If not, the log calls the message dropped. */
@@ -81,7 +80,7 @@ public final class PublishAnswers {
       return refusal;
     }
 
-    /** What the publisher can do about the refusal; empty if there is none. */
+    /** Returns the refusal's text for the publisher; empty if it was not refused. */
     protected final String text() {
       return text;
     }
@@ -98,7 +97,7 @@ public final class PublishAnswers {
       answered();
     }
 
-    /** The outcome is there. Any thread. */
+    /** Signals that the outcome is known. Any thread. */
     protected final void answered() {
       if (answers.mailbox.inEventLoop() && answers.publishing) {
         answers.known(this);
@@ -113,7 +112,7 @@ public final class PublishAnswers {
     }
   }
 
-  /** Hands messages to the engine, which tells the listener; that one passes on to the answer. */
+  /** Publishes messages. The listener must forward the outcome to the answer. */
   public void publish(
       Partition partition, Publication publication, Answer answer, PublishListener listener) {
     begin(answer);
@@ -125,7 +124,7 @@ public final class PublishAnswers {
     end();
   }
 
-  /** Hands messages to the engine that it may accept in part. */
+  /** Publishes a batch that the engine may accept in part. */
   public <A extends Answer & BatchListener> void publishBatch(
       BrokerTopic topic, Publication batch, boolean unit, A answer) {
     begin(answer);
@@ -137,21 +136,21 @@ public final class PublishAnswers {
     end();
   }
 
-  /** Answers a publish that does not get to the engine. */
+  /** Refuses a publish before it reaches the engine. */
   public void refuse(Answer answer, BlipException reason) {
     begin(answer);
     answer.refused(reason.code(), String.valueOf(reason.getMessage()));
     end();
   }
 
-  /** Writes something when all publishes before it are answered. */
+  /** Queues another kind of answer behind the unanswered publishes. */
   public void add(Answer answer) {
     begin(answer);
     known(answer);
     end();
   }
 
-  /** Whether there are none. */
+  /** Returns whether all publishes have been answered. */
   public boolean isEmpty() {
     return unanswered.isEmpty();
   }
@@ -190,7 +189,7 @@ public final class PublishAnswers {
     answer.write();
   }
 
-  /** Writes the answers whose turn has come. */
+  /** Writes the answers that are ready and next in order. */
   public void write() {
     Answer answer = unanswered.peekFirst();
     while (answer != null && answer.known) {

@@ -6,15 +6,15 @@ import io.netty.channel.Channel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics that a connection publishes to, which count it as a publisher until it ends. On its
- * event loop.
+ * The topics that a connection publishes to. They count it as a publisher until it ends. Used on
+ * its event loop.
  *
- * <p>A topic has its place by its number, so that a publish costs one look at an array. There are
- * {@value #MOST} places at the most: a connection that publishes to more topics than that gives up
- * the place of an earlier one for a new one, and is not counted there until it publishes again.
+ * <p>A topic's id selects its slot in an array, so that a publish costs one lookup. There are at
+ * most {@value #MOST} slots. Beyond that, a new topic evicts an earlier one, which stops counting
+ * the connection until it publishes there again.
  */
 public final class PublishedTopics {
-  /** In how many topics one connection is counted. */
+  /** The most topics that count one connection. */
   static final int MOST = 64;
 
   private static final int FIRST = 4;
@@ -23,7 +23,7 @@ public final class PublishedTopics {
   private final GatewayServices services;
   private @Nullable PublisherCount[] places = {};
 
-  /** The last one that was published to, and who was permitted to. */
+  /** The most recent topic, and the permissions that it was checked against. */
   private @Nullable BrokerTopic last;
 
   private @Nullable Access lastAccess;
@@ -34,10 +34,10 @@ public final class PublishedTopics {
   }
 
   /**
-   * The topic of that name, to publish to.
+   * Returns a topic to publish to.
    *
-   * @throws io.blipmq.api.BlipException.ShuttingDown if the server is going down
-   * @throws io.blipmq.api.BlipException.NotPermitted if it may not be published to
+   * @throws io.blipmq.api.BlipException.ShuttingDown if the server is shutting down
+   * @throws io.blipmq.api.BlipException.NotPermitted if the client may not publish there
    */
   public BrokerTopic topic(String name, Access access) {
     services.refuseIfGoingDown();
@@ -88,7 +88,7 @@ public final class PublishedTopics {
     publisherCount.came();
   }
 
-  /** Topics that have different places have so in a larger array too. */
+  /** Enlarges the array. Topics in different slots cannot collide in the larger one. */
   private void grow() {
     @Nullable PublisherCount[] larger = new PublisherCount[places.length * 4];
     for (PublisherCount publisherCount : places) {

@@ -6,7 +6,7 @@ import java.util.EnumSet;
 import java.util.Optional;
 
 /**
- * Whether bytes are read from a connection: only while nobody has a reason against it. On the
+ * Stops reading from a connection while at least one {@link Reason} applies. Used on the
  * connection's event loop.
  */
 final class ReadGate {
@@ -35,13 +35,13 @@ final class ReadGate {
       this.text = text;
     }
 
-    /** For who looks after the broker. */
+    /** Returns the explanation that operators see. */
     String text() {
       return text;
     }
   }
 
-  /** Why nothing is read; empty if it is. Any thread: it may have changed a moment ago. */
+  /** Returns why reading has stopped; empty if it has not. Any thread; the result may be stale. */
   Optional<Reason> why() {
     return reasons.stream().findFirst();
   }
@@ -53,7 +53,7 @@ final class ReadGate {
     }
   }
 
-  /** Goes on reading, unless there is another reason. */
+  /** Clears a reason, and resumes reading unless another applies. */
   void open(Reason reason) {
     if (reasons.remove(reason) && reasons.isEmpty() && !hasInputEnded()) {
       channel.config().setAutoRead(true);

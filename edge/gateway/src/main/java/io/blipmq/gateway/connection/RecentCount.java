@@ -3,7 +3,7 @@ package io.blipmq.gateway.connection;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** How often something rare has happened in the last ten minutes. Any thread. */
+/** Counts the occurrences of a rare event in the last ten minutes. Any thread. */
 final class RecentCount {
   private static final int MINUTES = 10;
 
@@ -12,13 +12,12 @@ final class RecentCount {
   private final long[] counts = new long[MINUTES];
   private long minute;
 
-  /** None yet, by that clock. */
   RecentCount(LongSupplier nanos) {
     this.nanos = nanos;
     this.startNanos = nanos.getAsLong();
   }
 
-  /** It has happened. */
+  /** Counts one occurrence. */
   synchronized void add() {
     turn();
     counts[(int) (minute % MINUTES)]++;
@@ -33,7 +32,7 @@ final class RecentCount {
     return sum;
   }
 
-  /** Forgets the minutes that are too long ago. */
+  /** Discards the minutes that have left the window. */
   private void turn() {
     long now = TimeUnit.NANOSECONDS.toMinutes(nanos.getAsLong() - startNanos);
     for (long one = Math.max(minute + 1, now - MINUTES + 1); one <= now; one++) {

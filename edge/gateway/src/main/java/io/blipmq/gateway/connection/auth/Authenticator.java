@@ -2,9 +2,9 @@ package io.blipmq.gateway.connection.auth;
 
 import java.util.Optional;
 
-/** Says who may come in. Called by event loops: any thread, must not block. */
+/** Identifies clients by their credentials. Called on event loops, so it must not block. */
 public interface Authenticator {
-  /** Lets everybody in, and takes any key from those who present one. */
+  /** Admits every client, with any key or none. */
   Authenticator OPEN =
       new Authenticator() {
         @Override
@@ -21,30 +21,30 @@ public interface Authenticator {
   /** Whether a connection must present a key before it may do anything. */
   boolean required();
 
-  /** Who has that key; empty if nobody. */
+  /** Returns the owner of an API key; empty if the key is not valid. */
   Optional<Principal> authenticate(String apiKey);
 
-  /** Who has logged in with a browser and got that cookie; empty if nobody, or not any more. */
+  /** Returns the principal of a browser's login cookie; empty if it is unknown or has ended. */
   default Optional<Principal> loggedIn(String cookie) {
     return Optional.empty();
   }
 
-  /** Who comes without a key, where none is required. */
+  /** Returns the principal of a client without a key, where none is required. */
   default Principal anonymous() {
     return Principal.ANYONE;
   }
 
-  /** Who has that name, for what somebody has left to be done; empty if nobody has it any more. */
+  /** Finds a principal by name, for deferred work such as a will; empty if it no longer exists. */
   default Optional<Principal> named(String name) {
     return Optional.of(anonymous()).filter(one -> one.name().equals(name));
   }
 
-  /** The same for a client with that ID, on which the permissions of a user may depend. */
+  /** Like {@link #named(String)}, with the client ID on which a user's permissions may depend. */
   default Optional<Principal> named(String name, String clientId) {
     return users().named(name, clientId).or(() -> named(name));
   }
 
-  /** Who may log in with a password. */
+  /** Returns the users who can log in with a password. */
   default Users users() {
     return Users.NONE;
   }
@@ -54,22 +54,24 @@ public interface Authenticator {
     return false;
   }
 
-  /** The same keys, and these users. */
+  /** Returns a copy with these users. */
   default Authenticator withUsers(Users users) {
     return new DerivedAuthenticator(this, Optional.empty(), users, ignoresUnknownLogins());
   }
 
-  /** The same, but it {@linkplain #ignoresUnknownLogins ignores unknown logins}. */
+  /** Returns a copy that {@linkplain #ignoresUnknownLogins ignores unknown logins}. */
   default Authenticator ignoringUnknownLogins() {
     return new DerivedAuthenticator(this, Optional.empty(), users(), true);
   }
 
-  /** The same keys, but who comes without one is that; a wrong one is refused all the same. */
+  /**
+   * Returns a copy in which a client without a key acts as the principal. A wrong key is refused.
+   */
   default Authenticator withoutKey(Principal one) {
     return new DerivedAuthenticator(this, Optional.of(() -> one), users(), ignoresUnknownLogins());
   }
 
-  /** The same keys, but none is required; what a client without one may do can be reloaded. */
+  /** Returns a copy that requires no key. The anonymous permissions still follow reloads. */
   default Authenticator withOptionalKey() {
     return new DerivedAuthenticator(
         this, Optional.of(this::anonymous), users(), ignoresUnknownLogins());

@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 /**
  * The keys of another authenticator, with the settings of a listener or a connection.
  *
- * @param keyless who a client without a key is; empty to leave that to {@code keys}
+ * @param keyless the principal of a client without a key; empty to leave that to {@code keys}
  */
 record DerivedAuthenticator(
     Authenticator keys,

@@ -3,13 +3,13 @@ package io.blipmq.gateway.connection.auth;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The credentials of an MQTT client. Its text shows neither the password nor the user name, since
- * either may be an API key.
+ * The credentials of an MQTT or Redis client. The string form omits the password and the user name,
+ * since either may be an API key.
  *
  * @param clientId empty if the client has chosen none
  */
 public record Login(@Nullable String userName, @Nullable String password, String clientId) {
-  /** What may be an API key: the password or, without one, the user name. */
+  /** Returns the possible API key: the password or, without one, the user name. */
   public @Nullable String key() {
     return password == null ? userName : password;
   }

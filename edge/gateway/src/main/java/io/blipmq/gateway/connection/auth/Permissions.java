@@ -4,15 +4,14 @@ import io.blipmq.api.TopicName;
 import java.util.List;
 
 /**
- * What somebody may do, as patterns of topics. Immutable, any thread. What somebody may do does not
- * change while they are connected: whose API key is revoked is disconnected.
+ * A principal's permissions, as topic patterns. Immutable. They never change during a connection:
+ * revoking a key disconnects its clients.
  */
 public final class Permissions {
-  /** Everything; asking costs a look at this reference. */
+  /** Permits everything. Checks recognize this instance by identity, and skip matching. */
   public static final Permissions ALL =
       new Permissions(List.of("#"), List.of("#", "$SYS/#", "$dlq/#"), true);
 
-  /** Nothing. */
   public static final Permissions NONE = new Permissions(List.of(), List.of(), false);
 
   private final List<String> publish;
@@ -42,13 +41,13 @@ public final class Permissions {
   }
 
   /**
-   * What the patterns allow, and nothing else.
+   * Returns permissions that allow only these patterns.
    *
-   * @param publish to topics that one of them matches
-   * @param subscribe to topics that one of them matches
-   * @param manage whether topics and subscriptions may be made, changed and deleted, and statistics
+   * @param publish the patterns of topics that may be published to
+   * @param subscribe the patterns of topics that may be read
+   * @param manage whether topics and groups may be created, changed and deleted, and statistics
    *     seen
-   * @throws io.blipmq.api.BlipException.InvalidRequest if one of them is no pattern
+   * @throws io.blipmq.api.BlipException.InvalidRequest if a pattern is invalid
    */
   public static Permissions of(List<String> publish, List<String> subscribe, boolean manage) {
     publish.forEach(TopicName::checkPattern);
@@ -56,14 +55,14 @@ public final class Permissions {
     return new Permissions(publish, subscribe, manage);
   }
 
-  /** The same, with or without the permission to see all figures. */
+  /** Returns a copy with or without the permission to see all statistics. */
   public Permissions withWatch(boolean permitted) {
     return new Permissions(publish, subscribe, manage, permitted, denied, filtered);
   }
 
   /**
-   * The same as the rules of an access control list: topics that a denied pattern matches are
-   * neither read nor written, and {@link #maySubscribeFiltered} accepts every pattern.
+   * Returns a copy that behaves like an access control list: topics that match a denied pattern can
+   * be neither read nor written, and {@link #maySubscribeFiltered} accepts every pattern.
    */
   public Permissions asAccessList(List<String> deniedPatterns) {
     deniedPatterns.forEach(TopicName::checkPattern);
@@ -80,17 +79,19 @@ public final class Permissions {
     return this == ALL || (matches(subscribe, topic) && !matches(denied, topic));
   }
 
-  /** Whether every topic that a valid pattern can match may be read, because of one permission. */
+  /** Whether a single permission covers every topic that a valid pattern can match. */
   public boolean maySubscribe(String pattern) {
     return this == ALL || (covers(subscribe, pattern) && !touchesDenied(pattern));
   }
 
-  /** The same for a subscription whose messages are each checked by {@link #mayRead}. */
+  /**
+   * Like {@link #maySubscribe}, for a subscription that checks each message with {@link #mayRead}.
+   */
   public boolean maySubscribeFiltered(String pattern) {
     return filtered || maySubscribe(pattern);
   }
 
-  /** Whether all figures may be seen. That includes no payload and no change. */
+  /** Whether all statistics may be seen. That does not include payloads or changes. */
   public boolean mayWatch() {
     return watch || manage;
   }
@@ -121,16 +122,14 @@ public final class Permissions {
   }
 
   /**
-   * Whether a subscription may make publishers wait or fail: for who manages, or may publish to
-   * every topic that the pattern can match.
+   * Whether a subscription may block or fail publishers. That requires the permission to manage, or
+   * to publish to every topic that the pattern can match.
    */
   public boolean mayHoldPublishersBack(String pattern) {
     return manage || (covers(publish, pattern) && !touchesDenied(pattern));
   }
 
-  /**
-   * Whether everything that another one allows is allowed here too: nobody gives what he has not.
-   */
+  /** Whether these permissions include all of the others, and so may grant them. */
   public boolean covers(Permissions other) {
     return this == ALL
         || (other.publish.stream().allMatch(each -> covers(publish, each))
@@ -140,12 +139,12 @@ public final class Permissions {
             && denied.isEmpty());
   }
 
-  /** The patterns of what may be published to. */
+  /** Returns the patterns of topics that may be published to. */
   public List<String> publish() {
     return publish;
   }
 
-  /** The patterns of what may be read. */
+  /** Returns the patterns of topics that may be read. */
   public List<String> subscribe() {
     return subscribe;
   }
@@ -154,7 +153,7 @@ public final class Permissions {
     return permitted.stream().anyMatch(wider -> covers(wider, pattern));
   }
 
-  /** Whether topics and subscriptions may be made, changed, deleted and looked at. */
+  /** Whether topics and groups may be created, changed, deleted and inspected. */
   public boolean mayManage() {
     return manage;
   }
@@ -168,7 +167,7 @@ public final class Permissions {
     return false;
   }
 
-  /** No name is empty: where a pattern could match the empty text, it needs a level more. */
+  /** Rewrites a pattern so that it cannot match the empty text, which is not a topic name. */
   private static String full(String pattern) {
     return switch (pattern) {
       case "#" -> "+/#";
@@ -177,7 +176,7 @@ public final class Permissions {
     };
   }
 
-  /** Whether every name that the one pattern matches is matched by the wider one, too. */
+  /** Whether the wider pattern matches every name that the other one matches. */
   static boolean covers(String wider, String pattern) {
     if (wider.startsWith("$") != pattern.startsWith("$")) {
       return false;
@@ -198,7 +197,6 @@ public final class Permissions {
     return wide.length == narrow.length;
   }
 
-  /** What is permitted, for logs and tests. */
   @Override
   public String toString() {
     return this == ALL

@@ -1,25 +1,24 @@
 package io.blipmq.gateway.connection.auth;
 
 /**
- * Who a connection acts for.
+ * The identity and permissions of a client.
  *
- * @param name for logs; never the key itself
- * @param permissions what it may do
+ * @param name the name in logs; never the key itself
  * @param changes whether it may change anything at all
  * @param payloads whether it sees the payloads of messages that others have published
  */
 public record Principal(String name, Permissions permissions, boolean changes, boolean payloads) {
-  /** Everybody, on a server that demands no key, and permits everything to those without one. */
+  /** Any client of a server that requires no key and permits everything. */
   public static final Principal ANYONE = new Principal("anyone", Permissions.ALL);
 
-  /** Who has still to show a key. */
+  /** A client that has not logged in yet. */
   public static final Principal NOBODY = new Principal("nobody", Permissions.NONE);
 
   public Principal(String name, Permissions permissions) {
     this(name, permissions, true, true);
   }
 
-  /** Begins the name of a user with a password. The names of API keys have no colon. */
+  /** The prefix of the name of a user with a password. The names of API keys have no colon. */
   public static final String USER_PREFIX = "user:";
 
   /** Whether it has logged in with a password. */
@@ -27,12 +26,12 @@ public record Principal(String name, Permissions permissions, boolean changes, b
     return name.startsWith(USER_PREFIX);
   }
 
-  /** The first of the keys that have no name of their own and may do everything. */
+  /** The name of the first unnamed key. Unnamed keys may do everything. */
   private static final String FIRST_KEY = "key-1";
 
   /**
-   * Whose the things are that it leaves in the broker: its name, or that of the first key for all
-   * that have none of their own. Empty without a key: they are anybody's.
+   * Returns the owner to record for sessions that it creates: its name, or {@link #FIRST_KEY} for
+   * every unnamed key. Empty without a key, so that anyone may take them over.
    */
   public String owner() {
     if (name.equals(ANYONE.name)) {

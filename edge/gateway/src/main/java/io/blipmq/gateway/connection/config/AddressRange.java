@@ -6,7 +6,7 @@ import java.net.InetAddress;
 import java.util.Optional;
 
 /**
- * IP addresses that begin alike, such as {@code 10.0.0.0/8}. Immutable.
+ * A range of IP addresses with a common prefix, such as {@code 10.0.0.0/8}. Immutable.
  *
  * @param bits how many leading bits of {@code network} an address must share
  */

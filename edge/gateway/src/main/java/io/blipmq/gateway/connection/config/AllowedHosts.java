@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The names that a server without API keys may be called by. With DNS rebinding, a foreign web page
- * makes its own name resolve to the server's address; its requests then are of the same origin, and
- * only their Host header gives them away. IP addresses and names without a dot are always allowed:
- * no web site has one of those. Immutable.
+ * The host names that a server without API keys answers to. With DNS rebinding, a foreign web page
+ * makes its own name resolve to the server's address. Its requests are then same-origin, and only
+ * their Host header reveals them. IP addresses and names without a dot are always allowed, because
+ * no public site has one. Immutable.
  *
- * @param names further ones, without a port; {@code *} for all
+ * @param names additional names, without a port; {@code *} for all
  */
 public record AllowedHosts(List<String> names) {
   private static final String ANY = "*";
@@ -21,9 +21,9 @@ public record AllowedHosts(List<String> names) {
   }
 
   /**
-   * Checks the value of a Host header, whatever its port.
+   * Checks the value of a Host header, ignoring its port.
    *
-   * @throws BlipException.NotPermitted if it is none of them
+   * @throws BlipException.NotPermitted if the host is not allowed
    */
   public void check(String host) {
     int port = host.lastIndexOf(':');

@@ -4,19 +4,19 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What HTTP allows.
+ * The settings of the HTTP API.
  *
- * @param allowedOrigins web origins whose pages may use it, {@code *} for all; a request that names
- *     another one is refused
- * @param allowedHosts what it may be called where no API key is demanded
- * @param maxBodyBytes the largest body of a request
- * @param maxBufferedBytes of bodies that are being received, over all connections
- * @param maxConsumers requests of groups whose messages are not settled yet, at a time
+ * @param allowedOrigins the web origins that may use it, or {@code *}; requests from others are
+ *     refused
+ * @param allowedHosts the host names that it answers to where no API key is required
+ * @param maxBodyBytes the largest request body
+ * @param maxBufferedBytes the total size of bodies being received on all connections
+ * @param maxConsumers the most receive requests that may have unsettled messages at one time
  * @param maxWait the longest that a request may wait for a message
- * @param requestTimeout for a request to arrive once it has begun, and for a peer to take something
- *     of what is sent to it
- * @param idleTimeout for the next request of a connection
- * @param heartbeat between signs of life to those who follow a topic
+ * @param requestTimeout the time for a request to arrive once it has begun, and for a peer to read
+ *     some output
+ * @param idleTimeout how long a connection may wait for its next request
+ * @param heartbeat the interval of keep-alive messages on event streams
  */
 public record HttpConfig(
     List<String> allowedOrigins,
@@ -32,7 +32,7 @@ public record HttpConfig(
     allowedOrigins = List.copyOf(allowedOrigins);
   }
 
-  /** The documented defaults; no web page may use it. */
+  /** Returns the documented defaults, which allow no web origin. */
   public static HttpConfig defaults() {
     return new HttpConfig(
         List.of(),
@@ -72,7 +72,7 @@ public record HttpConfig(
         heartbeat);
   }
 
-  /** Replaces what may be held: a body, all bodies, and requests of groups that are not settled. */
+  /** Returns a copy with these limits. */
   public HttpConfig withLimits(int bodyBytes, long bufferedBytes, int consumers) {
     return new HttpConfig(
         allowedOrigins,
@@ -86,7 +86,7 @@ public record HttpConfig(
         heartbeat);
   }
 
-  /** Replaces the times; see the components of the same names. */
+  /** Returns a copy with these timeouts and intervals. */
   public HttpConfig withTimes(Duration wait, Duration request, Duration idle, Duration beat) {
     return new HttpConfig(
         allowedOrigins,

@@ -3,17 +3,16 @@ package io.blipmq.gateway.connection.config;
 import java.time.Duration;
 
 /**
- * What one connection may take, and how deliveries are gathered.
+ * The limits of connections, and the batching of deliveries.
  *
  * @param maxMessageBytes the largest payload
- * @param maxSubscriptions subscriptions of one connection
- * @param maxUnconfirmedBytes publishes of one connection that are not confirmed; beyond it nothing
- *     more is read from it
- * @param maxBatch messages in one frame of deliveries
- * @param maxBatchBytes bytes after which a frame of deliveries ends
- * @param flushInterval the longest that deliveries are gathered before they are written
- * @param cachedMessages how many of a topic's last messages a JSON lines subscription gets first
- * @param bufferBytes what all connections together may hold, see {@code BufferMemory}
+ * @param maxSubscriptions the most subscriptions per connection
+ * @param maxUnconfirmedBytes the unconfirmed publishes per connection beyond which reading stops
+ * @param maxBatch the most messages in a frame of deliveries
+ * @param maxBatchBytes the size at which a frame of deliveries ends
+ * @param flushInterval the longest that deliveries are buffered before they are written
+ * @param cachedMessages how many recent messages a JSON lines subscription gets first
+ * @param bufferBytes the limit for all connections' buffers together; see {@code BufferMemory}
  */
 public record Limits(
     int maxMessageBytes,
@@ -30,7 +29,7 @@ public record Limits(
     return of(1 << 20, 64, 256 << 10, Duration.ofMillis(1), 100);
   }
 
-  /** These, and the defaults of what cannot be configured. */
+  /** Returns these limits, with defaults for those that cannot be configured. */
   public static Limits of(
       int maxMessageBytes,
       int maxBatch,
@@ -48,7 +47,7 @@ public record Limits(
         Runtime.getRuntime().maxMemory() / 8);
   }
 
-  /** Replaces what one connection may hold. */
+  /** Returns a copy with these limits per connection. */
   public Limits withPerConnection(int subscriptions, int unconfirmedBytes) {
     return new Limits(
         maxMessageBytes,

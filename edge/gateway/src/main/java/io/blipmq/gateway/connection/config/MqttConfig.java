@@ -3,17 +3,16 @@ package io.blipmq.gateway.connection.config;
 import java.time.Duration;
 
 /**
- * What the broker grants MQTT clients, and keeps for those that are away.
+ * The settings of the MQTT protocol.
  *
- * @param maxSessions sessions that outlive their connection, at a time, at least 1
- * @param maxSessionExpiry the longest that a session outlives its connection; zero for as long as
- *     its client asks for
- * @param maxQueuedMessages that wait for a session, or for a group that MQTT clients have made; 0
- *     for no limit
- * @param willGrace how long clients have to come back to a broker that has taken over from another
- *     one, before it publishes the wills of those that are missing
- * @param queueQos0 whether messages wait for the QoS 0 subscriptions of a client that is away
- * @param maxKeepAlive the longest keep alive of an MQTT 5 client; zero for as long as it asks for
+ * @param maxSessions the most persistent sessions, at least 1
+ * @param maxSessionExpiry the longest that a session outlives its connection; zero for no limit
+ * @param maxQueuedMessages the largest backlog of a session, or of a group created over MQTT; 0 for
+ *     no limit
+ * @param willGrace how long clients have to reconnect to a new leader before it publishes their
+ *     wills
+ * @param queueQos0 whether messages wait for an offline client's QoS 0 subscriptions
+ * @param maxKeepAlive the longest keep alive of an MQTT 5 client; zero for no limit
  * @param paceShared whether a slow member of a shared subscription gets few messages at a time
  */
 public record MqttConfig(
