@@ -76,10 +76,10 @@ final class CommandLines {
 
   /** The whole {@code blipmq} command. */
   static CommandLine of(Shell shell, Function<ConnectOptions, BlipMQ> connector, Daemon daemon) {
-    return of(shell, connector, daemon, new ArgumentFiles());
+    return build(shell, connector, daemon, new ArgumentFiles());
   }
 
-  private static CommandLine of(
+  private static CommandLine build(
       Shell shell, Function<ConnectOptions, BlipMQ> connector, Daemon daemon, ArgumentFiles files) {
     var blipmq = new Blipmq(shell, connector);
     var start = new CommandLine(new StartCommand(daemon));
@@ -126,7 +126,7 @@ final class CommandLines {
         .setParameterExceptionHandler((error, arguments) ->
             files
                 .expand(error, arguments)
-                .map(expanded -> of(shell, connector, daemon, files).execute(expanded))
+                .map(expanded -> build(shell, connector, daemon, files).execute(expanded))
                 .orElseGet(() -> usage(error, arguments, blipmq)))
         .setExecutionExceptionHandler((error, _, _) -> failure(error, blipmq));
     registerConverters(command);
