@@ -52,6 +52,7 @@ public final class DaemonRequests {
   private final Optional<Journal> journal;
   private final ClusterRequests cluster;
   private final Instant started = Instant.now();
+  private final long startedNanos = System.nanoTime();
   private volatile List<InetSocketAddress> addresses = List.of();
   private volatile Supplier<List<ConnectorStats>> connectors = List::of;
 
@@ -117,7 +118,8 @@ public final class DaemonRequests {
         json -> {
           json.name("version").value(ServerConfig.version());
           json.name("started").value(started.toString());
-          json.name("uptime_ms").value(Duration.between(started, Instant.now()).toMillis());
+          json.name("uptime_ms")
+              .value(Duration.ofNanos(System.nanoTime() - startedNanos).toMillis());
           json.name("protocols").beginArray();
           Gateway.protocols().stream().map(Protocol::name).forEach(json::value);
           json.endArray().name("listeners").beginArray();
