@@ -113,6 +113,18 @@ tests:
             exp_annotations:
               summary: No broker of the job crashing is running
               description: *missing
+  - interval: 1m
+    input_series:
+      - {series: 'blipmq_subscription_dead_letters{topic="mail",subscription="mailer"}', values: '3x9 stale'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: BlipMQDeadLetters
+        exp_alerts:
+          - exp_labels: {severity: warning, topic: mail, subscription: mailer}
+            exp_annotations:
+              summary: "mailer of mail has dead letters: 3"
+              description: blipmq dead-letters show prints the errors. Fix the cause, then resend or discard them.
+      - {eval_time: 11m, alertname: BlipMQDeadLetters}
   - interval: 5s
     input_series:
       - {series: 'blipmq_cluster_node_up{job="b",instance="n1",node="n2"}', values: '1x30'}

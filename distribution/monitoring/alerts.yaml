@@ -49,6 +49,14 @@ groups:
           summary: "{{ $labels.subscription }} of {{ $labels.pattern }} is {{ $value | humanizeDuration }} behind"
           description: "Its consumers are slow, stuck or gone: see blipmq_subscription_consumers and _lag."
 
+      - alert: BlipMQDeadLetters
+        expr: blipmq_subscription_dead_letters > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.subscription }} of {{ $labels.topic }} has dead letters: {{ $value }}"
+          description: "blipmq dead-letters show prints the errors. Fix the cause, then resend or discard them."
+
       - alert: BlipMQMessagesDropped
         expr: increase(blipmq_dropped_sub_queue_full_total[10m]) > 0
         labels: {severity: warning}

@@ -1,6 +1,7 @@
 package io.blipmq.cli.admin;
 
 import io.blipmq.api.Units;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.GroupOptions;
 import io.blipmq.cli.command.HttpApi;
@@ -73,10 +74,22 @@ public final class GroupsCommand implements Callable<Integer> {
           duration(group.path("ack_deadline_ms")),
           group.path("max_retries").asString("-"),
           duration(group.path("retry_backoff_ms")),
-          group.path("paused").asBoolean() ? "paused" : "");
+          notes(group));
     }
     listing.finish("no groups yet; create one with sub --group");
     return ExitCode.OK;
+  }
+
+  private static String notes(JsonNode group) {
+    List<String> notes = new ArrayList<>();
+    if (group.path("paused").asBoolean()) {
+      notes.add("paused");
+    }
+    long letters = group.path("pending_dead_letters").asLong(0);
+    if (letters > 0) {
+      notes.add(Plural.of(letters, "dead letter"));
+    }
+    return String.join(", ", notes);
   }
 
   /** An older broker does not send a group's settings. */

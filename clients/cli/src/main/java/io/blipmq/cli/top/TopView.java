@@ -160,7 +160,7 @@ final class TopView {
     lines.add(new StyledLine(Style.BAR, title(now, stats, width)));
     lines.add(
         StyledLine.plain(
-            "in %s/s   out %s/s   waiting %s   in flight %s   dropped %s"
+            "in %s/s   out %s/s   lag %s   in flight %s   dropped %s"
                 .formatted(
                     number(stats, "published_per_second"),
                     number(stats, "delivered_per_second"),

@@ -81,7 +81,7 @@ final class TopViewTest {
     assertThat(page(80, 24))
         .startsWith(
             "BlipMQ 0.1.0 at 127.0.0.1:7878, up 3d 4h                2 topics  12 connections",
-            "in 12,430/s   out 24,860/s   waiting 1,204,100   in flight 2,048   dropped 0",
+            "in 12,430/s   out 24,860/s   lag 1,204,100   in flight 2,048   dropped 0",
             "memory [|||||||             61M/244M]   journal [||||               1.1G/9.3G]",
             "! Group billing of orders is stuck",
             "TOPICS by rate                      IN/S     OUT/S      KEPT      SIZE   READERS",

@@ -6,6 +6,7 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.port.LogStats;
+import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.connection.Incidents;
 import java.util.Comparator;
@@ -43,6 +44,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     journal(out, figures.journal());
     TopicMetrics.write(out, topics, maxTopics);
     subscriptions(out, topics);
+    deadLetters(out, figures.deadLetters());
     new ConnectorMetrics(out, figures.connectors()).write();
     cluster.ifPresent(view -> ClusterMetrics.write(out, view));
     ProcessMetrics.write(out);
@@ -281,6 +283,20 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
         "lost",
         "Messages that the subscription missed because the journal could not read them.",
         SubscriptionStats::lost);
+  }
+
+  private void deadLetters(Exposition out, List<PendingDeadLetters.Count> counts) {
+    String name = "blipmq_subscription_dead_letters";
+    out.gauge(
+        "blipmq_dead_letters",
+        "Dead letters that have been neither resent nor discarded.",
+        counts.stream().mapToLong(PendingDeadLetters.Count::letters).sum());
+    out.family(name, Exposition.Type.GAUGE, "Pending dead letters of the groups that have most.");
+    counts.stream()
+        .sorted(Comparator.comparingLong(PendingDeadLetters.Count::letters).reversed())
+        .limit(maxSubscriptions)
+        .forEach(each ->
+            out.sample(name, each.letters(), "topic", each.topic(), "subscription", each.group()));
   }
 
   /** As many rows as are shown, those with the largest figures. */

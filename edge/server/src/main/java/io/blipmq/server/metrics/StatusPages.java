@@ -62,7 +62,8 @@ public final class StatusPages {
               damages(journal).size(),
               journal.map(Journal::syncLatency)),
           connectors.get(),
-          broker.explainer().absentSessions());
+          broker.explainer().absentSessions(),
+          broker.pendingDeadLetters());
     }
   }
 

@@ -15,6 +15,7 @@ import io.blipmq.cluster.Standing;
 import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.journal.SyncLatency;
 import java.time.Duration;
@@ -109,7 +110,11 @@ final class FixedStats {
                 53,
                 54,
                 55)),
-        List.of(new AbsentSession("tablet", 4_096, 3, Duration.ofDays(1))));
+        List.of(new AbsentSession("tablet", 4_096, 3, Duration.ofDays(1))),
+        List.of(
+            new PendingDeadLetters.Count("mail", "archive", 1),
+            new PendingDeadLetters.Count("mail", "mailer", 70),
+            new PendingDeadLetters.Count("orders", "billing", 8)));
   }
 
   private static SyncLatency latency(long... counts) {

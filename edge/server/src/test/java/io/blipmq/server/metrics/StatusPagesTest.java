@@ -39,6 +39,17 @@ final class StatusPagesTest {
   private final MetricsPage page = new MetricsPage(2, 2);
 
   @Test
+  void countsAllDeadLettersAndNamesTheGroupsWithMost() {
+    String group = "blipmq_subscription_dead_letters{topic=\"%s\",subscription=\"%s\"}";
+
+    assertThat(samples())
+        .containsEntry("blipmq_dead_letters", 79.0)
+        .containsEntry(group.formatted("mail", "mailer"), 70.0)
+        .containsEntry(group.formatted("orders", "billing"), 8.0)
+        .doesNotContainKey(group.formatted("mail", "archive"));
+  }
+
+  @Test
   void showsTheFiguresUnderTheirFixedNames() {
     Map<String, Double> samples = samples();
 
