@@ -1,11 +1,11 @@
 /**
- * What all protocols share: types only, which the protocol packages and the gateway import.
+ * The connection layer that all protocols share.
  *
  * <pre>
  *   Protocol ──▶ Connection, StreamConnection ──▶ GatewayServices (broker, limits, authenticator, stats)
  *                        │        ▲
- *                        │        │ Mailbox: what other threads have to tell it
- *                        ▼        │ HandshakeTimeout, ShutdownEvent: what the gateway tells it
+ *                        │        │ Mailbox: notifications from other threads
+ *                        ▼        │ HandshakeTimeout, ShutdownEvent: events from the gateway
  *                    OutboundBuffer ◀─┬─ FeedScheduler ◀── Feed × n ◀── engine
  *                        │            └─ PublishAnswers, in the order of the publishes ◀── engine
  *                        ▼
@@ -17,17 +17,17 @@
  *
  * <p>Keys and permissions are in the package {@code auth}, settings in {@code config}.
  *
- * <p>{@code PendingInput} keeps a connection open until what its peer has sent is handled. A
+ * <p>{@code PendingInput} keeps a connection open until its received input has been handled. A
  * protocol gives the reason for each close, refusal and drop to {@code ClientConnection}, and
  * {@code Incidents} counts and logs it.
  *
- * <p>A connection belongs to one event loop at a time, which never blocks: everything of a
- * connection runs there, but {@link io.blipmq.gateway.connection.Mailbox#post}. It may move to
- * another loop between two tasks, so nothing here keeps an event loop; {@code ChannelExecutor}
- * finds the one that is right.
+ * <p>A connection belongs to one event loop at a time, which never blocks: all of a connection's
+ * code runs there, except {@link io.blipmq.gateway.connection.Mailbox#post}. It may move to another
+ * loop between two tasks, so nothing here keeps an event loop; {@code ChannelExecutor} finds the
+ * current one.
  *
  * <pre>
- *   EventLoops ── how busy is each? ──▶ LoopBalance (FewestLoops) ── so many go there ──▶ ChannelExecutor
+ *   EventLoops ── load ──▶ LoopBalance (FewestLoops) ── moves ──▶ ChannelExecutor
  * </pre>
  */
 @NullMarked

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts bytes into buffers: u32 big-endian length, then that many bytes. Keeps what has come of one
- * buffer; a large length costs only the bytes that have arrived. One thread.
+ * Splits a stream of bytes into buffers, each preceded by its big-endian u32 length. It holds at
+ * most one incomplete buffer, and allocates only for bytes that have arrived. Used by one thread.
  */
 final class BufferSplitter {
   private static final byte[] NOTHING = {};
@@ -19,20 +19,20 @@ final class BufferSplitter {
   private byte[] begun = NOTHING;
   private int have;
 
-  /** With the largest length that is taken. */
+  /** Creates a splitter for buffers of up to this many bytes. */
   BufferSplitter(int most) {
     this.most = most;
   }
 
-  /** Bytes of a buffer of which more is to come. */
+  /** Returns how many bytes of an incomplete buffer are held. */
   int heldBytes() {
     return begun.length;
   }
 
   /**
-   * Takes bytes up to the end of a buffer, all of them if it is not there.
+   * Consumes bytes up to the end of a buffer, or all bytes if it is incomplete.
    *
-   * @return the buffer, in an array of its own; null if it is not complete
+   * @return the buffer in a new array; null if it is incomplete
    * @throws MalformedBufferException if its length is 0 or too large
    */
   byte @Nullable [] next(ByteBuf in) throws MalformedBufferException {

@@ -8,25 +8,21 @@ import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/** What a client wants: the table of that name, verified. */
+/** A client's command, read from the verified FlatBuffers table of this name. */
 sealed interface ClientCommand {
-  /** Take this message. */
   record Publish(String topic, Message message) implements ClientCommand {}
 
-  /** Send me a topic's messages. */
   record Subscribe(String topic) implements ClientCommand {}
 
-  /** No more of a topic's messages. */
   record Unsubscribe(String topic) implements ClientCommand {}
 
-  /** Close. */
   record Quit() implements ClientCommand {}
 
   /**
-   * Reads a command from bytes that are that and nothing else.
+   * Reads a command.
    *
-   * @throws MalformedBufferException if they are not, or if a command other than QUIT has no topic
-   *     that is allowed
+   * @throws MalformedBufferException if the bytes are not a valid command, or if a command other
+   *     than QUIT lacks a valid topic
    */
   static ClientCommand read(byte[] bytes) throws MalformedBufferException {
     ByteBuffer buffer = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -39,7 +35,7 @@ sealed interface ClientCommand {
     return new Accessor(buffer).command();
   }
 
-  /** The accessors that the compiler of the official runtime would write, by hand. */
+  /** The accessors that the FlatBuffers compiler would generate. */
   final class Accessor extends Table {
     private static final int ACTION = 0;
     private static final int TOPIC = 1;
@@ -69,7 +65,7 @@ sealed interface ClientCommand {
 
     private Message message() {
       long ttl = offset(TTL_MILLIS) == 0 ? 0 : bb.getLong(bb_pos + offset(TTL_MILLIS));
-      // It is unsigned: what Java takes for negative is longer than anything lasts.
+      // The TTL is unsigned, so a negative value means practically forever.
       return Message.builder(bytes(PAYLOAD))
           .qos(QoS.AT_MOST_ONCE)
           .ttlMillis(ttl < 0 ? Long.MAX_VALUE : ttl)

@@ -21,7 +21,7 @@ import java.util.Optional;
 final class FlatBuffersConnection extends StreamConnection {
   private static final byte[] SUBSCRIBED = "subscribed".getBytes(StandardCharsets.US_ASCII);
 
-  /** Slow readers lose what is oldest, whatever the broker's default. */
+  /** Slow subscribers lose the oldest messages, whatever the broker's default. */
   private static final SubscribeOptions OPTIONS =
       SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE).withOverflow(OverflowPolicy.DROP_OLDEST);
 
@@ -51,7 +51,7 @@ final class FlatBuffersConnection extends StreamConnection {
           buffers.wasTooLarge() ? Cause.TOO_LARGE : Cause.PROTOCOL_ERROR,
           String.valueOf(e.getMessage()));
     } catch (BlipException e) {
-      // The protocol has no way to say so, and a client that waits for messages must not in vain.
+      // The protocol cannot report errors. Closing keeps the client from waiting in vain.
       throw new ProtocolViolation(Cause.of(e.code()), String.valueOf(e.getMessage()));
     }
   }

@@ -5,15 +5,15 @@ import io.blipmq.gateway.connection.Protocol;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 
-/** The FlatBuffers protocol of BlipMQ 1.0. One for each gateway; any thread. */
+/** The FlatBuffers protocol. One instance per gateway; any thread. */
 public final class FlatBuffersProtocol implements Protocol {
   private static final int ROOT = 4;
   private static final int ALIGN = 4;
 
-  /** Where the first root can be: behind its own offset and an empty vtable. */
+  /** The lowest position of a root table: after the root offset and an empty vtable. */
   private static final int FIRST_ROOT = 8;
 
-  /** The shortest buffer: an empty table there. */
+  /** The size of the shortest buffer, which has an empty root table. */
   private static final int SHORTEST = 12;
 
   private volatile int longest = Integer.MAX_VALUE;
@@ -29,8 +29,8 @@ public final class FlatBuffersProtocol implements Protocol {
   }
 
   /**
-   * A length below 16 MiB, then the place of the root table, in the opposite byte order: a multiple
-   * of four that lies inside. In a native frame the type stands there, and HELLO is 1.
+   * Matches a length below 16 MiB, followed by the little-endian position of the root table, which
+   * is a multiple of four within the buffer. A native frame has its type there, and HELLO is 1.
    */
   @Override
   public Match match(ByteBuf first) {
@@ -49,7 +49,7 @@ public final class FlatBuffersProtocol implements Protocol {
     if (there < ROOT + Integer.BYTES) {
       return length > longest ? Match.NO : Match.MORE;
     }
-    // One that is too long is told so by its connection.
+    // A buffer that is too long still matches, so that its connection reports the error.
     long root = first.getUnsignedIntLE(start + ROOT);
     return Match.of(root % ALIGN == 0 && root >= FIRST_ROOT && root <= length - ALIGN);
   }

@@ -4,7 +4,7 @@ package io.blipmq.gateway.flatbuffers;
 final class MalformedBufferException extends Exception {
   private static final long serialVersionUID = 1;
 
-  /** Without a stack trace: a stranger decides how many there are. */
+  /** It has no stack trace, so that hostile input stays cheap. */
   MalformedBufferException(String reason) {
     super(reason, null, false, false);
   }

@@ -11,7 +11,10 @@ import java.util.function.Consumer;
 
 /** A subscription to one topic, which writes its messages as buffers. On the connection's loop. */
 final class MessageFeed extends Feed {
-  /** An id has the topic's number in its upper bits and the place in the topic in these. */
+  /**
+   * The low bits of an id, which hold the position in the topic. The others hold the topic's
+   * number.
+   */
   private static final int PLACE_BITS = 40;
 
   private static final long PLACE_MASK = (1L << PLACE_BITS) - 1;

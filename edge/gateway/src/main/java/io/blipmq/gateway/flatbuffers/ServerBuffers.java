@@ -4,9 +4,9 @@ import io.blipmq.api.Message;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Writes what the server says: u32 big-endian length, one byte of kind, and a buffer with one
- * table. Straight into the outbound buffer and front to back, in the layout that the official
- * runtime makes, which writes back to front and would need a copy.
+ * Writes the server's messages: a big-endian u32 length, a kind byte, and a buffer with one table.
+ * It writes front to back, directly into the outbound buffer. The layout is that of the official
+ * runtime, which writes back to front and would need a copy.
  *
  * <pre>
  *   SubAck    0 root=12 │ 4 vtable │ 12 table: soffset, topic, info │ 24 strings

@@ -3,9 +3,9 @@ package io.blipmq.gateway.flatbuffers;
 import java.nio.ByteBuffer;
 
 /**
- * Checks a buffer before it is read: that each offset leads to a place inside it, that tables,
- * strings and vectors end before it does, and that all stand where their alignment wants them, as
- * the verifiers of the official runtimes in C++ and Rust do. Java's runtime has none. One thread.
+ * Validates a buffer before it is read: every offset, table, string and vector must lie within it
+ * and be aligned. The official C++ and Rust runtimes have such a verifier, but Java's does not.
+ * Used by one thread.
  *
  * <pre>
  *   0        root          root - soffset         field
@@ -26,7 +26,7 @@ final class Verifier {
   private int vtable;
   private int vtableBytes;
 
-  /** Of a buffer in little-endian order, from 0 to its limit. */
+  /** Creates a verifier for a little-endian buffer, from index 0 to its limit. */
   Verifier(ByteBuffer buffer) {
     this.buffer = buffer;
   }
@@ -83,7 +83,7 @@ final class Verifier {
     return vector;
   }
 
-  /** Checks a string, which has a zero behind it; returns where its length is, 0 if absent. */
+  /** Checks a zero-terminated string; returns the position of its length, or 0 if it is absent. */
   int string(int field) throws MalformedBufferException {
     int string = vector(field);
     if (string != 0) {

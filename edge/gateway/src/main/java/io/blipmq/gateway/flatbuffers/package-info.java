@@ -1,6 +1,6 @@
 /**
- * The BlipMQ 1.0 FlatBuffers protocol, as docs/flatbuffers.md describes it. One flat package; only
- * {@link io.blipmq.gateway.flatbuffers.FlatBuffersProtocol} is seen from outside.
+ * The FlatBuffers protocol, as docs/flatbuffers.md describes it. One flat package; only {@link
+ * io.blipmq.gateway.flatbuffers.FlatBuffersProtocol} is seen from outside.
  *
  * <pre>
  *   bytes ──▶ BufferSplitter ── buffer ──▶ Verifier ──▶ ClientCommand ──▶ FlatBuffersConnection
@@ -8,7 +8,7 @@
  *   bytes ◀── ServerBuffers ◀── MessageFeed × n ◀── engine
  * </pre>
  *
- * No byte of a buffer is read before the verifier has been over all that will be.
+ * The verifier checks every field before any of them is read.
  */
 @NullMarked
 package io.blipmq.gateway.flatbuffers;

@@ -29,14 +29,14 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
- * Administration and statistics. On the connection's event loop; what may take long is done by a
- * virtual thread, one request of a connection at a time.
+ * Handles the frames for administration and statistics, on the connection's event loop. Slow
+ * requests run on a virtual thread, one at a time for each connection.
  */
 final class AdminRequests {
-  /** Requests that may wait for the one that is being done. */
+  /** The most requests that may be queued behind the running one. */
   private static final int MOST_WAITING = 64;
 
-  /** Topics and subscriptions in one frame, which keeps it well below its limit. */
+  /** The most topics and subscriptions in one frame, which keeps it well below the size limit. */
   private static final int MOST_ENTRIES = 4_000;
 
   private static final int PAGE_TOPICS = 1_000;
@@ -120,7 +120,7 @@ final class AdminRequests {
         });
   }
 
-  /** All topics, one page for each run. */
+  /** Lists all topics, one page per run. */
   private final class TopicPages implements Work {
     private String after = "";
     private boolean more;
@@ -148,7 +148,7 @@ final class AdminRequests {
     }
   }
 
-  /** Audits that a consumer has moved its subscription, which others may share if it has a name. */
+  /** Audits a consumer's seek if its subscription is named, since other consumers may share it. */
   void moved(ConsumerState consumer, StartPosition to) {
     Subscription subscription = consumer.subscription();
     if (subscription.named()) {
@@ -193,7 +193,7 @@ final class AdminRequests {
     return 1 + subscription.positions().size();
   }
 
-  /** Answers at once, so in the order of what the client has said. */
+  /** Answers immediately, so that the positions reflect exactly the client's earlier frames. */
   void positions(long correlationId, List<Position> positions) {
     int from = 0;
     do {
@@ -219,13 +219,13 @@ final class AdminRequests {
   private interface Work {
     List<? extends ServerFrame> run(Administration admin);
 
-    /** Whether it is to run again, for a further part of its answer. */
+    /** Returns whether it must run again for another part of its answer. */
     default boolean hasMore() {
       return false;
     }
   }
 
-  /** A request that is done elsewhere and answered by the event loop. */
+  /** A request that runs on another thread, and is answered on the event loop. */
   private final class Slow extends Mailbox.Letter implements Runnable {
     private final long correlationId;
     private final Work work;

@@ -20,9 +20,9 @@ public final class FrameProtocol implements Protocol {
   }
 
   /**
-   * A first frame is small: its length begins with a zero. Only FlatBuffers begin so too; they are
-   * asked before, and know themselves by what follows their length. Behind it is a type that there
-   * is.
+   * A first frame is small, so its length begins with a zero byte, and a known type follows. Only
+   * FlatBuffers also begins with a zero; it is tried earlier, and recognized by the bytes after its
+   * length.
    */
   @Override
   public Match match(ByteBuf first) {
@@ -36,7 +36,10 @@ public final class FrameProtocol implements Protocol {
             || FrameConnection.isKnown(first.getUnsignedByte(start + FrameDescriptor.TYPE_OFFSET)));
   }
 
-  /** With the address alone, where there is one: clients go there. */
+  /**
+   * Answers with an error whose text is only the leader's address, if known, so that clients can go
+   * there.
+   */
   @Override
   public boolean redirect(ByteBuf first, Optional<String> leader, ByteBuf out) {
     if (first.readableBytes() < FrameDescriptor.PAYLOAD_OFFSET) {

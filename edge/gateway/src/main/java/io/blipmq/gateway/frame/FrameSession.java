@@ -2,25 +2,27 @@ package io.blipmq.gateway.frame;
 
 import io.netty.buffer.ByteBuf;
 
-/** A connection that has said which version it speaks. On the connection's event loop. */
+/**
+ * Handles a connection's frames in the version that its HELLO has chosen. Used on its event loop.
+ */
 interface FrameSession {
   /**
-   * A frame that is neither HELLO nor AUTH.
+   * Handles a frame other than HELLO and AUTH.
    *
-   * @throws io.blipmq.wire.MalformedFrameException if it can't be read
-   * @throws io.blipmq.api.BlipException if it can't be done
+   * @throws io.blipmq.wire.MalformedFrameException if it is malformed
+   * @throws io.blipmq.api.BlipException if the request is refused
    */
   void frame(int type, long correlationId, ByteBuf payload);
 
-  /** All frames that have come are read. */
+  /** Called after the last frame of a read. */
   default void framesRead() {}
 
   /** Writes the deliveries and replies that are due, as far as the socket takes them. */
   default void writeDue() {}
 
-  /** The server is going down. */
+  /** Called when the server begins to shut down. */
   default void goingDown() {}
 
-  /** The connection is gone. */
+  /** Called when the connection has ended. */
   void closed();
 }

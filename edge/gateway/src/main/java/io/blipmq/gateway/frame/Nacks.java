@@ -7,7 +7,7 @@ import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
 
-/** Refusals, the same in both versions. Stateless. */
+/** Writes NACK frames, which are the same in both versions. Stateless. */
 final class Nacks {
   static final int INVALID = 400;
   static final int UNAUTHENTICATED = 401;

@@ -80,7 +80,7 @@ final class PollSession implements FrameSession {
     }
   }
 
-  /** None if the publish succeeded. */
+  /** Writes a NACK if the publish failed, and nothing otherwise. */
   private final class Answer extends PublishAnswers.Answer {
     private final long correlationId;
 
@@ -129,7 +129,9 @@ final class PollSession implements FrameSession {
     }
   }
 
-  /** Looks once more when the publishes before it are answered: they may be what it asks for. */
+  /**
+   * Polls again after the earlier publishes are answered, since they may hold the wanted message.
+   */
   private final class PollAgain extends PublishAnswers.Answer {
     private static final int MEMORY_BYTES = 64;
 

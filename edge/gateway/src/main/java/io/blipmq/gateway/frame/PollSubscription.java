@@ -9,8 +9,8 @@ import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.wire.PollFrameCodec;
 
 /**
- * A subscription of version 1: one message each time it is asked. A delivery tag is the partition
- * in the highest 16 bits and the offset, plus one, in the others. On the connection's event loop.
+ * A version 1 subscription, which sends one message per POLL. A delivery tag has the partition in
+ * its highest 16 bits, and the offset plus one in the others. Used on the connection's event loop.
  */
 final class PollSubscription implements DeliverySink {
   private static final int PARTITION_SHIFT = 48;

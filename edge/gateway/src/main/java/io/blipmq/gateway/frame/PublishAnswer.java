@@ -10,7 +10,7 @@ import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
 import java.util.List;
 
-/** The answer to a PUBLISH of version 2: CONFIRM if somebody waits for one, or NACK. */
+/** The answer to a version 2 PUBLISH: CONFIRM if the client asked for one, or NACK. */
 final class PublishAnswer extends PublishAnswers.Answer implements BatchListener {
   private final OutboundBuffer outbound;
   private final long correlationId;

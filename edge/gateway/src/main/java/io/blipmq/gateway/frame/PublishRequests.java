@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** PUBLISH frames of version 2, on their way to the engine. On the connection's event loop. */
+/** Passes version 2 PUBLISH frames to the engine. Used on the connection's event loop. */
 final class PublishRequests {
   private final Durability best;
   private final OutboundBuffer outbound;
@@ -31,7 +31,7 @@ final class PublishRequests {
   private final PublishDecoder decoder = new PublishDecoder();
   private final GatheredMessages gathered = new GatheredMessages(this::publishLater);
 
-  /** What the frames say that the gathered messages came in. */
+  /** The header of the frames whose messages are being batched. */
   private @Nullable PublishHeader gatheredHeader;
 
   PublishRequests(StreamConnection connection) {
@@ -65,7 +65,7 @@ final class PublishRequests {
     }
   }
 
-  /** Whether it is one message of QoS 0, of which nobody wants to know what became. */
+  /** Returns whether the frame has a single QoS 0 message and asks for no confirmation. */
   private static boolean isPlain(PublishHeader header, List<Message> messages) {
     return messages.size() == 1
         && messages.getFirst().qos() == QoS.AT_MOST_ONCE
@@ -81,7 +81,7 @@ final class PublishRequests {
     gathered.add(partition, message);
   }
 
-  /** Publishes what has been gathered: before anything else happens, and when all is read. */
+  /** Publishes the batched messages. Call it before any other action, and after each read. */
   void publishGathered() {
     gathered.publish();
   }
@@ -92,7 +92,10 @@ final class PublishRequests {
     answers.publish(partition, publication(header, List.of(message)), answer, answer);
   }
 
-  /** What is not to wait for room does not wait for the answers before it: they may. */
+  /**
+   * A publish that must not wait for room is answered out of turn, since earlier ones may be
+   * waiting.
+   */
   private PublishAnswer answer(long correlationId, int bytes, boolean inTurn) {
     return new PublishAnswer(answers, outbound, correlationId, bytes, inTurn);
   }

@@ -129,7 +129,7 @@ final class PushSession implements FrameSession {
         .afterRecorded(consumer, new SubscribeAnswer(correlationId, subscription, frame));
   }
 
-  /** SUBSCRIBED, and then the first credit. */
+  /** Writes SUBSCRIBED, and then applies the initial credit. */
   private final class SubscribeAnswer extends RecordedAnswer {
     private final PushSubscription subscription;
     private final ClientFrame.Subscribe frame;
@@ -208,7 +208,7 @@ final class PushSession implements FrameSession {
     return missing;
   }
 
-  /** Answered at once: the journal is not told of it. */
+  /** Handles PROGRESS. It is answered immediately, because it is not journaled. */
   private void progress(long correlationId, ClientFrame.Progress frame) {
     PushSubscription subscription = require(frame.subscription());
     ConsumerState consumer = subscription.consumer();
@@ -249,7 +249,7 @@ final class PushSession implements FrameSession {
     return range.from();
   }
 
-  /** Answers OK when the journal has what was settled, if somebody waits for it. */
+  /** Answers OK once the journal has the settlement, if the client asked for an answer. */
   private void recorded(long correlationId, PushSubscription subscription, long value) {
     if (correlationId != 0) {
       subscription
@@ -261,7 +261,7 @@ final class PushSession implements FrameSession {
 
   // ---- delivering
 
-  /** A delivery that can't be encoded is given up, once the poll that found it is over. */
+  /** Rejects a delivery that cannot be encoded, after the current poll. */
   void undeliverable(PushSubscription subscription, int cursor, long offset) {
     connection
         .executor()
@@ -286,7 +286,7 @@ final class PushSession implements FrameSession {
 
   // ---- the connection
 
-  /** A server that is going down lets clients settle what they have, and sends nothing more. */
+  /** During a shutdown, sends no new deliveries, but lets clients settle those that they hold. */
   @Override
   public void writeDue() {
     admin.writable();

@@ -24,7 +24,7 @@ import java.util.List;
 final class PushSubscription extends Feed {
   private static final int NO_CURSOR = 0;
 
-  /** Ranges in one frame. */
+  /** The most ranges in one REVOKED frame. */
   private static final int MOST_RANGES = 8_192;
 
   private final int id;
@@ -81,16 +81,16 @@ final class PushSubscription extends Feed {
     }
   }
 
-  /** Tells the client now what is in flight no more. */
+  /** Tells the client immediately which deliveries were revoked. */
   void tellOfRevoked() {
     consumer().showRevoked(this);
     tellRevoked();
   }
 
-  /** Before anything that was delivered since. */
+  /** Writes the REVOKED frames, which must precede any later delivery. */
   private void tellRevoked() {
     if (revoked.size() > MOST_RANGES) {
-      // The last first: between two frames, the client must not be left with a gap in a key.
+      // Revokes the latest first, so that the client never sees a gap in a key between two frames.
       revoked.sort(Comparator.comparingLong(ClientFrame.Range::from).reversed());
     }
     while (!revoked.isEmpty()) {
@@ -112,7 +112,8 @@ final class PushSubscription extends Feed {
       DeliverEncoder.append(out, offset, attempt, qos, message);
       frameCount++;
     } catch (BlipException.InvalidRequest e) {
-      // A key or a header's name that is too long for the wire: nobody can get this message here.
+      // The key or a header's name is too long for the protocol, so no native client can get this
+      // message.
       out.writerIndex(before);
       session.undeliverable(this, cursor.id(), offset);
     }

@@ -8,7 +8,9 @@ import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
 import org.jspecify.annotations.Nullable;
 
-/** Answers a request once the journal has what it did. Called by any thread, read by the loop. */
+/**
+ * Answers a request once the journal has its change. Called on any thread, read on the event loop.
+ */
 class RecordedAnswer extends Mailbox.Letter implements ConsumerState.RecordedListener {
   private final Mailbox mailbox;
   private final OutboundBuffer outbound;

@@ -1,10 +1,10 @@
 package io.blipmq.gateway.jsonlines;
 
-/** A line is no command. */
+/** A line is not a valid command. */
 final class BadLineException extends Exception {
   private static final long serialVersionUID = 1;
 
-  /** What is wrong, in the words of the protocol. */
+  /** The error, with the protocol's text for it. */
   enum Reason {
     NOT_UTF8("Could not decode input as UTF-8"),
     NOT_JSON("Could not parse json"),
@@ -23,7 +23,7 @@ final class BadLineException extends Exception {
 
   private final Reason reason;
 
-  /** Without a stack trace: a stranger decides how many there are. */
+  /** It has no stack trace, so that hostile input stays cheap. */
   BadLineException(Reason reason) {
     super(reason.text(), null, false, false);
     this.reason = reason;

@@ -12,23 +12,25 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 
 /**
- * Finds where a topic's cache begins: looks through the last messages that the engine has kept and
- * counts those that belong into it. Keeps none of them. One thread.
+ * Finds the start of a topic's cache, by scanning the engine's recent messages and counting those
+ * that belong in it. It keeps no messages. Used by one thread.
  */
 final class Cached implements DeliverySink {
-  /** Messages looked at for each that the cache may have: others may be among them. */
+  /** How many messages are scanned per cache entry, since some do not belong in the cache. */
   private static final int LOOK_FACTOR = 10;
 
   private final SingleDeliveries singles;
   private final String topic;
   private final long end;
 
-  /** A ring of the offsets found last. */
+  /** A ring buffer of the most recently found offsets. */
   private final long[] found;
 
   private int count;
 
-  /** Whether there are messages for one subscriber among those found, which this one will take. */
+  /**
+   * Whether the cache includes messages for a single subscriber, which this subscriber will take.
+   */
   private boolean singlesFound;
 
   private Cached(SingleDeliveries singles, String topic, long end, int most) {
@@ -39,10 +41,10 @@ final class Cached implements DeliverySink {
   }
 
   /**
-   * The offset of the first message to be sent to a new subscriber; the topic's end if there is
-   * none. A topic with more than one partition has no cache.
+   * Returns the offset of a new subscriber's first message, or the topic's end if the cache is
+   * empty. A topic with several partitions has no cache.
    *
-   * @param most how many the cache has
+   * @param most the size of the cache
    */
   static long start(Broker broker, SingleDeliveries singles, BrokerTopic topic, int most) {
     Partition partition = topic.partitions().getFirst();
@@ -84,7 +86,7 @@ final class Cached implements DeliverySink {
     return true;
   }
 
-  /** Whether a message that was sent before belongs into the cache. */
+  /** Returns whether an earlier message belongs in the cache. */
   static boolean isCached(SingleDeliveries singles, String topic, Message message) {
     return !SendCommand.isUncached(message)
         && (!SendCommand.isForOne(message)

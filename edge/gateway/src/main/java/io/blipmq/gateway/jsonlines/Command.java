@@ -2,24 +2,23 @@ package io.blipmq.gateway.jsonlines;
 
 import java.util.Optional;
 
-/** What a line asks for. */
+/** A parsed line. */
 sealed interface Command {
   /**
-   * Messages of a topic, please.
+   * Subscribes to a topic.
    *
-   * @param lastSeen of the cached ones only those with a higher index; −1 for all
-   * @param cache whether cached ones are wanted at all
+   * @param lastSeen only cached messages with a higher index are sent; −1 for all
+   * @param cache whether cached messages are wanted at all
    */
   record Subscribe(String topic, long lastSeen, boolean cache) implements Command {}
 
-  /** No more messages of a topic. */
   record Unsubscribe(String topic) implements Command {}
 
   /**
-   * A message.
+   * Publishes a message.
    *
-   * @param one whether it is for one subscriber, else for all
-   * @param cache what the sender said about the cache, if anything
+   * @param one whether it goes to one subscriber instead of all
+   * @param cache whether to cache it, if the sender has said so
    */
   record Send(String topic, String message, boolean one, Optional<Boolean> cache)
       implements Command {}

@@ -14,20 +14,19 @@ import tools.jackson.core.TokenStreamFactory;
 import tools.jackson.core.json.JsonFactory;
 
 /**
- * Reads a command from a line. Whatever the line, it is a command or a {@link BadLineException}.
+ * Parses one line into a command, or throws a {@link BadLineException}.
  *
- * <p>Of a member that is there twice the last one counts, as nearly all readers of JSON have it. An
- * instance reads one line.
+ * <p>If a member is repeated, the last value wins, as in most JSON parsers.
  */
 final class CommandParser {
-  /** Without a table of names: they come from strangers. */
+  /** Member names are not cached, because clients control them. */
   private static final JsonFactory JSON =
       JsonFactory.builder().disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES).build();
 
   private static final BigInteger MOST_INDEX = BigInteger.valueOf(Long.MAX_VALUE - 1);
   private static final BigInteger BEFORE_ALL = BigInteger.ONE.negate();
 
-  /** Null where it was not there; of any other type than it should be where it was wrong. */
+  /** The members' values: null if missing, and of an unexpected type if invalid. */
   private @Nullable Object command;
 
   private @Nullable Object topic;

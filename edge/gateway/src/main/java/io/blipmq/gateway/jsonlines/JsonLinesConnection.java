@@ -30,12 +30,12 @@ final class JsonLinesConnection extends StreamConnection {
 
   private static final int REQUEST_BYTES = 16;
 
-  /** A line may have a message of the largest size with every character as an escape of six. */
+  /** The limit for a line as a multiple of the largest message, to allow for JSON escapes. */
   private static final int LINE_FACTOR = 3;
 
   private static final int LINE_EXTRA = 64 * 1024;
 
-  /** Slow readers lose what is oldest, whatever the broker's default. */
+  /** Slow subscribers lose the oldest messages, whatever the broker's default. */
   private static final SubscribeOptions OPTIONS =
       SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE).withOverflow(OverflowPolicy.DROP_OLDEST);
 
@@ -81,7 +81,7 @@ final class JsonLinesConnection extends StreamConnection {
     return lines.heldBytes();
   }
 
-  /** A web page can have a browser send a request whose body is lines of its own. */
+  /** Refuses an HTTP request, since a web page could make a browser send commands in its body. */
   private static void refuseHttp(ByteBuf first) throws ProtocolViolation {
     int bytes = Math.min(REQUEST_BYTES, first.readableBytes());
     String beginning = first.toString(first.readerIndex(), bytes, StandardCharsets.US_ASCII);
@@ -172,7 +172,7 @@ final class JsonLinesConnection extends StreamConnection {
     }
     BrokerTopic topic = subscribed(command.topic());
     if (before != null) {
-      // What it has not got yet is sent first, so that nothing is missing but the cache is.
+      // Sends the old feed's remaining messages first, so that the client misses none.
       scheduler().finish(before);
       leave(before);
     }

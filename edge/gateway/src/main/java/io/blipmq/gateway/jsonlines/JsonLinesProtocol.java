@@ -7,7 +7,7 @@ import io.netty.channel.ChannelHandler;
 
 /** The JSON lines protocol. One for all connections of a gateway; any thread. */
 public final class JsonLinesProtocol implements Protocol {
-  /** So many bytes without one that no text has are text, and fewer if a line ends among them. */
+  /** Input counts as text after this many text bytes, or earlier at the end of a line. */
   private static final int TEXT_BYTES = 4;
 
   private final SingleDeliveries singles = new SingleDeliveries();
@@ -18,9 +18,8 @@ public final class JsonLinesProtocol implements Protocol {
   }
 
   /**
-   * A brace, or anything else that begins like a text in UTF-8. The packets of binary protocols
-   * have a control character among their first bytes, or begin with a byte that no text begins
-   * with.
+   * Matches a brace, or anything else that begins like UTF-8 text. Binary protocols have a control
+   * character among their first bytes, or begin with a byte that cannot start a text.
    */
   @Override
   public Match match(ByteBuf first) {

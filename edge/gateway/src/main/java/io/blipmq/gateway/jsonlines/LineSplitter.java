@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Cuts bytes into lines, however they come. Keeps what has come of one line and no more; of a line
- * beyond the limit nothing. One thread.
+ * Splits a stream of bytes into lines. It buffers at most one incomplete line, and discards a line
+ * that exceeds the limit. Used by one thread.
  */
 final class LineSplitter {
   private static final byte[] NOTHING = {};
@@ -20,27 +20,27 @@ final class LineSplitter {
   private boolean skipping;
   private String line = "";
 
-  /** With the most bytes that a line may have. */
+  /** Creates a splitter for lines of up to this many bytes. */
   LineSplitter(int most) {
     this.most = most;
   }
 
-  /** What has been found. */
+  /** The result of {@link #next}. */
   enum Found {
-    /** All bytes were taken, and the line goes on. */
+    /** All bytes were consumed, and the line is incomplete. */
     NOTHING,
     LINE,
     NOT_UTF8,
-    /** A line is longer than it may be; what is left of it will be skipped. */
+    /** A line is too long; its remainder will be skipped. */
     TOO_LONG
   }
 
-  /** Bytes of a line of which more is to come. */
+  /** Returns how many bytes of an incomplete line are buffered. */
   int heldBytes() {
     return begun.length;
   }
 
-  /** Takes bytes up to the end of one line, all of them if it is not there. */
+  /** Consumes bytes up to the end of a line, or all bytes if no line ends in them. */
   Found next(ByteBuf in) {
     int start = in.readerIndex();
     int end = in.indexOf(start, in.writerIndex(), (byte) '\n');
@@ -73,7 +73,7 @@ final class LineSplitter {
     return decode(whole, wholeLength);
   }
 
-  /** The line that was found, without its end. */
+  /** Returns the line that was found, without its terminator. */
   String line() {
     return line;
   }
@@ -101,7 +101,7 @@ final class LineSplitter {
     return Found.LINE;
   }
 
-  /** Whether the character that stands for bad bytes was among the good ones. */
+  /** Returns whether the bytes are valid UTF-8, so that a U+FFFD in the line was really sent. */
   private static boolean isUtf8(byte[] bytes, int end) {
     try {
       var ignored =

@@ -8,13 +8,13 @@ import io.blipmq.wire.Wtf8;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What of a send command the engine's message carries: the text as payload, the rest as headers.
+ * Maps a send command to a message: the text becomes the payload, and the options become headers.
  */
 final class SendCommand {
-  /** What the sender said about the cache. */
+  /** The header for the sender's cache option. */
   static final String CACHE = "jsonlines-cache";
 
-  /** The topic, where its name is too long to be one of the engine's. */
+  /** The header for a topic whose name is too long for the engine. */
   private static final String TOPIC = "jsonlines-topic";
 
   private static final String NOT_CACHED = "false";
@@ -22,9 +22,9 @@ final class SendCommand {
   private SendCommand() {}
 
   /**
-   * The message of a command.
+   * Builds the message of a command.
    *
-   * @param to whom it is for, if it is for one
+   * @param to the recipient, if it is for one subscriber
    * @param topic the engine's name of its topic
    */
   static Message message(Command.Send command, long to, String topic) {
@@ -41,18 +41,17 @@ final class SendCommand {
     return message.build();
   }
 
-  /** Whether a message is for one subscriber; one that other protocols have made by hand is not. */
+  /** Returns whether a message has a valid header that names one subscriber. */
   static boolean isForOne(Message message) {
     String to = header(message, SingleDeliveries.HEADER);
     return to != null && to.matches("-?[0-9]{1,18}");
   }
 
-  /** Whom it is for. */
   static long recipient(Message message) {
     return Long.parseLong(String.valueOf(header(message, SingleDeliveries.HEADER)));
   }
 
-  /** Whether the sender did not want it to be kept. */
+  /** Returns whether the sender asked not to cache the message. */
   static boolean isUncached(Message message) {
     return NOT_CACHED.equals(header(message, CACHE));
   }

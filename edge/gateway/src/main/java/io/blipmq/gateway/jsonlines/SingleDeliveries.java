@@ -11,18 +11,17 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Who gets a message that is for one subscriber: one that is there when it is sent, chosen at
- * random, or else the first one that comes later. Any thread; messages for all do not come by here.
+ * Chooses the recipient of a message for one subscriber: a random current subscriber, or else the
+ * first to subscribe later. Any thread. Broadcast messages do not use this class.
  *
- * <p>A message carries who it is for in the header {@link #HEADER}: the number of a subscriber, or,
- * negative, its own number among those that wait, or 0 if it is for no subscriber of this protocol.
- * What waits is bounded: so many messages a topic and so many topics, of which the oldest give way.
+ * <p>The header {@link #HEADER} names the recipient: a subscriber's number, a negative number that
+ * identifies a waiting message, or 0 for no subscriber of this protocol. The numbers of waiting
+ * messages per topic, and of such topics, are limited; the oldest are evicted.
  */
 final class SingleDeliveries {
-  /** The header of a message that is for one. */
+  /** The header that names a message's recipient. */
   static final String HEADER = "jsonlines-one";
 
-  /** It is for no one. */
   static final long NOBODY = 0;
 
   private static final int MOST_TOPICS = 10_000;
@@ -33,7 +32,7 @@ final class SingleDeliveries {
   private final Map<Integer, Long> cacheBegins = new LinkedHashMap<>();
   private long last;
 
-  /** Takes a subscriber of a topic in; returns its number. */
+  /** Registers a subscriber of a topic, and returns its number. */
   long join(String topic) {
     lock.lock();
     try {
@@ -63,7 +62,7 @@ final class SingleDeliveries {
   }
 
   /**
-   * Whom a new message is for.
+   * Returns the recipient of a new message.
    *
    * @param cached how many messages of the topic may wait; 0 if this one must not
    */
@@ -94,8 +93,8 @@ final class SingleDeliveries {
   }
 
   /**
-   * Notes where a topic's cache begins now, before messages for one are taken out of it: what was
-   * pushed out of the cache must not come back because there is room again.
+   * Records the current start of a topic's cache, before messages for one subscriber are taken from
+   * it. Evicted messages must not return to the cache when that makes room.
    */
   void cacheBegins(int topic, long offset) {
     lock.lock();
@@ -109,7 +108,7 @@ final class SingleDeliveries {
     }
   }
 
-  /** The offset that a topic's cache does not reach back beyond. */
+  /** Returns the lowest offset that a topic's cache may include. */
   long cacheBegin(int topic) {
     lock.lock();
     try {
@@ -129,7 +128,7 @@ final class SingleDeliveries {
     }
   }
 
-  /** Takes a message that waits; false if it does not any more. */
+  /** Claims a waiting message; false if it is no longer waiting. */
   boolean take(String topic, long number) {
     lock.lock();
     try {

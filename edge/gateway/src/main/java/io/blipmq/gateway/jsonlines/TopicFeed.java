@@ -31,12 +31,12 @@ final class TopicFeed extends Feed {
   private final Consumer<BlipException> whenEnded;
 
   /**
-   * A feed without its consumer.
+   * Creates a feed without its consumer.
    *
-   * @param text the topic as the client calls it
+   * @param text the client's name for the topic
    * @param topic the engine's name
-   * @param number the subscriber's among the singles
-   * @param end messages from this offset on are new, those before from the cache
+   * @param number the subscriber's number in {@link SingleDeliveries}
+   * @param end the first offset of new messages; earlier ones come from the cache
    */
   TopicFeed(Wiring wiring, String text, String topic, long number, long end) {
     super(wiring.scheduler());

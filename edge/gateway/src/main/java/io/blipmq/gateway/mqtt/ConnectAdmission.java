@@ -20,11 +20,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a CONNECT is let in, and what is agreed on.
+ * Validates a CONNECT, and holds the negotiated terms of the connection.
  *
- * @param clientId the client's, or one that it is given
- * @param assigned whether it is given one
- * @param shortened whether its session lives less long than it has asked for
+ * @param clientId the client's own identifier, or one assigned by the server
+ * @param assigned whether the server has assigned it
+ * @param shortened whether the session expiry is shorter than the client asked for
  * @param keepAliveSeconds 0 for none
  */
 record ConnectAdmission(
@@ -36,7 +36,7 @@ record ConnectAdmission(
     Peer.Terms terms) {
   private static final int MAX_CLIENT_ID = 1_024;
 
-  /** CONNACK with the properties that it always has, and those that it may have. */
+  /** The size of a CONNACK without its optional properties, whose sizes follow. */
   private static final int CONNACK_BYTES = 16;
 
   private static final int KEEP_ALIVE_BYTES = 3;
@@ -44,14 +44,14 @@ record ConnectAdmission(
   private static final int EXPIRY_BYTES = 5;
 
   /**
-   * Returns the credentials of a client, for its login.
+   * Returns a client's credentials.
    *
-   * @throws MalformedPacketException with the reason for CONNACK, if it is not let in
+   * @throws MalformedPacketException with the reason code for CONNACK, if the client is refused
    */
   static Login login(
       ClientPacket.Connect connect, GatewayServices services, ClientConnection client) {
     String clientId = connect.clientId();
-    // So that the log names a client that is refused.
+    // Records the client identifier first, so that the log can name a refused client.
     client.introduced(
         "mqtt",
         Principal.NOBODY,
@@ -78,11 +78,11 @@ record ConnectAdmission(
   }
 
   /**
-   * Judges a CONNECT.
+   * Validates a CONNECT after its login.
    *
-   * @param access what the client may do after its login
-   * @throws MalformedPacketException with the reason for CONNACK, if it is not let in
-   * @throws io.blipmq.api.BlipException.NotPermitted if it may not publish its own will
+   * @param access the client's permissions
+   * @throws MalformedPacketException with the reason code for CONNACK, if the client is refused
+   * @throws io.blipmq.api.BlipException.NotPermitted if the client may not publish its own will
    */
   static ConnectAdmission of(
       ClientPacket.Connect connect, Access access, GatewayServices services, MqttContext context) {
@@ -131,7 +131,7 @@ record ConnectAdmission(
         terms);
   }
 
-  /** A will that could never be published is told while there is somebody to tell. */
+  /** Refuses a will that could never be published, while the client can still be told. */
   private static void checkWill(ClientPacket.@Nullable Will will, Access access) {
     if (will != null) {
       try {
@@ -146,7 +146,6 @@ record ConnectAdmission(
     }
   }
 
-  /** Writes CONNACK. */
   void acknowledge(ByteBuf out, ClientPacket.Connect connect, boolean present, int maxPacketBytes) {
     boolean keepAliveImposed = keepAliveSeconds != connect.keepAliveSeconds();
     PacketEncoder.connack(
@@ -186,7 +185,7 @@ record ConnectAdmission(
     return connect.cleanStart() ? 0 : Session.FOREVER;
   }
 
-  /** Only version 5 can be told a keep alive [MQTT-3.2.2-21]. */
+  /** Caps the keep alive. Only MQTT 5 lets the server override it [MQTT-3.2.2-21]. */
   private static int keepAlive(ClientPacket.Connect connect, MqttConfig config) {
     int asked = connect.keepAliveSeconds();
     if (config.maxKeepAlive().isZero()) {
@@ -196,7 +195,7 @@ record ConnectAdmission(
     return asked == 0 ? max : Math.min(asked, max);
   }
 
-  /** What a client says of itself. */
+  /** Returns the limits and options that the client has declared. */
   static Peer.Terms terms(ClientPacket.Connect connect) {
     Properties properties = connect.properties();
     long packetSize = properties.maximumPacketSize();

@@ -17,9 +17,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What goes to a client: what the connection before has left, retained messages, and what its
- * {@link SessionFeed}s have. When the client has as many unacknowledged messages as it takes, only
- * those at QoS 0 go on until it acknowledges one. On the connection's event loop.
+ * Sends messages to a client: first those left unacknowledged by the previous connection, then
+ * retained messages, then those of its {@link SessionFeed}s. Once the client's receive maximum is
+ * reached, only QoS 0 messages are sent until it acknowledges one. Used on the connection's event
+ * loop.
  */
 final class DeliveryFlow {
   private static final long RETRY_MILLIS = 1_000;
@@ -56,7 +57,7 @@ final class DeliveryFlow {
 
   // ---- subscriptions
 
-  /** Goes on with what the session has. */
+  /** Resumes the session's existing subscriptions. */
   void attach() {
     List<GrantedSubscription> all = List.copyOf(session.subscriptions.all());
     all.forEach(peer.hub().systemTopics()::listen);
@@ -67,7 +68,7 @@ final class DeliveryFlow {
     ConsumerState consumer = set().consumer();
     all.stream().filter(granted -> granted.options().qos() > 0).forEach(this::resume);
     resumeSuspended(all.stream().filter(one -> one.options().qos() == 0).toList());
-    // After a crash, or with other permissions, the engine may have filters that nobody needs.
+    // After a crash or a change of permissions, the engine may hold filters that are not needed.
     removeUnneeded(consumer, peer.services().broker().filters(session.clientId));
     changed();
   }
@@ -101,8 +102,8 @@ final class DeliveryFlow {
   }
 
   /**
-   * Gives the engine the QoS 0 subscriptions again. If it has no room for them, the client is let
-   * in all the same: the backlog that it has come for may be what fills the broker.
+   * Restores the QoS 0 subscriptions in the engine. If memory is short, the client is admitted
+   * anyway and this is retried, because its own backlog may be what fills the broker.
    */
   private void resumeSuspended(List<GrantedSubscription> suspended) {
     try {
@@ -139,7 +140,7 @@ final class DeliveryFlow {
     return feed;
   }
 
-  /** One more filter of the session's own, or one more group that it is a member of. */
+  /** Adds a filter to the session's own consumer, or joins a group. */
   void add(GrantedSubscription granted) {
     var broker = peer.services().broker();
     if (!granted.shared()) {
@@ -153,7 +154,7 @@ final class DeliveryFlow {
       var consumer = Consumers.ofGroup(broker, granted.pattern(), granted.group(), feed::ready);
       if (peer.hub().config().paceShared()
           && peer.terms().receiveMaximum() == PacketDescriptor.MAX_FIELD) {
-        // The client sets no limit of its own, and must not hoard what other members could do.
+        // The client has set no receive maximum, and must not hoard the other members' work.
         consumer.pace();
       }
       feed.start(consumer);
@@ -166,7 +167,7 @@ final class DeliveryFlow {
     groups.put(granted.filter(), feed);
   }
 
-  /** A subscription is new, or has other options than before. */
+  /** Applies a new subscription, or the new options of an existing one. */
   void changed(GrantedSubscription granted, @Nullable GrantedSubscription before) {
     SessionFeed feed = granted.shared() ? groups.get(granted.filter()) : null;
     if (feed != null) {
@@ -179,9 +180,7 @@ final class DeliveryFlow {
     }
   }
 
-  /**
-   * What is in flight is still completed where the engine will not keep it for an absent client.
-   */
+  /** Keeps the in-flight messages that the engine will drop when the client goes offline. */
   private void keepUnacknowledged() {
     outgoingPublishes.keepOwn(one ->
         one.feed != null
@@ -199,7 +198,7 @@ final class DeliveryFlow {
     }
   }
 
-  /** A subscription is gone; what has been sent of it is still acknowledged [MQTT-3.10.4-3]. */
+  /** Removes a subscription. Messages already sent can still be acknowledged [MQTT-3.10.4-3]. */
   void remove(GrantedSubscription granted) {
     retained.remove(granted.filter());
     if (granted.shared()) {
@@ -219,12 +218,11 @@ final class DeliveryFlow {
     }
   }
 
-  /** The consumer of the session's own filters; null if it never had any. */
+  /** Returns the consumer of the session's own filters; null if it never had any. */
   @Nullable ConsumerState own() {
     return set == null ? null : set.consumer();
   }
 
-  /** How messages of a topic go out. */
   Route route(String topic, @Nullable GrantedSubscription shared) {
     return session.route(
         topic, shared, peer.access().reads(topic), peer.five() || peer.terms().bridge());
@@ -232,7 +230,7 @@ final class DeliveryFlow {
 
   // ---- delivering
 
-  /** The client takes more again. */
+  /** Resumes delivery after the client can accept more. */
   void unblock() {
     scheduler.unblock();
   }
@@ -244,7 +242,9 @@ final class DeliveryFlow {
     }
   }
 
-  /** Sends one of those that go before anything new; false if there is none for now. */
+  /**
+   * Sends one resent or retained message, which precede new ones; false if none can be sent now.
+   */
   private boolean sendFirst() {
     if (!outgoingPublishes.hasResends()) {
       return retained.sendNext();
@@ -256,7 +256,7 @@ final class DeliveryFlow {
     return sent;
   }
 
-  /** Sends a retained message, or leaves it out; false if the client takes no more for now. */
+  /** Sends or skips a retained message; false if the client accepts no more for now. */
   boolean writeRetained(GrantedSubscription granted, String topic, Message message) {
     int[] identifiers = granted.identifier() == 0 ? new int[0] : new int[] {granted.identifier()};
     int qos = Math.min(MessageMapping.qos(message), granted.options().qos());
@@ -277,14 +277,20 @@ final class DeliveryFlow {
     return true;
   }
 
-  /** Whether this client has published it. Older journals have the client identifier itself. */
+  /**
+   * Returns whether this client published the message. Older journals hold the client identifier
+   * instead of its pseudonym.
+   */
   private boolean isLocal(Message message) {
     String publisher = MessageMapping.noLocal(message);
     return publisher != null
         && (publisher.equals(session.pseudonym) || publisher.equals(session.clientId));
   }
 
-  /** A message from the engine, under its lock; false if the client does not take it now. */
+  /**
+   * Handles a message from the engine, under the engine's lock; false if the client cannot accept
+   * it now.
+   */
   boolean write(SessionFeed feed, Cursor cursor, long offset, boolean settled, Message message) {
     if (session.window.hasUnbound()) {
       InFlight again = session.window.rebind(InFlight.Place.of(cursor, offset));
@@ -297,7 +303,7 @@ final class DeliveryFlow {
       }
     }
     if (outgoingPublishes.hasResends()) {
-      // [MQTT-4.6.0-5]: what is behind them waits for them.
+      // New messages wait for the resends [MQTT-4.6.0-5].
       return false;
     }
     if (feed == set && retained.goesFirst(cursor, offset)) {
@@ -336,9 +342,9 @@ final class DeliveryFlow {
   }
 
   /**
-   * A message on its way.
+   * A message that is being delivered.
    *
-   * @param feed null for a retained one, likewise the place
+   * @param feed null for a retained message, as is the place
    */
   record Delivery(
       Route route,
@@ -349,7 +355,7 @@ final class DeliveryFlow {
 
   // ---- the connection
 
-  /** The connection is gone: what it has not acknowledged goes back. */
+  /** Detaches after a disconnect; unacknowledged messages return to the engine. */
   void closed() {
     ended = true;
     outgoingPublishes.closed();

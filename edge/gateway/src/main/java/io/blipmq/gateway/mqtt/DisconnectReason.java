@@ -7,16 +7,17 @@ import io.blipmq.gateway.mqtt.packet.ReasonCode;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/** The last packet of a connection that the server ends. Stateless. */
+/** Writes the last packet of a connection that the server closes. Stateless. */
 final class DisconnectReason {
   private DisconnectReason() {}
 
   /**
-   * Writes a reason, if the client's version has a way to tell it now.
+   * Writes the reason, if the client's protocol version allows that at this point.
    *
-   * @param version what the client speaks
-   * @param connect null if there has not been one
-   * @param acknowledged whether CONNACK has been written: from then on it is DISCONNECT
+   * @param version the client's protocol level
+   * @param connect null if no CONNECT has arrived
+   * @param acknowledged whether CONNACK has been written, after which the reason goes in a
+   *     DISCONNECT
    */
   static void write(
       ByteBuf out,
@@ -35,10 +36,9 @@ final class DisconnectReason {
     }
   }
 
-  /** Why. */
   record Reason(int code, String text) {}
 
-  /** DISCONNECT has reasons that CONNACK has not [MQTT-3.2.2-8]. */
+  /** Replaces a reason code that only DISCONNECT may carry [MQTT-3.2.2-8]. */
   private static int ofConnack(int reason) {
     return switch (reason) {
       case ReasonCode.SERVER_SHUTTING_DOWN, ReasonCode.SESSION_TAKEN_OVER ->
@@ -47,13 +47,16 @@ final class DisconnectReason {
     };
   }
 
-  /** A client may take packets so small that there is no CONNACK for it [MQTT-3.1.2-24]. */
+  /** A client's maximum packet size may be too small for any CONNACK [MQTT-3.1.2-24]. */
   private static boolean takesRefusal(ClientPacket.@Nullable Connect connect) {
     return connect == null
         || ConnectAdmission.terms(connect).maximumPacketSize() >= PacketEncoder.REFUSAL_BYTES;
   }
 
-  /** What 3.1.1 has a return code for; for anything else it just closes [MQTT-3.1.4-1]. */
+  /**
+   * Returns whether 3.1.1 has a return code for the reason. If not, the server only closes
+   * [MQTT-3.1.4-1].
+   */
   private static boolean isOldRefusal(ClientPacket.@Nullable Connect connect, int reason) {
     return reason == ReasonCode.UNSUPPORTED_PROTOCOL_VERSION
         || (connect != null

@@ -8,16 +8,16 @@ import java.util.Optional;
 import java.util.StringJoiner;
 
 /**
- * The filters that the engine gets for a session's own subscriptions. An access control list lets a
- * client subscribe to more than it may read. The engine gets only the part that it may: else the
- * session would consume, and hold back, messages that are not for it. On the connection's event
- * loop.
+ * Derives the engine's filters from a session's own subscriptions. An access control list lets a
+ * client subscribe to more than it may read. The engine gets only the readable part; otherwise the
+ * session would consume and hold back messages that are not meant for it. Used on the connection's
+ * event loop.
  */
 final class EngineFilters {
   private final Access access;
   private final GrantedSubscriptions subscriptions;
 
-  /** How many narrowed subscriptions have each part. */
+  /** For each narrowed filter, the number of subscriptions that need it. */
   private final Map<String, Integer> parts = new HashMap<>(0);
 
   EngineFilters(Access access, GrantedSubscriptions subscriptions) {
@@ -25,7 +25,7 @@ final class EngineFilters {
     this.subscriptions = subscriptions;
   }
 
-  /** What the engine gets for a filter; perhaps nothing. */
+  /** Returns the readable parts of a filter, of which there may be none. */
   List<String> of(String filter) {
     if (!isNarrowed(filter)) {
       return List.of(filter);
@@ -40,7 +40,7 @@ final class EngineFilters {
     return access.subscribesFiltered(filter) && !access.subscribes(filter);
   }
 
-  /** The session has one more (1) or one less (-1) subscription. */
+  /** Counts a subscription that was added (1) or removed (-1). */
   void count(String filter, int more) {
     if (isNarrowed(filter)) {
       of(filter).forEach(part -> parts.merge(part, more, (a, b) -> a + b == 0 ? null : a + b));
@@ -54,13 +54,13 @@ final class EngineFilters {
 
   /** Whether a filter of the engine lies within a subscription of QoS 1 or 2. */
   static boolean isAcknowledged(GrantedSubscriptions subscriptions, String filter) {
-    // Read as a name, a filter is matched by every filter that is wider.
+    // Treated as a topic name, a filter is matched by every wider filter.
     return subscriptions.matching(filter).stream()
         .filter(granted -> granted.options().qos() > 0)
         .anyMatch(granted -> intersection(granted.filter(), filter).equals(Optional.of(filter)));
   }
 
-  /** The filter that matches what both match; empty if there is no such topic. */
+  /** Returns the filter that matches the topics common to both; empty if there are none. */
   static Optional<String> intersection(String one, String other) {
     if (one.startsWith("$") != other.startsWith("$")) {
       return Optional.empty();

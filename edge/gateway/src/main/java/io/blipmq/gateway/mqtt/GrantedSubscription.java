@@ -5,7 +5,7 @@ import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import io.blipmq.gateway.mqtt.packet.TopicSyntax;
 
 /**
- * A subscription of a session, as a table has it in one byte of options and the identifier.
+ * A session's subscription. It is stored as one byte of options and its identifier.
  *
  * @param identifier 0 if there is none
  */
@@ -20,17 +20,17 @@ record GrantedSubscription(ClientPacket.Filter options, int identifier) {
     return TopicSyntax.isShared(filter());
   }
 
-  /** The filter of a shared one. */
+  /** Returns the filter of a shared subscription to a group. */
   static String filter(String group, String pattern) {
     return SHARED + group + '/' + pattern;
   }
 
-  /** The group of a shared one. */
+  /** Returns the group of a shared subscription. */
   String group() {
     return filter().substring(SHARED.length(), filter().indexOf('/', SHARED.length()));
   }
 
-  /** What it matches. */
+  /** Returns the filter without the prefix of a shared subscription. */
   String pattern() {
     return shared() ? filter().substring(filter().indexOf('/', SHARED.length()) + 1) : filter();
   }

@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscriptions of a session, by filter. Only {@link #all} takes longer the more there are.
- * Same thread as the session.
+ * A session's subscriptions, indexed by filter. Only {@link #all} takes time proportional to their
+ * number. Used by the session's thread.
  */
 final class GrantedSubscriptions {
   private final Map<String, GrantedSubscription> byFilter = new LinkedHashMap<>(4);
@@ -54,7 +54,7 @@ final class GrantedSubscriptions {
     noLocal += granted.options().noLocal() ? more : 0;
   }
 
-  /** Whether one that is not shared has QoS 1 or 2. */
+  /** Returns whether any unshared subscription has QoS 1 or 2. */
   boolean anyAcknowledged() {
     return acknowledged > 0;
   }
@@ -63,7 +63,7 @@ final class GrantedSubscriptions {
     return noLocal > 0;
   }
 
-  /** Those that match a topic and are not shared. */
+  /** Returns the unshared subscriptions that match a topic. */
   List<GrantedSubscription> matching(String topic) {
     List<GrantedSubscription> matching = new ArrayList<>(1);
     for (String filter : shapes.candidates(topic)) {

@@ -6,28 +6,28 @@ import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A PUBLISH to a client with QoS 1 or 2, from its packet identifier on until that is free again. On
- * the event loop of the connection that has the session.
+ * An outgoing QoS 1 or 2 PUBLISH, for as long as it holds a packet identifier. Used on the event
+ * loop of the session's connection.
  */
 final class InFlight {
-  /** Where the engine has the message; never used again for another one. */
+  /** The message's position in the engine, which is never reused for another message. */
   record Place(int topic, int partition, long offset) {
     static Place of(Cursor cursor, long offset) {
       return new Place(cursor.partition().topic().id(), cursor.partition().index(), offset);
     }
   }
 
-  /** What becomes of it. */
+  /** The stage of the exchange. */
   enum State {
-    /** Its packet identifier is on its way to the journal. */
+    /** Its packet identifier is being written to the journal. */
     NOTED,
-    /** The client has it, or will. */
+    /** PUBLISH has been written. */
     SENT,
-    /** QoS 2: the client has it for sure, and that is on its way to the journal. */
+    /** QoS 2: PUBREC has arrived, and that is being written to the journal. */
     RECEIVED,
     /** QoS 2: PUBREL was sent. */
     RELEASED,
-    /** The client is done; the engine is still to be told. */
+    /** The client has completed the exchange, but the engine has not been told yet. */
     DONE
   }
 
@@ -35,22 +35,22 @@ final class InFlight {
   final int qos;
   final Route route;
 
-  /** Null for a retained message, which the engine does not have. */
+  /** Null for a retained message, which is not an engine delivery. */
   final @Nullable Place place;
 
   /** Null after a restart, until the engine delivers it again. */
   @Nullable Message message;
 
-  /** Who settles it; null if the engine has not given it to this connection. */
+  /** The feed that settles it; null if the engine has not delivered it to this connection. */
   @Nullable SessionFeed feed;
 
   int cursor;
   State state = State.SENT;
 
-  /** In which order they were sent; 0 until the window has given it a place. */
+  /** Its rank in the order of sending; 0 until it has been added to the window. */
   long order;
 
-  /** Whether the engine has it, and may deliver it again. */
+  /** Whether the engine still holds the message, and may redeliver it. */
   boolean kept;
 
   /** Whether the engine has been told that the client has it. */
@@ -59,7 +59,7 @@ final class InFlight {
   /** Whether this connection waits for its acknowledgement. */
   boolean awaited;
 
-  /** Whether the client may say that of it [MQTT-4.3.2-5], [MQTT-4.3.3-8]. */
+  /** Returns whether this type of acknowledgement is valid now [MQTT-4.3.2-5], [MQTT-4.3.3-8]. */
   boolean awaits(int type) {
     return switch (type) {
       case PacketDescriptor.PUBACK -> qos == 1;

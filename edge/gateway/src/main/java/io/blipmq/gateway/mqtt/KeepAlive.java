@@ -5,7 +5,7 @@ import io.netty.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Notices a client that has been silent for one and a half keep alives. On the event loop. */
+/** Detects a client that has been silent for 1.5 times its keep alive. Used on the event loop. */
 final class KeepAlive {
   private final ChannelExecutor executor;
   private final long limitNanos;
@@ -13,7 +13,7 @@ final class KeepAlive {
   private long lastHeardNanos = System.nanoTime();
   private @Nullable Future<?> timer;
 
-  /** Begins to listen; 0 is for ever. */
+  /** Starts the timer; 0 seconds disables it. */
   KeepAlive(ChannelExecutor executor, int seconds, Runnable silent) {
     this.executor = executor;
     this.limitNanos = TimeUnit.SECONDS.toNanos(seconds) * 3 / 2;

@@ -16,7 +16,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What MQTT says of a message, and what all protocols say of it: the table is in docs/protocols.md.
+ * Converts between MQTT's packets and the engine's messages, as docs/protocols.md describes.
  * Stateless.
  */
 final class MessageMapping {
@@ -33,7 +33,10 @@ final class MessageMapping {
   private static final String PAYLOAD_FORMAT = "mqtt-payload-format";
   private static final String NO_LOCAL = "mqtt-no-local";
 
-  /** All user properties, where headers can't have them: one name twice, an empty one, … */
+  /**
+   * The header for user properties that cannot be separate headers, such as duplicate or empty
+   * names.
+   */
   private static final String USER_PROPERTIES = "mqtt-user-properties";
 
   private static final long LESS_THAN_A_SECOND = 999;
@@ -44,10 +47,10 @@ final class MessageMapping {
   private MessageMapping() {}
 
   /**
-   * The message that a PUBLISH is.
+   * Builds the message of a PUBLISH.
    *
    * @param publisher the pseudonym of a client that must not get it back; null if it may
-   * @param createdMillis when it came, in milliseconds since 1970; 0 for now
+   * @param createdMillis when it arrived, in epoch milliseconds; 0 for now
    */
   static Message message(
       ClientPacket.Publish publish, @Nullable String publisher, long createdMillis) {
@@ -73,7 +76,9 @@ final class MessageMapping {
     return message.build();
   }
 
-  /** An interval of 0 is for who is there: it is over before the first second is. */
+  /**
+   * An expiry interval of 0 reaches only connected subscribers, so it maps to less than a second.
+   */
   private static long ttlMillis(long seconds) {
     return seconds < 0 ? 0 : Math.max(LESS_THAN_A_SECOND, seconds * 1_000);
   }
@@ -108,7 +113,7 @@ final class MessageMapping {
     }
   }
 
-  /** Whether user properties are as headers can be: each name once, and none with a meaning. */
+  /** Returns whether user properties can become headers: each name is unique and not reserved. */
   private static boolean arePlain(List<String> pairs) {
     if (pairs.size() > Headers.MAX_COUNT) {
       return false;
@@ -145,13 +150,13 @@ final class MessageMapping {
         pairs.add(new String(Base64.getDecoder().decode(text), StandardCharsets.UTF_8));
       }
     } catch (IllegalArgumentException e) {
-      // Somebody else has set this header; it says nothing then.
+      // Another protocol has put something else in this header, so it is ignored.
       return List.of();
     }
     return pairs.size() % 2 == 0 ? pairs : List.of();
   }
 
-  /** The QoS of MQTT that it was published with. */
+  /** Returns the MQTT QoS that the message was published with. */
   static int qos(Message message) {
     if (message.qos() == QoS.AT_MOST_ONCE) {
       return 0;
@@ -159,12 +164,12 @@ final class MessageMapping {
     return message.headers().size() > 0 && "2".equals(message.headers().getOrNull(QOS)) ? 2 : 1;
   }
 
-  /** Whether it was published to be retained. */
+  /** Returns whether the message was published with the retain flag. */
   static boolean retain(Message message) {
     return message.headers().size() > 0 && message.headers().getOrNull(RETAIN) != null;
   }
 
-  /** The client that has published it and must not get it back; null if there is none. */
+  /** Returns the pseudonym of the publisher that must not get the message back, or null. */
   static @Nullable String noLocal(Message message) {
     return message.headers().size() == 0 ? null : message.headers().getOrNull(NO_LOCAL);
   }
@@ -175,7 +180,7 @@ final class MessageMapping {
         && clock.ageMillis(message.createdMillis()) >= message.ttlMillis();
   }
 
-  /** Tells the encoder what a client of version 5 learns of a message [MQTT-3.3.2-6]. */
+  /** Sets a message's MQTT 5 properties on the encoder [MQTT-3.3.2-6]. */
   static void properties(Message message, EngineClock clock, MqttPublishEncoder encoder) {
     if (message.ttlMillis() > 0) {
       long left = message.ttlMillis() - clock.ageMillis(message.createdMillis());
@@ -195,7 +200,10 @@ final class MessageMapping {
     encoder.userProperties(userProperties(message));
   }
 
-  /** What other protocols call so may be no topic [MQTT-3.3.2-14]. */
+  /**
+   * Returns null unless the header is a valid topic name; other protocols can set any text
+   * [MQTT-3.3.2-14].
+   */
   private static @Nullable String responseTopic(Headers headers) {
     String topic = headers.getOrNull(RESPONSE_TOPIC);
     boolean isName =
@@ -212,7 +220,7 @@ final class MessageMapping {
     try {
       bytes = Base64.getDecoder().decode(text);
     } catch (IllegalArgumentException e) {
-      // From another protocol, as text.
+      // Another protocol has set the header to plain text.
       bytes = text.getBytes(StandardCharsets.UTF_8);
     }
     return bytes.length > 0xFFFF ? null : bytes;

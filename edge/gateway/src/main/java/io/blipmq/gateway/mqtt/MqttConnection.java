@@ -15,14 +15,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that speaks MQTT. It is paused from CONNECT until it has its session. On its event
- * loop, unless a method says otherwise.
+ * An MQTT connection. It is paused from CONNECT until it has its session. Used on its event loop,
+ * unless a method says otherwise.
  */
 final class MqttConnection extends StreamConnection {
   /** CONNECT has five fields of up to 64 KiB each, and properties. */
   private static final int MAX_CONNECT_BYTES = 512 << 10;
 
-  /** What a PUBLISH may have beside its payload. */
+  /** The allowance for a PUBLISH packet's topic and properties. */
   private static final int MAX_OVERHEAD_BYTES = 256 << 10;
 
   private final MqttContext mqttContext;
@@ -36,10 +36,10 @@ final class MqttConnection extends StreamConnection {
   private @Nullable KeepAlive keepAlive;
   private Runnable whenLeft = () -> {};
 
-  /** Whether what is being read has a whole packet. */
+  /** Whether the current read has contained a complete packet. */
   private boolean heard;
 
-  /** Whether CONNACK has been written: from then on errors are told by DISCONNECT. */
+  /** Whether CONNACK has been written. From then on, errors are reported with DISCONNECT. */
   private boolean acknowledged;
 
   MqttConnection(MqttContext mqttContext, GatewayServices services) {
@@ -105,7 +105,7 @@ final class MqttConnection extends StreamConnection {
 
   // ---- the session
 
-  /** The login has been checked. */
+  /** Continues with CONNECT once the login has been checked. */
   private void admit(ClientPacket.Connect opening, Optional<BlipException> refusal) {
     try {
       if (refusal.isPresent()) {
@@ -130,15 +130,15 @@ final class MqttConnection extends StreamConnection {
             (long) services().limits().maxMessageBytes() + MAX_OVERHEAD_BYTES);
   }
 
-  /** The session is this connection's; null if there was none. Any thread. */
+  /** Called when this connection gets the session, which is null if there was none. Any thread. */
   void granted(@Nullable Session existing) {
     executor().execute(() -> begin(existing));
   }
 
-  /** Goes on with the session, or with a new one once the journal has the end of the one before. */
+  /** Resumes the session, or starts a new one once the journal has the end of the old one. */
   private void begin(@Nullable Session existing) {
     if (isClosing()) {
-      // It was gone before; closed() has left the session, or will.
+      // The connection has already ended; closed() releases the session.
       return;
     }
     if (existing != null && !Objects.requireNonNull(connect).cleanStart()) {
@@ -205,14 +205,14 @@ final class MqttConnection extends StreamConnection {
     opened.deliveries().acknowledgements().resume();
   }
 
-  /** Another connection wants the session. Any thread. */
+  /** Called when another connection wants the session. Any thread. */
   void takenOver() {
     Runnable leave =
         () -> leave(ReasonCode.SESSION_TAKEN_OVER, "another connection has taken over the session");
     executor().execute(() -> Takeover.begin(context().channel(), leave));
   }
 
-  /** Somebody who looks after the broker has ended the session. Any thread. */
+  /** Called when an operator ends the session. Any thread. */
   void dropped(Runnable left) {
     executor()
         .execute(() -> {
@@ -235,7 +235,7 @@ final class MqttConnection extends StreamConnection {
 
   // ---- the end
 
-  /** The client has broken the rules, or can't be served: tells it why, and closes. */
+  /** Reports an error to the client and closes the connection. */
   void fail(int reason, String text) {
     if (!isClosing()) {
       services().stats().countProtocolError();
@@ -243,7 +243,7 @@ final class MqttConnection extends StreamConnection {
     }
   }
 
-  /** The same for an error of the engine. */
+  /** Like {@link #fail(int, String)}, for an error from the engine. */
   void fail(int reason, BlipException error) {
     String text = String.valueOf(error.getMessage());
     if (!isClosing()) {
@@ -252,7 +252,7 @@ final class MqttConnection extends StreamConnection {
     fail(reason, text);
   }
 
-  /** Tells the client a reason, if its version has a way to, and closes. */
+  /** Sends a reason, if the client's protocol version allows it, and closes the connection. */
   private void leave(int reason, String text) {
     if (isClosing()) {
       return;

@@ -21,7 +21,7 @@ record MqttContext(
     Sessions sessions = new Sessions(services, config, store, groups, wills);
     MqttContext mqttContext =
         new MqttContext(services, config, store, sessions, groups, wills, systemTopics);
-    // Sessions that have ended meanwhile look for theirs.
+    // Wills come first, because sessions that have expired in the meantime trigger theirs.
     wills.recover(config.willGrace());
     sessions.recover();
     systemTopics.start(mqttContext);

@@ -35,7 +35,7 @@ public final class MqttProtocol implements Protocol {
     return Match.of(first.getUnsignedByte(first.readerIndex()) == FIRST_BYTE);
   }
 
-  /** All that counts of CONNECT is the version: a client of 5 learns where the leader is. */
+  /** Reads only the version from CONNECT. An MQTT 5 client is told the leader's address. */
   @Override
   public boolean redirect(ByteBuf first, Optional<String> leader, ByteBuf out) {
     int length = first.readerIndex() + 1;
@@ -60,7 +60,7 @@ public final class MqttProtocol implements Protocol {
     mqttContext = MqttContext.open(services, config);
   }
 
-  /** For those who look after the broker; only once it is open. */
+  /** Returns the administration of sessions, which works once the protocol is open. */
   public MqttAdministration administration() {
     return new KeptForClients(this::context);
   }

@@ -10,7 +10,7 @@ import io.blipmq.gateway.mqtt.packet.Properties;
 import io.blipmq.gateway.mqtt.packet.ReasonCode;
 
 /**
- * A connection that has its session: what each packet does. On the connection's event loop.
+ * Handles the packets of a connection that has its session. Used on the connection's event loop.
  *
  * <p>An acknowledgement that does not fit the QoS or state of its message is a protocol error. For
  * an identifier that is not in use, PUBACK and PUBCOMP are ignored; PUBREC and PUBREL are answered,
@@ -41,9 +41,9 @@ final class OpenSession {
   }
 
   /**
-   * Goes on with what the session has.
+   * Resumes the session's subscriptions and deliveries.
    *
-   * @throws io.blipmq.api.BlipException if there is no room for it
+   * @throws io.blipmq.api.BlipException if memory is short
    */
   void begin(ClientPacket.Connect connect) {
     peer.hub().store().put(session, 0);
@@ -62,7 +62,7 @@ final class OpenSession {
     }
   }
 
-  /** The session does not outlive the connection after all. */
+  /** Makes the session end with its connection. */
   void endWithConnection() {
     session.expirySeconds = 0;
   }
@@ -93,7 +93,7 @@ final class OpenSession {
     }
   }
 
-  /** All packets that have come are read. */
+  /** Called after the last packet of a read. */
   void packetsRead() {
     publishes.packetsRead();
   }
@@ -123,7 +123,10 @@ final class OpenSession {
     }
   }
 
-  /** Who sends many at once is answered at once: there is an end to what is due. */
+  /**
+   * Queues a PINGRESP. If many are queued already, answers immediately, so that the queue is
+   * bounded.
+   */
   private void ping() {
     if (pongsDue == MOST_PONGS_DUE) {
       PacketEncoder.pong(peer.outbound().buffer());
@@ -132,7 +135,7 @@ final class OpenSession {
     }
   }
 
-  /** PINGRESP, behind what the connection had been told of when PINGREQ came. */
+  /** A PINGRESP that follows the letters which were in the mailbox when PINGREQ arrived. */
   private final class Pong extends Mailbox.Letter {
     @Override
     protected void read() {
@@ -141,20 +144,20 @@ final class OpenSession {
     }
   }
 
-  /** Before the end at the latest [MQTT-3.12.4-1]. */
+  /** Writes the queued PINGRESPs, which must precede the close [MQTT-3.12.4-1]. */
   void answerPings() {
     for (; pongsDue > 0; pongsDue--) {
       PacketEncoder.pong(peer.outbound().buffer());
     }
   }
 
-  /** Writes what has become due: onward delivery comes before the answer to its publisher. */
+  /** Writes pending output. Deliveries go before the answers to publishes. */
   void mailRead() {
     deliveries.deliver();
     publishes.writeAnswers();
   }
 
-  /** The connection is gone, with or without a word. */
+  /** Called when the connection has ended, with or without DISCONNECT. */
   void closed() {
     deliveries.closed();
     if (session.will != null) {

@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A delivery of QoS 2 as a table has it: where the engine has the message, or, of a retained one,
- * the message itself. Stateless.
+ * Converts a QoS 2 delivery to a table entry and back. The entry holds the message's position in
+ * the engine or, for a retained message, the message itself. Stateless.
  */
 final class OutgoingEntry {
   private static final String RELEASED = "out-released";

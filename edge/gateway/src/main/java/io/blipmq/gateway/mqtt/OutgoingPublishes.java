@@ -13,22 +13,23 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client has still to acknowledge: QoS 1 until PUBACK, QoS 2 until PUBCOMP. On the
- * connection's event loop, but for what the journal answers.
+ * Tracks the messages that a client has yet to acknowledge: QoS 1 until PUBACK, QoS 2 until
+ * PUBCOMP. Used on the connection's event loop, except for the journal's callbacks.
  *
- * <p>QoS 2 of a session that lasts goes through the journal, so that a message is not sent twice
- * whatever is killed:
+ * <p>For a persistent session, each QoS 2 step is noted in the journal, so that no crash delivers a
+ * message twice:
  *
  * <pre>
  *   packet identifier and place noted ─▶ PUBLISH ─▶ PUBREC ─▶ that noted ─▶ PUBREL ─▶ PUBCOMP
  *                                                     └─ settled ── recorded ──┴─▶ note removed
  * </pre>
  *
- * Whoever finds a note has the message with the client, or sends it with the same packet identifier
- * [MQTT-4.4.0-1]; what the engine delivers again of it is known by its place.
+ * <p>After a restart, a note shows either that the client has the message, or which packet
+ * identifier to resend it with [MQTT-4.4.0-1]. The engine's redelivery is recognized by its
+ * position.
  */
 final class OutgoingPublishes {
-  /** The most that a client is sent without an acknowledgement, however much it would take. */
+  /** Caps the client's receive maximum. */
   private static final int MOST_AWAITED = 1_000;
 
   private final Peer peer;
@@ -50,12 +51,14 @@ final class OutgoingPublishes {
     this.most = Math.min(MOST_AWAITED, peer.terms().receiveMaximum());
   }
 
-  /** Whether the client takes nothing more that it has to acknowledge [MQTT-3.3.4-9]. */
+  /** Returns whether the client's receive maximum is reached [MQTT-3.3.4-9]. */
   boolean isFull() {
     return awaited >= most || session.window.isFull();
   }
 
-  /** Sends a message with a packet identifier, or has it noted first. */
+  /**
+   * Assigns a packet identifier and sends the message, after noting it in the journal if necessary.
+   */
   void send(int qos, DeliveryFlow.Delivery delivery) {
     Message message = delivery.message();
     Route route = delivery.route();
@@ -97,7 +100,7 @@ final class OutgoingPublishes {
     }
   }
 
-  /** Its note is in the journal. */
+  /** Called when the journal has the message's note. */
   void noted(InFlight one) {
     if (one.state == InFlight.State.NOTED) {
       write(one, 0);
@@ -106,12 +109,12 @@ final class OutgoingPublishes {
     }
   }
 
-  /** A packet identifier is free again. */
+  /** Called when a packet identifier becomes free. */
   void freed() {
     deliveries.unblock();
   }
 
-  // ---- what the client says
+  // ---- the client's acknowledgements
 
   void received(int type, int packetId, int reason) {
     InFlight one = session.window.get(packetId);
@@ -159,7 +162,10 @@ final class OutgoingPublishes {
     }
   }
 
-  /** A job that a member refuses goes to no other member [MQTT-4.8.2-6]: it is a dead letter. */
+  /**
+   * Makes a job that a group's member refuses a dead letter; no other member may get it
+   * [MQTT-4.8.2-6].
+   */
   private void rejectIfError(InFlight one, int reason) {
     SessionFeed feed = one.feed;
     InFlight.Place place = one.place;
@@ -170,7 +176,7 @@ final class OutgoingPublishes {
         && !one.settled) {
       String why =
           "MQTT client %s answered with reason code 0x%02X".formatted(session.clientId, reason);
-      // What the group has taken back meanwhile is not in flight, and cannot be rejected.
+      // A message that the group has taken back is no longer in flight, and cannot be rejected.
       one.settled = feed.consumer().reject(one.cursor, place.offset(), place.offset(), why) == 0;
     }
   }
@@ -186,7 +192,7 @@ final class OutgoingPublishes {
         peer.outbound().buffer(), peer.version(), PacketDescriptor.PUBREL, packetId, reason, "");
   }
 
-  /** Tells the engine, if it has given the message to this connection; else once it does. */
+  /** Settles the message in the engine, now or when the engine redelivers it to this connection. */
   static void settle(InFlight one) {
     SessionFeed feed = one.feed;
     InFlight.Place place = one.place;
@@ -197,7 +203,7 @@ final class OutgoingPublishes {
     one.settled |= !one.kept;
   }
 
-  /** The client is done with it. */
+  /** Completes the exchange. */
   private void finish(InFlight one) {
     one.state = InFlight.State.DONE;
     one.message = null;
@@ -210,7 +216,9 @@ final class OutgoingPublishes {
 
   // ---- from one connection to the next
 
-  /** Takes up what the connection before has left: PUBREL at once, PUBLISH as there is room. */
+  /**
+   * Resumes the previous connection's exchanges: PUBREL immediately, PUBLISH as the window allows.
+   */
   void resume() {
     for (InFlight one : session.window.inOrder()) {
       switch (one.state) {
@@ -233,7 +241,7 @@ final class OutgoingPublishes {
     return !resends.isEmpty();
   }
 
-  /** Sends one of them again; false if the client takes no more for now. */
+  /** Resends one message; false if the client accepts no more for now. */
   boolean resend() {
     if (awaited >= most) {
       return false;
@@ -242,14 +250,14 @@ final class OutgoingPublishes {
     Message message = one.message;
     boolean due = one.state == InFlight.State.SENT || one.state == InFlight.State.NOTED;
     if (due && !one.kept && !peer.access().reads(one.route.topic())) {
-      // Nobody else has it: it waits for a connection that may.
+      // Only the session has this message, so it waits for a connection that may read it.
       return true;
     }
     boolean takes =
         message == null
             || (peer.access().takes(one.route.topic()) && writer.fits(one.route, one.qos, message));
     if (due && !takes) {
-      // The connection before took larger ones [MQTT-3.1.2-25], or was permitted more.
+      // The previous connection accepted larger packets [MQTT-3.1.2-25], or had more permissions.
       finish(one);
     } else if (due) {
       await(one);
@@ -258,7 +266,7 @@ final class OutgoingPublishes {
     return true;
   }
 
-  /** The engine has delivered again what has a packet identifier. Under the engine's lock. */
+  /** Matches a redelivery to its existing packet identifier. Called under the engine's lock. */
   void rebound(InFlight one, SessionFeed feed, int cursor, Message message) {
     one.feed = feed;
     one.cursor = cursor;
@@ -279,7 +287,7 @@ final class OutgoingPublishes {
     }
   }
 
-  /** What was found to be settled has been settled. */
+  /** Called after a feed has passed its pending settlements to the engine. */
   void settled() {
     if (!finishing.isEmpty()) {
       finishing.forEach(packetIds::free);
@@ -287,17 +295,17 @@ final class OutgoingPublishes {
     }
   }
 
-  // ---- what is taken back
+  // ---- revoked deliveries
 
   /**
-   * The engine has taken some back from a feed: the ack deadline of the group has passed, the group
-   * was moved, the topic is gone. Under the engine's lock.
+   * Handles deliveries that the engine has taken back, because the group's ack deadline passed, the
+   * group was moved, or the topic was deleted. Called under the engine's lock.
    *
-   * <p>What the client may have seen keeps its packet identifier and its part of receive maximum
-   * until the client acknowledges it [MQTT-2.2.1-4], [MQTT-4.9.0-2]: it is not for the server to
-   * say that the exchange is over. That acknowledgement is passed on, and counts as long as the
-   * message has gone to nobody else. If the message comes back to this client meanwhile, it is not
-   * sent again [MQTT-4.4.0-1].
+   * <p>A message that the client may have seen keeps its packet identifier, and counts against the
+   * receive maximum, until the client acknowledges it [MQTT-2.2.1-4], [MQTT-4.9.0-2]; the server
+   * cannot end the exchange. That acknowledgement still settles the message, unless another
+   * consumer has received it. If the engine redelivers it to this client meanwhile, it is not sent
+   * again [MQTT-4.4.0-1].
    */
   void revoked(SessionFeed feed, Set<InFlight.Place> places) {
     for (InFlight one : session.window.inOrder()) {
@@ -319,7 +327,7 @@ final class OutgoingPublishes {
       }
       case SENT -> {
         if (!ofGroup || packetIds.needs(one)) {
-          // [MQTT-3.10.4-3], [MQTT-4.8.2-4]: it is still the client's, though others may get it.
+          // The client still owns it, though others may get it too [MQTT-3.10.4-3], [MQTT-4.8.2-4].
           one.kept = false;
           one.settled = true;
           packetIds.keep(one);
@@ -333,7 +341,9 @@ final class OutgoingPublishes {
     }
   }
 
-  /** The engine will not have some of them any more: what they are is the session's alone. */
+  /**
+   * Makes the session responsible for the selected messages, which the engine will not redeliver.
+   */
   void keepOwn(Predicate<InFlight> which) {
     for (InFlight one : session.window.inOrder()) {
       if (which.test(one)) {
@@ -350,7 +360,7 @@ final class OutgoingPublishes {
     }
   }
 
-  /** The connection is gone. What a group has goes to another member, but at QoS 2. */
+  /** Called after a disconnect. A group's messages go to another member, except at QoS 2. */
   void closed() {
     packetIds.end();
     resends.clear();

@@ -9,9 +9,9 @@ import io.blipmq.gateway.connection.Mailbox;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the journal is told of the packet identifiers that {@link OutgoingPublishes} uses, and what
- * it answers. What it does not take is told again a second later, as long as the connection is
- * there. On the connection's event loop, but for the answers.
+ * Notes the packet identifiers of {@link OutgoingPublishes} in the journal. A refused write is
+ * retried after a second, as long as the connection lasts. Used on the connection's event loop,
+ * except for the journal's callbacks.
  */
 final class PacketIdJournal {
   private static final long RETRY_MILLIS = 1_000;
@@ -27,17 +27,18 @@ final class PacketIdJournal {
     this.owner = owner;
   }
 
-  /** Whether it has to be noted before the client learns of it. */
+  /** Returns whether a delivery must be noted before it is sent. */
   boolean needs(InFlight one) {
     return SessionStore.isNoted(session, one);
   }
 
-  /** Notes it as it is; its owner is told when the journal has it. */
+  /** Notes a delivery's current state, and calls back when the journal has it. */
   void note(InFlight one) {
     try {
       peer.hub().store().put(session, one, new Note(one));
       if (one.state == InFlight.State.RECEIVED) {
-        // Behind the note: a restart that finds it settled has to find that the client has it.
+        // Settles after the note, so that a restart which finds it settled also finds that the
+        // client has it.
         OutgoingPublishes.settle(one);
       }
     } catch (BlipException e) {
@@ -45,18 +46,18 @@ final class PacketIdJournal {
     }
   }
 
-  /** Notes it with its message, which the engine will not have any more. */
+  /** Notes a delivery together with its message, which the engine will no longer hold. */
   void keep(InFlight one) {
     if (needs(one) && one.state != InFlight.State.DONE) {
       try {
         peer.hub().store().put(session, one, Table.NOBODY);
       } catch (BlipException e) {
-        // There is no memory for the message: the note without it stays.
+        // There is no memory for the message, so the earlier note without it stays.
       }
     }
   }
 
-  /** Gives the packet identifier back: at QoS 2 once no restart can deliver the message again. */
+  /** Frees the packet identifier. At QoS 2, waits until no restart can redeliver the message. */
   void free(InFlight one) {
     SessionFeed feed = one.feed;
     if (!needs(one) || feed == null) {
@@ -66,13 +67,13 @@ final class PacketIdJournal {
     feed.consumer().afterRecorded(new Recorded(one));
   }
 
-  /** Gives the packet identifier back now. */
+  /** Frees the packet identifier immediately. */
   void forget(InFlight one) {
     session.window.remove(one);
     peer.hub().store().remove(session, one);
   }
 
-  /** The connection is gone: what comes now is not for it. */
+  /** Ignores further callbacks, because the connection has ended. */
   void end() {
     ended = true;
   }
@@ -87,7 +88,7 @@ final class PacketIdJournal {
     var ignored = peer.executor().schedule(unlessOver, RETRY_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** A packet identifier is in the journal. Listener: any thread. */
+  /** Reports that the journal has a note. Its listener methods run on any thread. */
   private final class Note extends Mailbox.Letter implements MessageLog.AppendListener {
     private final InFlight one;
 
@@ -113,7 +114,7 @@ final class PacketIdJournal {
     }
   }
 
-  /** A settlement is in the journal. Listener: any thread. */
+  /** Reports that the journal has a settlement. Its listener methods run on any thread. */
   private final class Recorded extends Mailbox.Letter implements ConsumerState.RecordedListener {
     private final InFlight one;
 

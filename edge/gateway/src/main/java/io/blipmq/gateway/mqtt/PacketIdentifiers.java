@@ -8,22 +8,21 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The packet identifiers that a session uses towards its client. One thread at a time. */
+/** The packet identifiers of a session's outgoing messages. Used by one thread at a time. */
 final class PacketIdentifiers {
   private static final int MOST = 65_535;
   private static final int FEWEST = 8;
 
-  /** By packet identifier, less one. */
+  /** Indexed by packet identifier minus one. */
   private @Nullable InFlight[] slots = {};
 
-  /** Those that the engine may deliver again, by their place. */
+  /** The messages that the engine may redeliver, by position. */
   private final Map<InFlight.Place, InFlight> unbound = new HashMap<>(0);
 
   private int used;
   private int next;
   private long lastOrder;
 
-  /** How many are in use. */
   int used() {
     return used;
   }
@@ -36,7 +35,7 @@ final class PacketIdentifiers {
     return packetId > 0 && packetId <= slots.length ? slots[packetId - 1] : null;
   }
 
-  /** One that is free; it is in use once something with it has been added. */
+  /** Returns a free identifier. It stays free until a message with it is added. */
   int free() {
     if (used == slots.length) {
       slots = Arrays.copyOf(slots, Math.clamp(used * 2L, FEWEST, MOST));
@@ -68,7 +67,7 @@ final class PacketIdentifiers {
     }
   }
 
-  /** The engine will deliver it again, to who knows. */
+  /** Detaches a message from its feed. The engine will redeliver it, perhaps to another client. */
   void unbind(InFlight one) {
     one.feed = null;
     one.awaited = false;
@@ -77,14 +76,14 @@ final class PacketIdentifiers {
     }
   }
 
-  /** If the engine delivers it again, it has its packet identifier already. */
+  /** Keeps a message's packet identifier for a possible redelivery. */
   void expect(InFlight one) {
     if (one.place != null) {
       unbound.put(one.place, one);
     }
   }
 
-  /** What the engine delivers again has a packet identifier already; null if it has none. */
+  /** Returns the in-flight entry that a redelivery belongs to, or null. */
   @Nullable InFlight rebind(InFlight.Place place) {
     return unbound.remove(place);
   }
@@ -93,7 +92,7 @@ final class PacketIdentifiers {
     return !unbound.isEmpty();
   }
 
-  /** All, in the order in which they were sent. */
+  /** Returns all entries, in the order in which they were sent. */
   List<InFlight> inOrder() {
     List<InFlight> all = new ArrayList<>(used);
     for (InFlight one : slots) {

@@ -9,17 +9,17 @@ import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import io.blipmq.gateway.mqtt.packet.PacketEncoder;
 
-/** What the flows of one connection need of it. */
+/** The parts of a connection that its flows use. */
 record Peer(MqttConnection connection, MqttContext hub, Terms terms) {
 
   /**
-   * What the client has said of itself.
+   * The limits and options that the client has declared.
    *
-   * @param receiveMaximum PUBLISH packets that it takes without having acknowledged them
-   * @param maximumPacketSize the largest packet that it takes
-   * @param topicAliasMaximum how many aliases it takes
-   * @param problemInformation whether it wants reason strings with any packet
-   * @param bridge whether it wants no echo of its own messages, and RETAIN as it was published
+   * @param receiveMaximum the most unacknowledged PUBLISH packets that it accepts
+   * @param maximumPacketSize the largest packet that it accepts
+   * @param topicAliasMaximum the most topic aliases that it accepts
+   * @param problemInformation whether it wants reason strings in every packet type
+   * @param bridge whether it wants no echo of its own messages, and RETAIN as published
    */
   record Terms(
       int version,
@@ -28,12 +28,13 @@ record Peer(MqttConnection connection, MqttContext hub, Terms terms) {
       int topicAliasMaximum,
       boolean problemInformation,
       boolean bridge) {
-    /** The longest packet around a reason string, without the text. */
+    /** The largest size of a packet with a reason string, not counting the text. */
     private static final int AROUND_REASON_BYTES = 16;
 
     /**
-     * A reason string; empty if the client has not asked for them, or the packet would be too large
-     * for it [MQTT-3.2.2-19], [MQTT-3.4.2-2], [MQTT-3.5.2-2], [MQTT-3.14.2-3].
+     * Returns the reason string to send. It is empty if the client has not asked for them, or if
+     * the packet would be too large [MQTT-3.2.2-19], [MQTT-3.4.2-2], [MQTT-3.5.2-2],
+     * [MQTT-3.14.2-3].
      */
     String told(String text) {
       long most = maximumPacketSize - AROUND_REASON_BYTES;

@@ -11,8 +11,8 @@ import java.util.Arrays;
 import java.util.Base64;
 
 /**
- * What messages call the client that published them: readers see it, and must not learn the client
- * identifier from it, by guessing neither. Any thread.
+ * Derives the name by which a message identifies its publisher. Readers can see that name, so it is
+ * a keyed hash that does not reveal the client identifier, even to guessing. Any thread.
  */
 final class Pseudonyms {
   private static final String KEY = "key";
@@ -21,7 +21,7 @@ final class Pseudonyms {
 
   private final byte[] key;
 
-  /** With the key that the table has, or a new one. */
+  /** Loads the key from the table, or generates one. */
   Pseudonyms(Table table) {
     Message known = table.get(KEY);
     if (known != null) {
@@ -33,7 +33,8 @@ final class Pseudonyms {
     try {
       table.put(KEY, Message.of(key), Table.NOBODY);
     } catch (BlipException.QueueFull e) {
-      // Then it is another one after the next start, and clients get back what they published.
+      // The key then changes at the next start, and clients may get their own earlier messages
+      // back.
     }
   }
 

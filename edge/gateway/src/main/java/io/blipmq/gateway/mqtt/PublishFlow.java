@@ -25,18 +25,19 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client publishes, and the answers in its order [MQTT-4.6.0-2], [MQTT-4.6.0-3]. On the
- * connection's event loop.
+ * Handles a client's publishes, and answers them in order [MQTT-4.6.0-2], [MQTT-4.6.0-3]. Used on
+ * the connection's event loop.
  *
- * <p>QoS 2: the packet identifier is noted with a number before the message is published with that
- * number, and forgotten at PUBREL; what comes again in between, from another connection or to
- * another broker on the same journal too, has the same number, and the engine stores it once.
+ * <p>At QoS 2, the packet identifier is noted with a sequence number before the message is
+ * published with that number, and is forgotten at PUBREL. A repeat in between gets the same number,
+ * even on another connection or after a restart, so the engine stores the message once.
  */
 final class PublishFlow {
-  /** Publishes of QoS 1 and 2 that a client may have under way; the engine tells 256 apart. */
+  /**
+   * The most QoS 1 and 2 publishes that a client may have in progress. The engine can track 256.
+   */
   static final int RECEIVE_MAXIMUM = 200;
 
-  /** Topic aliases of a client. */
   static final int TOPIC_ALIAS_MAXIMUM = 10;
 
   private final Peer peer;
@@ -47,18 +48,18 @@ final class PublishFlow {
 
   private final GatheredMessages gathered = new GatheredMessages(this::publishLater);
 
-  /** When the packets that are being read came; 0 until somebody asks. */
+  /** When the current read arrived; 0 until it is first needed. */
   private long readMillis;
 
-  /** Of the packets that are being read. */
+  /** The payload bytes of the current read. */
   private long payloadBytes;
 
   private long lastSequence;
 
-  /** QoS 1 that has no PUBACK yet. */
+  /** The number of QoS 1 publishes without a PUBACK. */
   private int unconfirmed;
 
-  /** QoS 2 that came on this connection and has no PUBCOMP yet: what there was before is not. */
+  /** The number of QoS 2 publishes without a PUBCOMP, not counting those of earlier connections. */
   private int received;
 
   PublishFlow(Peer peer, Session session) {
@@ -88,7 +89,7 @@ final class PublishFlow {
     }
   }
 
-  /** [MQTT-4.3.3-10]: what comes again is answered again and not published again. */
+  /** Publishes at QoS 2. A repeat is answered again, but not published again [MQTT-4.3.3-10]. */
   private void publishOnce(ClientPacket.Publish publish, String topic) {
     Session.Incoming known = session.incoming.get(publish.packetId());
     if (known != null && isUnderWay(known)) {
@@ -111,12 +112,14 @@ final class PublishFlow {
     handOver(publish, topic, one);
   }
 
-  /** Whether this connection waits for the engine; one that is gone waits for nothing. */
+  /** Returns whether this connection, and not an earlier one, awaits the engine's answer. */
   private boolean isUnderWay(Session.Incoming one) {
     return one.underWay && one.receiver == producer;
   }
 
-  /** What comes again is answered again, once the engine has answered; but not without end. */
+  /**
+   * Counts a repeat that will be answered when the engine has answered. Their number is limited.
+   */
   private static int oneMore(int count) {
     if (count == RECEIVE_MAXIMUM) {
       throw MalformedPacketException.of(
@@ -143,7 +146,7 @@ final class PublishFlow {
       ClientPacket.Publish publish, String topic, Session.@Nullable Incoming incoming) {
     try {
       BrokerTopic target = peer.connection().published().topic(topic, peer.access());
-      // A retained one may meet a subscription that there is not yet.
+      // A retained message may later match a No Local subscription that does not exist yet.
       boolean noLocal = publish.retain() || session.subscriptions.anyNoLocal();
       Message message =
           MessageMapping.message(publish, noLocal ? session.pseudonym : null, readMillis());
@@ -166,7 +169,7 @@ final class PublishFlow {
     }
   }
 
-  /** One look at the clock is enough for all that came together. */
+  /** Returns the arrival time. The clock is read once for all packets of a read. */
   private long readMillis() {
     if (readMillis == 0) {
       readMillis = peer.services().broker().clock().millis();
@@ -174,7 +177,7 @@ final class PublishFlow {
     return readMillis;
   }
 
-  /** All packets that have come are read. */
+  /** Called after the last packet of a read. */
   void packetsRead() {
     readMillis = 0;
     publishGathered();
@@ -182,7 +185,7 @@ final class PublishFlow {
     payloadBytes = 0;
   }
 
-  /** Publishes what has been gathered: before anything else happens, and when all is read. */
+  /** Publishes the batched QoS 0 messages. Call it before any other action, and after each read. */
   void publishGathered() {
     gathered.publish();
   }
@@ -203,7 +206,7 @@ final class PublishFlow {
         Routing.byKey());
   }
 
-  /** [MQTT-3.3.2-8] to [MQTT-3.3.2-12]. */
+  /** Resolves or registers the topic alias; see [MQTT-3.3.2-8] to [MQTT-3.3.2-12]. */
   private String topic(ClientPacket.Publish publish) {
     int alias = publish.properties().topicAlias();
     if (alias == Properties.ABSENT) {
@@ -230,19 +233,21 @@ final class PublishFlow {
     return topic;
   }
 
-  /** Writes the answers whose turn has come. */
+  /** Writes the answers that are ready and next in order. */
   void writeAnswers() {
     answers.write();
   }
 
-  /** PUBACK or PUBREC; none at QoS 0, which has an answer only where it can't be taken at once. */
+  /**
+   * Writes PUBACK or PUBREC. At QoS 0 it writes nothing, and exists only if the message must wait.
+   */
   private final class Answer extends PublishAnswers.Answer {
     private static final int MEMORY_BYTES = 64;
 
     private final int packetId;
     private final int qos;
 
-    /** Whether nobody has subscribed to the topic. */
+    /** Whether the topic has no subscribers. */
     private final boolean unheard;
 
     Answer(ClientPacket.Publish publish, String topic, boolean unheard) {
@@ -283,7 +288,8 @@ final class PublishFlow {
       int accepted = unheard ? ReasonCode.NO_MATCHING_SUBSCRIBERS : ReasonCode.SUCCESS;
       int reason = refusal == null ? accepted : Reasons.ofPublish(refusal);
       if (refusal != null && !peer.five() && refusal != ErrorCode.NOT_PERMITTED) {
-        // It can't be told; sent again on another connection, it may be taken [MQTT-3.3.5-2].
+        // MQTT 3.1.1 has no refusal. After a disconnect, the client resends the message
+        // [MQTT-3.3.5-2].
         peer.connection().fail(reason, BlipException.of(refusal, text()));
         return;
       }
@@ -304,7 +310,7 @@ final class PublishFlow {
     }
   }
 
-  /** PUBRELs of a client that has not waited for PUBREC. */
+  /** Answers the PUBRELs that a client sent before it got PUBREC. */
   private void releaseWhatCameEarly(Session.Incoming incoming, int packetId) {
     int releases = incoming.releases;
     incoming.repeats = 0;
@@ -314,7 +320,7 @@ final class PublishFlow {
     }
   }
 
-  /** [MQTT-4.3.3-11]: from here on the packet identifier stands for something new. */
+  /** Handles PUBREL, after which the packet identifier means a new message [MQTT-4.3.3-11]. */
   void release(int packetId) {
     Session.Incoming incoming = session.incoming.get(packetId);
     if (incoming == null) {

@@ -8,11 +8,12 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 
-/** PUBLISH packets to one client, into its outbound buffer. On the connection's event loop. */
+/**
+ * Encodes PUBLISH packets into one client's outbound buffer. Used on the connection's event loop.
+ */
 final class PublishWriter {
   static final int DUP = 8;
 
-  /** Topics that get an alias, at most. */
   private static final int MOST_ALIASES = 64;
 
   private static final byte[] NO_TOPIC = {};
@@ -30,7 +31,10 @@ final class PublishWriter {
     this.limited = peer.terms().maximumPacketSize() < PacketDescriptor.MAX_LENGTH;
   }
 
-  /** Whether the client takes a packet so large [MQTT-3.1.2-24]; it counts as delivered if not. */
+  /**
+   * Returns whether the packet is within the client's limit. If not, it counts as delivered
+   * [MQTT-3.1.2-24].
+   */
   boolean fits(Route route, int qos, Message message) {
     if (!limited) {
       return true;
@@ -82,7 +86,9 @@ final class PublishWriter {
     }
   }
 
-  /** The first packet with an alias has the topic as well; those behind it only the alias. */
+  /**
+   * Returns the topic to send: the name in the first packet with an alias, and none in later ones.
+   */
   private byte[] alias(Route route, int qos, int size) {
     Integer known = aliases.get(route.topic());
     if (known != null) {

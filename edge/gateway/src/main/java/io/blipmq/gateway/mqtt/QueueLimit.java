@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Drops the oldest of what waits for a session, or for a group that MQTT clients have made, beyond
- * a limit: docs/decisions/mqtt.md. Looks every ten seconds, on a thread of its own.
+ * Limits the backlog of each session, and of each group created over MQTT, by dropping its oldest
+ * messages; see docs/decisions/mqtt.md. Runs every ten seconds on a virtual thread.
  */
 final class QueueLimit extends Timeout {
   private static final Logger LOG = Logger.of(QueueLimit.class);
@@ -32,7 +32,7 @@ final class QueueLimit extends Timeout {
   private final SharedGroups groups;
   private final long most;
 
-  /** A named subscription; that of a session has no pattern. */
+  /** A named subscription. That of a session has an empty pattern. */
   private record Queue(String pattern, String name) {}
 
   QueueLimit(Broker broker, GatewayStats stats, Sessions sessions, SharedGroups groups, long most) {
@@ -43,7 +43,7 @@ final class QueueLimit extends Timeout {
     this.most = most;
   }
 
-  /** Begins to look, if there is a limit. */
+  /** Starts the periodic check, if there is a limit. */
   void start() {
     if (most > 0) {
       broker.schedule(this, PERIOD);
@@ -91,7 +91,8 @@ final class QueueLimit extends Timeout {
   }
 
   /**
-   * Of each partition in proportion, {@code most} in all; never what has been delivered already.
+   * Drops from each partition in proportion, down to the limit. Messages in flight are never
+   * dropped.
    */
   private void drop(Queue queue, ConsumerState consumer) {
     long dropped = 0;

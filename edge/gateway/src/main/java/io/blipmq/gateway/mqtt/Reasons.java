@@ -4,11 +4,11 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.mqtt.packet.ReasonCode;
 
-/** The reason codes of version 5 for the engine's errors. */
+/** Maps the engine's errors to MQTT 5 reason codes. */
 final class Reasons {
   private Reasons() {}
 
-  /** In PUBACK and PUBREC. */
+  /** Returns the code for PUBACK and PUBREC. */
   static int ofPublish(ErrorCode code) {
     return switch (code) {
       case NOT_PERMITTED, UNAUTHENTICATED -> ReasonCode.NOT_AUTHORIZED;
@@ -27,7 +27,7 @@ final class Reasons {
     };
   }
 
-  /** What the log calls the reason in CONNACK or DISCONNECT. */
+  /** Returns the cause to log for a reason code in CONNACK or DISCONNECT. */
   static Cause cause(int reason) {
     return switch (reason) {
       case ReasonCode.SERVER_SHUTTING_DOWN, ReasonCode.SERVER_UNAVAILABLE -> Cause.SHUTDOWN;
@@ -49,7 +49,7 @@ final class Reasons {
     };
   }
 
-  /** In SUBACK. */
+  /** Returns the code for SUBACK. */
   static int ofSubscribe(ErrorCode code) {
     return switch (code) {
       case NOT_PERMITTED, UNAUTHENTICATED -> ReasonCode.NOT_AUTHORIZED;
@@ -69,7 +69,7 @@ final class Reasons {
     };
   }
 
-  /** In CONNACK. */
+  /** Returns the code for CONNACK. */
   static int ofConnect(ErrorCode code) {
     return switch (code) {
       case QUEUE_FULL, STORAGE_FULL -> ReasonCode.QUOTA_EXCEEDED;

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends retained messages to new subscriptions, so that a client never gets an older value of a
- * topic after a newer one. On the connection's event loop.
+ * topic after a newer one. Used on the connection's event loop.
  *
- * <p>From SUBSCRIBE until the walk through the retained messages is over, the session's own feed
- * delivers nothing new. If the feed has still to deliver the retained message itself, because it
- * has a backlog or the message has just come, older ones may lie before it. The retained copy is
- * then deferred until the feed has come that far.
+ * <p>From SUBSCRIBE until the walk through the retained messages ends, the session's own feed
+ * delivers nothing new. The feed may have yet to deliver the retained message itself, because it
+ * has a backlog or the message has just arrived. Older messages may then precede it, so the
+ * retained copy is deferred until the feed has reached that offset.
  */
 final class RetainedFlow extends Mailbox.Letter {
   private final Peer peer;
@@ -31,13 +31,13 @@ final class RetainedFlow extends Mailbox.Letter {
   private final DeliveryFlow deliveries;
   private final Runnable wake;
 
-  /** By topic. */
+  /** The deferred retained messages, by topic. */
   private final Map<String, List<Deferred>> deferred = new LinkedHashMap<>(0);
 
-  /** Walks that wait for their SUBACK. */
+  /** The number of walks that wait for their SUBACK. */
   private int announced;
 
-  /** A retained message that goes out behind an offset. */
+  /** A retained message that is sent once the feed has passed an offset. */
   private record Deferred(
       GrantedSubscription granted, Message message, int partition, long offset) {}
 
@@ -69,13 +69,13 @@ final class RetainedFlow extends Mailbox.Letter {
     return peer.services().broker().retained();
   }
 
-  /** SUBACK is written. */
+  /** Starts the walks after their SUBACK has been written. */
   void begin(List<RetainedWalk> walks) {
     announced -= walks.size();
     session.walks.addAll(walks);
   }
 
-  /** A subscription is gone. */
+  /** Cancels the retained messages of a subscription that was removed. */
   void remove(String filter) {
     session.walks.removeIf(walk -> walk.granted().filter().equals(filter));
     deferred.values().forEach(all -> all.removeIf(one -> one.granted().filter().equals(filter)));
@@ -83,13 +83,13 @@ final class RetainedFlow extends Mailbox.Letter {
     deliveries.unblock();
   }
 
-  /** Whether a retained message has to go out before this one of the feed. */
+  /** Returns whether a retained message must be sent before the feed's message at this offset. */
   boolean goesFirst(Cursor cursor, long offset) {
     written(cursor, offset - 1);
     return announced > 0 || !session.walks.isEmpty();
   }
 
-  /** The feed is done with everything up to an offset. */
+  /** Releases the deferred messages up to an offset that the feed has passed. */
   void written(Cursor cursor, long offset) {
     List<Deferred> waiting = deferred.isEmpty() ? null : deferred.get(cursor.topic());
     if (waiting == null) {
@@ -110,7 +110,7 @@ final class RetainedFlow extends Mailbox.Letter {
   /** Takes one step; false if there is nothing to do for now. */
   boolean sendNext() {
     if (session.walks.isEmpty() && !deferred.isEmpty() && isCaughtUp()) {
-      // What they waited for has expired or was dropped.
+      // The offsets that they waited for have expired or were dropped.
       lookAgain();
     }
     RetainedWalk walk = session.walks.peekFirst();
@@ -139,7 +139,7 @@ final class RetainedFlow extends Mailbox.Letter {
     return consumer == null || consumer.subscription().isCaughtUp();
   }
 
-  /** Sends or defers what a topic retains; false if that has to be tried again. */
+  /** Sends or defers a topic's retained message; false if this must be retried. */
   private boolean sendCurrent(GrantedSubscription granted, String topic) {
     RetainedStore.Value value =
         topic.startsWith("$")
@@ -159,7 +159,7 @@ final class RetainedFlow extends Mailbox.Letter {
         return true;
       }
       if (value.changing() && position > value.offset() + 1) {
-        // A newer one, which is about to be confirmed, may lie before the feed's position.
+        // A newer value that is about to be confirmed may lie before the feed's position.
         store().afterNextAnswer(topic, value, wake);
         return false;
       }
@@ -188,13 +188,13 @@ final class RetainedFlow extends Mailbox.Letter {
     deferred.clear();
   }
 
-  /** The connection is gone; the next one goes on. */
+  /** Hands the deferred messages to the session's next connection. */
   void closed() {
     lookAgain();
   }
 
   @Override
   protected void read() {
-    // The connection delivers when it has read its mail.
+    // The letter only wakes the connection, which delivers after reading its mailbox.
   }
 }

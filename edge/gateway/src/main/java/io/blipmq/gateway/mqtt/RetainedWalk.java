@@ -5,21 +5,21 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The way through the retained messages of one new subscription. One thread at a time. */
+/** Iterates over the retained messages for one new subscription. Used by one thread at a time. */
 final class RetainedWalk {
   private final GrantedSubscription granted;
   private final Iterator<String> topics;
   private final @Nullable Message message;
   private @Nullable String current;
 
-  /** Of these topics, each with the message that it retains when its turn comes. */
+  /** Creates a walk that looks up each topic's message when it reaches the topic. */
   RetainedWalk(GrantedSubscription granted, Iterator<String> topics) {
     this.granted = granted;
     this.topics = topics;
     this.message = null;
   }
 
-  /** Of one topic, with that message if there is one. */
+  /** Creates a walk over one topic, with its message if that is already known. */
   RetainedWalk(GrantedSubscription granted, String topic, @Nullable Message message) {
     this.granted = granted;
     this.topics = List.of(topic).iterator();
@@ -35,7 +35,7 @@ final class RetainedWalk {
     return message;
   }
 
-  /** The topic whose turn it is; null at the end. Stays until {@link #next}. */
+  /** Returns the current topic, or null at the end. Only {@link #next} advances it. */
   @Nullable String topic() {
     if (current == null && topics.hasNext()) {
       current = topics.next();

@@ -3,8 +3,8 @@ package io.blipmq.gateway.mqtt;
 import java.nio.charset.StandardCharsets;
 
 /**
- * How messages of one topic go to a client: what the filters that match it say together
- * [MQTT-3.3.4-2] to [MQTT-3.3.4-5]. Immutable; nobody changes the arrays.
+ * The options for delivering one topic to a client, combined from all matching filters as
+ * [MQTT-3.3.4-2] to [MQTT-3.3.4-5] require. Immutable; callers must not change the arrays.
  */
 final class Route {
   private final String topic;
@@ -29,11 +29,11 @@ final class Route {
   }
 
   /**
-   * What subscriptions say beside the QoS.
+   * The options other than the QoS.
    *
-   * @param noLocal whether what the client published itself is left out
-   * @param retainAsPublished whether RETAIN is as the publisher set it
-   * @param permitted whether the client may have them
+   * @param noLocal whether the client's own messages are skipped
+   * @param retainAsPublished whether RETAIN keeps the publisher's value
+   * @param permitted whether the client may read the topic
    */
   record Options(boolean noLocal, boolean retainAsPublished, boolean permitted) {
     static final Options NONE = new Options(false, false, true);
@@ -44,13 +44,13 @@ final class Route {
     return new Route(topic, utf8, qos, identifiers, false, options);
   }
 
-  /** One whose messages have RETAIN set, or not. */
+  /** Creates a route with a fixed RETAIN flag. */
   static Route of(String topic, int qos, boolean retain, int[] identifiers) {
     byte[] utf8 = topic.getBytes(StandardCharsets.UTF_8);
     return new Route(topic, utf8, qos, identifiers, retain, Options.NONE);
   }
 
-  /** The same, with RETAIN set. */
+  /** Returns a copy with RETAIN set. */
   Route retained() {
     return new Route(topic, utf8, qos, identifiers, true, Options.NONE);
   }
@@ -59,12 +59,12 @@ final class Route {
     return topic;
   }
 
-  /** The topic as it is on the wire. */
+  /** Returns the encoded topic name. */
   byte[] utf8() {
     return utf8;
   }
 
-  /** The most. */
+  /** Returns the maximum QoS. */
   int qos() {
     return qos;
   }
@@ -73,7 +73,7 @@ final class Route {
     return identifiers;
   }
 
-  /** Whether RETAIN is set in any case. */
+  /** Returns whether RETAIN is always set. */
   boolean retain() {
     return retain;
   }
@@ -86,7 +86,7 @@ final class Route {
     return retainAsPublished;
   }
 
-  /** Whether the client that has the session now may have the topic's messages. */
+  /** Returns whether the session's current client may read the topic. */
   boolean permitted() {
     return permitted;
   }

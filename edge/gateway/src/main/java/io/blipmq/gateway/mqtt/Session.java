@@ -13,32 +13,32 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client and the broker know of each other beyond a connection. Touched by the event loop of
- * the connection that has it; while none has it, under the lock of {@link Sessions}.
+ * The state of an MQTT client that can outlast a connection. Used on the event loop of its current
+ * connection, or under the lock of {@link Sessions} while it has none.
  */
 final class Session {
-  /** Never: the largest number of seconds that MQTT can say. */
+  /** The expiry interval that means never. */
   static final long FOREVER = 0xFFFF_FFFFL;
 
   final String clientId;
 
-  /** Whether it can outlive its connection. */
+  /** Whether it is persistent, and so can outlive its connection. */
   final boolean lasting;
 
-  /** Whose it is, as {@link Principal#owner} has it. */
+  /** Its owner; see {@link Principal#owner}. */
   String owner = "";
 
-  /** What messages call its client; empty until a connection has it. */
+  /** The name by which messages identify its client; empty until its first connection. */
   String pseudonym = "";
 
   long expirySeconds;
   final GrantedSubscriptions subscriptions = new GrantedSubscriptions();
   final PacketIdentifiers window = new PacketIdentifiers();
 
-  /** QoS 2 from the client, by packet identifier, until PUBREL. */
+  /** The client's QoS 2 publishes that await PUBREL, by packet identifier. */
   final Map<Integer, Incoming> incoming = new HashMap<>(0);
 
-  /** Retained messages that are still to be sent, for one new subscription after the other. */
+  /** The retained messages still to be sent, as one walk for each new subscription. */
   final ArrayDeque<RetainedWalk> walks = new ArrayDeque<>(0);
 
   /** Whether it has had a connection before this one, and so may have a backlog. */
@@ -50,13 +50,13 @@ final class Session {
    */
   boolean keepsQos0Backlog;
 
-  /** Ends it; null while it is connected, or never ends. */
+  /** The expiry timer; null while the session is connected, or if it never expires. */
   @Nullable Timeout expiry;
 
   /** Its removal from the journal, with the error if that failed; null until it has ended. */
   @Nullable CompletableFuture<Optional<BlipException>> removal;
 
-  /** What is published if the client goes without a word. */
+  /** The message to publish if the client leaves without DISCONNECT. */
   ClientPacket.@Nullable Publish will;
 
   Session(String clientId, long expirySeconds) {
@@ -66,11 +66,11 @@ final class Session {
   }
 
   /**
-   * How messages of a topic go out: by one group, or by all filters that match.
+   * Returns the route of a topic, for one shared subscription or for all matching filters.
    *
-   * @param permitted whether the client that has the session now may have them
-   * @param retainsAsPublished whether it knows that option: to others, what is delivered is never
-   *     RETAIN
+   * @param permitted whether the current client may read the topic
+   * @param retainsAsPublished whether the client supports that option; if not, live messages never
+   *     have RETAIN
    */
   Route route(
       String topic,
@@ -95,7 +95,9 @@ final class Session {
         new Route.Options(noLocal, retainAsPublished, permitted));
   }
 
-  /** One for each subscription that has one, though some may be the same [MQTT-3.3.4-4]. */
+  /**
+   * Returns the identifier of each subscription that has one, including duplicates [MQTT-3.3.4-4].
+   */
   private static int[] identifiers(List<GrantedSubscription> matching) {
     return matching.stream()
         .mapToInt(GrantedSubscription::identifier)
@@ -104,21 +106,21 @@ final class Session {
         .toArray();
   }
 
-  /** The producer and sequence that a QoS 2 publish has in the engine, whoever sends it again. */
+  /** The producer and sequence number by which the engine recognizes repeats of a QoS 2 publish. */
   static final class Incoming {
     final long producer;
     final long sequence;
 
-    /** Whether the engine has it for sure. */
+    /** Whether the engine has confirmed it. */
     boolean confirmed;
 
-    /** The producer of the connection that it came on last; 0 if that was before a restart. */
+    /** The producer id of the connection that last received it; 0 if that was before a restart. */
     long receiver;
 
-    /** Whether it is on its way to the engine. */
+    /** Whether the engine's answer is outstanding. */
     boolean underWay;
 
-    /** How often it came again meanwhile, and how often PUBREL did. */
+    /** How many repeats of the PUBLISH, and how many PUBRELs, have arrived in the meantime. */
     int repeats;
 
     int releases;

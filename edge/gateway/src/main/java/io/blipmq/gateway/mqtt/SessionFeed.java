@@ -15,13 +15,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An engine consumer of a session: of its set of filters, or of a group. On the connection's event
- * loop.
+ * A session's consumer in the engine, for its own filters or for one group. Used on the
+ * connection's event loop.
  */
 final class SessionFeed extends Feed {
   private static final int FEWEST_ROUTES = 4;
 
-  /** Topics come and go, so the routes are forgotten when there are so many. */
+  /** The cache of routes is cleared at this size, because topics come and go. */
   private static final int MAX_ROUTES = 4_096;
 
   private final DeliveryFlow flow;
@@ -31,10 +31,10 @@ final class SessionFeed extends Feed {
 
   private @Nullable IntObjectHashMap<Route> routes;
 
-  /** What is to be settled once a poll is over: cursor, from, to. */
+  /** The ranges to settle after the current poll, each as cursor, from and to. */
   private final List<long[]> settled = new ArrayList<>(0);
 
-  /** What has been taken back from it, until that has been seen to. */
+  /** The deliveries that the engine has revoked, until they have been processed. */
   private final Set<InFlight.Place> revoked = new HashSet<>(0);
 
   SessionFeed(DeliveryFlow flow, FeedScheduler scheduler, @Nullable GrantedSubscription shared) {
@@ -47,7 +47,7 @@ final class SessionFeed extends Feed {
     return shared;
   }
 
-  /** Its options have changed, or those of a filter of the set. */
+  /** Called when the options of its subscription, or of one of its filters, have changed. */
   void changed(@Nullable GrantedSubscription granted) {
     shared = granted;
     routes = null;
@@ -76,7 +76,7 @@ final class SessionFeed extends Feed {
     revoked.add(InFlight.Place.of(cursor, offset));
   }
 
-  /** Before anything that was delivered since: it may be the same again. */
+  /** Processes revocations. This must precede later deliveries, which may be the same messages. */
   private void letGo() {
     if (!revoked.isEmpty()) {
       flow.acknowledgements().revoked(this, revoked);

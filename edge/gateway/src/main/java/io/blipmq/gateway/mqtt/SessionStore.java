@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What of sessions is in the engine's tables. Sessions that end with their connection leave no
- * trace there. Any thread; a session's own entries as the session.
+ * Stores persistent sessions in the engine's tables. Other sessions are not stored. Any thread, but
+ * a session's entries are changed only by the thread that holds the session.
  */
 final class SessionStore {
   private static final String EXPIRY = "expiry";
@@ -42,9 +42,9 @@ final class SessionStore {
   }
 
   /**
-   * Notes whose a session is, and how long it lives.
+   * Stores a session's owner and expiry.
    *
-   * @param sinceMillis when its client went, in milliseconds since 1970; 0 while it is there
+   * @param sinceMillis when its client disconnected, in epoch milliseconds; 0 while it is connected
    */
   void put(Session session, long sinceMillis) {
     if (session.lasting) {
@@ -62,7 +62,7 @@ final class SessionStore {
     }
   }
 
-  /** The session has ended; the listener learns when no restart can bring it back. */
+  /** Removes a session. The listener learns when the journal has the removal. */
   void remove(Session session, MessageLog.AppendListener stored) {
     String id = session.clientId;
     for (GrantedSubscription granted : session.subscriptions.all()) {
@@ -94,7 +94,10 @@ final class SessionStore {
     }
   }
 
-  /** Notes the number of a QoS 2 publish; whoever appends behind it need not wait. */
+  /**
+   * Stores the sequence number of a QoS 2 publish. The journal keeps order, so the caller need not
+   * wait.
+   */
   void put(Session session, int packetId, Session.Incoming one) {
     if (session.lasting) {
       Message value =
@@ -114,7 +117,7 @@ final class SessionStore {
     }
   }
 
-  /** Whether a delivery's packet identifier has to be noted before the client learns of it. */
+  /** Returns whether a delivery's packet identifier must be stored before it is sent. */
   static boolean isNoted(Session session, InFlight one) {
     return session.lasting && one.qos == 2;
   }
@@ -129,10 +132,10 @@ final class SessionStore {
     }
   }
 
-  /** A session that the tables have, and since when its client is away; 0 if it was there. */
+  /** A stored session, and when its client disconnected; 0 if it was connected. */
   record Found(Session session, long sinceMillis) {}
 
-  /** All of them. At the start, before any connection. */
+  /** Loads all sessions. Called at startup, before any connection. */
   List<Found> load() {
     Map<String, Found> found = new HashMap<>();
     sessions
@@ -174,7 +177,7 @@ final class SessionStore {
     return new ArrayList<>(found.values());
   }
 
-  /** What is known of sessions without touching them, by client identifier. */
+  /** Lists sessions by client identifier, from the tables alone. */
   List<KeptSession> list(String after, int most) {
     return sessions.entries().tailMap(after, false).entrySet().stream()
         .limit(most)

@@ -26,9 +26,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who has which session: one connection at a time. A connection that comes for a session that
- * another one has waits until that one has let go [MQTT-3.1.4-3]. Any thread; connections are
- * called under the lock and must not do more than post.
+ * Assigns each session to one connection at a time. A new connection for a session that is in use
+ * waits until the current one has released it [MQTT-3.1.4-3]. Any thread. Connections are called
+ * under the lock, so they must only post a task.
  */
 final class Sessions {
   private static final Logger LOG = Logger.of(Sessions.class);
@@ -43,19 +43,21 @@ final class Sessions {
   private final GatewayStats stats;
   private final Map<String, Slot> slots = new HashMap<>();
 
-  /** Sessions that have ended, but not in the journal yet, by client identifier. */
+  /** The sessions whose removal is not in the journal yet, by client identifier. */
   private final Map<String, CompletableFuture<?>> ending = new ConcurrentHashMap<>();
 
-  /** How many there are that can outlive their connection. */
+  /** The number of persistent sessions. */
   private int lasting;
 
   private static final class Slot {
-    /** Whose the session is, from the first connection that comes for it on. */
+    /** The session's owner, which the first connection sets. */
     String belongsTo = "";
 
     @Nullable MqttConnection owner;
 
-    /** Each gets the session in its turn, so that what it has sent ahead is handled. */
+    /**
+     * Each waiting connection gets the session in turn, so that its pipelined packets are handled.
+     */
     final ArrayDeque<MqttConnection> waiting = new ArrayDeque<>(0);
 
     @Nullable Session session;
@@ -77,7 +79,7 @@ final class Sessions {
     this.wills = wills;
   }
 
-  /** Takes over what the tables have: clients that were there are gone since now. */
+  /** Loads the stored sessions. Clients that were connected count as offline from now on. */
   synchronized void recover() {
     long now = nowMillis();
     List<SessionStore.Found> all = store.load();
@@ -98,19 +100,19 @@ final class Sessions {
       store.put(session, since);
       expireLater(slot, session, broker.clock().ageMillis(since));
     }
-    // Only now is it known which groups have other members.
+    // Suspends afterwards, because only now is it known which groups have other members.
     all.forEach(found -> suspend(found.session()));
   }
 
   /**
-   * How many sessions there are.
+   * The numbers of sessions and subscriptions.
    *
-   * @param all those without a connection included
-   * @param subscriptions of all of them
+   * @param all the sessions, connected or not
+   * @param subscriptions the subscriptions of all sessions
    */
   record Counts(int all, int disconnected, long subscriptions) {}
 
-  /** A session that is subscribing may be counted as it was a moment ago. */
+  /** Counts the sessions. The count may be slightly stale for one that is subscribing. */
   synchronized Counts count() {
     int disconnected = 0;
     long subscriptions = 0;
@@ -121,7 +123,7 @@ final class Sessions {
     return new Counts(slots.size(), disconnected, subscriptions);
   }
 
-  /** For how long a session may outlive its connection, if it is asked to for so long. */
+  /** Caps a requested expiry interval at the configured maximum. */
   long atMost(long expirySeconds) {
     Duration most = config.maxSessionExpiry();
     return most.isZero()
@@ -134,7 +136,7 @@ final class Sessions {
     stats.countSessions(more);
   }
 
-  /** Does something with a session that can outlive its connection; it does not end meanwhile. */
+  /** Runs an action if the persistent session exists, and keeps it from ending meanwhile. */
   synchronized void whileKept(String clientId, Runnable what) {
     Slot slot = slots.get(clientId);
     Session session = slot == null ? null : slot.session;
@@ -144,9 +146,9 @@ final class Sessions {
   }
 
   /**
-   * A connection comes for a session; it is told when it has it.
+   * Requests a session for a connection, which is called back when it has it.
    *
-   * @throws BlipException.NotPermitted if the session belongs to somebody else
+   * @throws BlipException.NotPermitted if the session belongs to another key
    */
   synchronized void seek(MqttConnection newcomer, String clientId, Access access) {
     Slot slot = slots.computeIfAbsent(clientId, key -> new Slot());
@@ -179,10 +181,9 @@ final class Sessions {
   }
 
   /**
-   * The one that has the session has made it its own, or a new one in its place.
+   * Registers the session that its connection has resumed or created.
    *
-   * @throws BlipException.QueueFull if it is new and there are too many that can outlive their
-   *     connection
+   * @throws BlipException.QueueFull if it is new and there are too many persistent sessions
    */
   synchronized void hold(MqttConnection owner, Session session) {
     Slot slot = slots.get(session.clientId);
@@ -209,7 +210,7 @@ final class Sessions {
     slot.session = session;
   }
 
-  /** A connection is gone, whether it had the session already or not. */
+  /** Removes a connection that has ended, whether it held the session or was waiting for it. */
   synchronized void leave(MqttConnection gone, String clientId) {
     Slot slot = slots.get(clientId);
     if (slot == null) {
@@ -225,7 +226,7 @@ final class Sessions {
       try {
         letGo(session);
       } catch (BlipException e) {
-        // Whoever waits for the session must not wait for ever.
+        // Continues, so that a connection waiting for the session still gets it.
         LOG.warn("event=session_not_noted client=\"{}\" reason=\"{}\"", clientId, e.getMessage());
       }
     }
@@ -254,8 +255,8 @@ final class Sessions {
   }
 
   /**
-   * Lets nothing wait for the QoS 0 subscriptions of a session without a connection: the engine
-   * does not have them until {@link DeliveryFlow#attach}.
+   * Removes an offline session's QoS 0 subscriptions from the engine, so that no messages queue for
+   * them. {@link DeliveryFlow#attach} restores them.
    */
   private void suspend(Session session) {
     if (config.queueQos0() || session.keepsQos0Backlog) {
@@ -274,7 +275,7 @@ final class Sessions {
         }
       }
     } catch (BlipException.ShuttingDown e) {
-      // The next start does it.
+      // The next start suspends the session.
     } catch (BlipException e) {
       LOG.warn(
           "event=session_not_suspended client=\"{}\" reason=\"{}\"",
@@ -324,7 +325,10 @@ final class Sessions {
     }
   }
 
-  /** Ends a session, with all that waits in it [MQTT-3.1.2-23]. Only its owner, or the lock. */
+  /**
+   * Ends a session and drops its backlog [MQTT-3.1.2-23]. Only its connection may call this while
+   * it has one.
+   */
   synchronized void end(Session session) {
     Slot slot = slots.get(session.clientId);
     if (slot != null && slot.session == session) {
@@ -342,11 +346,10 @@ final class Sessions {
   }
 
   /**
-   * Ends a session that can outlive its connection, for those who look after the broker. Whoever
-   * has it learns so, and lets go of it.
+   * Ends a persistent session for an operator, and disconnects its client.
    *
-   * @param ended told when no restart can bring it back, or that the journal refused
-   * @return false if there is none
+   * @param ended learns that the journal has recorded or refused the removal
+   * @return false if there is no such session
    */
   synchronized boolean drop(String clientId, RecordedListener ended) {
     Slot slot = slots.get(clientId);
@@ -367,7 +370,7 @@ final class Sessions {
     return true;
   }
 
-  /** A connection that had not opened the session yet leaves without ending it. */
+  /** Completes a drop. Tries again if the connection left before it had opened the session. */
   private synchronized void afterDrop(Session session, RecordedListener ended) {
     if (session.removal != null) {
       var ignored =
@@ -393,7 +396,8 @@ final class Sessions {
 
           @Override
           public void failed(BlipException reason) {
-            // On a full disk, ending a session may be what makes room: no client is refused for it.
+            // No client is refused for this: on a full disk, ending a session may be what frees
+            // space.
             ending.remove(session.clientId, removed);
             removed.complete(Optional.of(reason));
           }
@@ -401,8 +405,8 @@ final class Sessions {
   }
 
   /**
-   * Runs something when no restart can bring back the client's last session: at once if there is
-   * none that has just ended, else by the executor.
+   * Runs an action once the journal has the end of the client's previous session: immediately if no
+   * removal is pending, and otherwise on the executor.
    */
   void afterEnd(String clientId, Executor executor, Runnable next) {
     CompletableFuture<?> removed = ending.get(clientId);

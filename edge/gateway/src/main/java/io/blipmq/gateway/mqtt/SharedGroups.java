@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Which groups sessions share. A group that exists for nobody but them ends with the last one that
- * has it; one that was there before stays. Any thread.
+ * Tracks the members of shared subscriptions. A group that MQTT clients created ends with its last
+ * member; a group that already existed stays. Any thread.
  */
 final class SharedGroups {
   private final Broker broker;
@@ -28,7 +28,7 @@ final class SharedGroups {
     this.made = broker.table("mqtt/shares");
   }
 
-  /** A session has it, and will attach to it; returns false if it was a member already. */
+  /** Adds a session to a group before it attaches. Returns false if it was already a member. */
   synchronized boolean join(Session session, GrantedSubscription shared) {
     if (!members.containsKey(shared.filter())
         && !broker.hasGroup(shared.pattern(), shared.group())) {
@@ -37,7 +37,7 @@ final class SharedGroups {
     return add(session, shared);
   }
 
-  /** Nothing is to wait for a session in it any longer. Idempotent. */
+  /** Removes a session from a group. Idempotent. */
   synchronized void leave(Session session, GrantedSubscription shared) {
     Set<Session> left = members.get(shared.filter());
     if (left == null || !left.remove(session) || !left.isEmpty()) {
@@ -50,7 +50,7 @@ final class SharedGroups {
       try {
         broker.admin().deleteGroup(shared.pattern(), shared.group());
       } catch (BlipException.SubscriptionNotFound e) {
-        // Somebody else was first, or it never came to be.
+        // The group was already deleted, or was never created.
       }
     }
   }
@@ -67,14 +67,14 @@ final class SharedGroups {
     }
   }
 
-  /** Does something with a group that sessions have made, if it is there; it stays meanwhile. */
+  /** Runs an action if the group was created over MQTT, and keeps it from ending meanwhile. */
   synchronized void whileMade(String pattern, String group, Runnable what) {
     if (made.get(GrantedSubscription.filter(group, pattern)) != null) {
       what.run();
     }
   }
 
-  /** A session that has it was found at the start. */
+  /** Restores a membership at startup. */
   synchronized void recover(Session session, GrantedSubscription shared) {
     add(session, shared);
   }

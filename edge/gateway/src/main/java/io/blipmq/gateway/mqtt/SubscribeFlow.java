@@ -16,11 +16,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * SUBSCRIBE and UNSUBSCRIBE. On the connection's event loop. Where the session lasts, the answer
- * waits until a restart would find the change.
+ * Handles SUBSCRIBE and UNSUBSCRIBE. For a persistent session, the answer waits until the journal
+ * has the change. Used on the connection's event loop.
  */
 final class SubscribeFlow {
-  /** What SUBACK and UNSUBACK have beside the codes. */
+  /** The largest size of a SUBACK or UNSUBACK, not counting its codes. */
   private static final int MOST_AROUND_CODES = 8;
 
   private final Peer peer;
@@ -49,7 +49,10 @@ final class SubscribeFlow {
     }
   }
 
-  /** A bridge asks with its protocol level for what version 5 has options for. */
+  /**
+   * Applies the options that a bridge implies by its protocol level: No Local and Retain As
+   * Published.
+   */
   private ClientPacket.Filter options(ClientPacket.Filter asked) {
     return peer.terms().bridge() && !TopicSyntax.isShared(asked.filter())
         ? new ClientPacket.Filter(asked.filter(), asked.qos(), true, true, 0)
@@ -57,9 +60,8 @@ final class SubscribeFlow {
   }
 
   /**
-   * What SUBACK says of a subscription that is refused. 3.1 has no word for it: there one that is
-   * not permitted looks as if it were granted, and for any other reason the connection ends, so
-   * that the client tries again.
+   * Returns the SUBACK code for a refused subscription. MQTT 3.1 has none: a forbidden subscription
+   * appears to be granted, and any other refusal closes the connection, so that the client retries.
    */
   private int refusal(BlipException error, int qos) {
     int reason = Reasons.ofSubscribe(error.code());
@@ -138,7 +140,9 @@ final class SubscribeFlow {
     }
   }
 
-  /** SUBACK or UNSUBACK, once all of it is stored. Listener: any thread. */
+  /**
+   * Writes SUBACK or UNSUBACK once all changes are stored. Its listener methods run on any thread.
+   */
   private final class Reply extends Mailbox.Letter implements MessageLog.AppendListener {
     private final int type;
     private final int packetId;

@@ -21,8 +21,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What the broker says of itself below {@code $SYS}: published every ten seconds while somebody
- * listens, and there as retained messages for who begins to. Any thread.
+ * The broker's statistics under {@code $SYS}. They are published every ten seconds while there are
+ * subscribers, and new subscribers get them as retained messages. Any thread.
  */
 final class SystemTopics extends Timeout {
   static final String PREFIX = "$SYS/";
@@ -57,7 +57,7 @@ final class SystemTopics extends Timeout {
     this.services = services;
   }
 
-  /** By topic, as they were last. */
+  /** Returns the latest value of each topic. */
   Map<String, Message> values() {
     return values;
   }
@@ -68,28 +68,28 @@ final class SystemTopics extends Timeout {
     services.broker().schedule(this, PERIOD);
   }
 
-  /** A connected client has one subscription more. */
+  /** Counts a connected client's new subscription. */
   void listen(GrantedSubscription granted) {
     if (granted.pattern().startsWith(PREFIX)) {
       listeners.incrementAndGet();
     }
   }
 
-  /** A connected client has one subscription less. */
+  /** Stops counting a connected client's subscription. */
   void forget(GrantedSubscription granted) {
     if (granted.pattern().startsWith(PREFIX)) {
       listeners.decrementAndGet();
     }
   }
 
-  /** Payloads of so many bytes have come from a client. */
+  /** Counts payload bytes received from a client. */
   void countReceived(long bytes) {
     if (bytes > 0) {
       payloadsReceived.add(bytes);
     }
   }
 
-  /** Payloads of so many bytes have gone to a client. */
+  /** Counts payload bytes sent to a client. */
   void countSent(long bytes) {
     if (bytes > 0) {
       payloadsSent.add(bytes);
@@ -112,7 +112,7 @@ final class SystemTopics extends Timeout {
           .ownTopic(topic)
           .publish(Publication.of(List.of(value), PERIOD.toNanos()), NOBODY);
     } catch (BlipException e) {
-      // There is no room for it; the next one comes soon.
+      // There is no room for this update; the next one follows soon.
     }
   }
 
@@ -155,7 +155,7 @@ final class SystemTopics extends Timeout {
     load(loadName, total);
   }
 
-  /** Moving averages of how much a counter grows in a minute. */
+  /** Updates the moving averages of a counter's growth per minute. */
   private void load(String name, long total) {
     Long before = totals.put(name, total);
     double perMinute = before == null ? 0 : (total - before) * 60.0 / PERIOD.toSeconds();

@@ -1,6 +1,9 @@
 package io.blipmq.gateway.mqtt;
 
-/** Keys of tables: a client identifier, and something of it. No client identifier holds a NUL. */
+/**
+ * Builds table keys from a client identifier and a second part, separated by NUL, which no client
+ * identifier contains.
+ */
 final class TableKeys {
   private static final char SEPARATOR = '\0';
 

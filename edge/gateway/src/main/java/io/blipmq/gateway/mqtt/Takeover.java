@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 final class Takeover {
   private static final long PAUSE_MILLIS = 1;
 
-  /** A client that is still there and sends without pause is cut off after so long. */
+  /** A client that keeps sending is cut off after this time. */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Channel channel;

@@ -23,14 +23,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * What is published when a client goes without a word. In a table from CONNECT on, so that the
- * clients of a broker that was killed have theirs published by the next one. Any thread.
+ * Publishes the will of a client that leaves without DISCONNECT. Wills are stored from CONNECT on,
+ * so that they are still published after the broker has crashed. Any thread.
  */
 final class Wills {
   private static final String TOPIC = "will-topic";
   private static final String DELAY = "will-delay";
 
-  /** Who has left it; empty if it was somebody who may do everything. */
+  /** The header with the client's principal; empty if it may do everything. */
   private static final String PRINCIPAL = "will-principal";
 
   private static final long NO_GRACE = -1;
@@ -49,9 +49,9 @@ final class Wills {
   }
 
   /**
-   * Those of clients that were there when the broker went.
+   * Schedules the wills of the clients that were connected when the broker stopped.
    *
-   * @param grace how long they have to come back at least, whatever becomes of their sessions
+   * @param grace the least time that they have to reconnect, even if their sessions end
    */
   void recover(Duration grace) {
     table
@@ -67,7 +67,7 @@ final class Wills {
   }
 
   /**
-   * A client that has a will is there.
+   * Stores the will of a client that has connected.
    *
    * @throws BlipException.QueueFull if there is no memory for it
    */
@@ -79,14 +79,14 @@ final class Wills {
             .header(DELAY, Long.toString(delay(session, will)))
             .header(PRINCIPAL, owner)
             .build();
-    // What waits is the will that this one replaces.
+    // Cancels the delayed will that this one replaces.
     stopWaiting(session.clientId);
     synchronized (table) {
       table.put(session.clientId, message, Table.NOBODY);
     }
   }
 
-  /** A will is a message like any other now; the client may have another one by then. */
+  /** Removes a published will, unless the client has stored a new one since. */
   private void published(String clientId, Message will) {
     synchronized (table) {
       if (table.get(clientId) == will) {
@@ -96,19 +96,23 @@ final class Wills {
   }
 
   /**
-   * Whether a will is accepted with its connection and never published. A mosquitto that bridges in
-   * always has one below {@code $SYS/}, where only the broker publishes.
+   * Returns whether a will is accepted but never published. A mosquitto bridge always has one under
+   * {@code $SYS/}, where only the broker publishes.
    */
   static boolean isDropped(ClientPacket.Will will) {
     return will.message().topic().startsWith(SystemTopics.PREFIX);
   }
 
-  /** For how many seconds a will waits: until its session ends at the latest [MQTT-3.1.2-8]. */
+  /**
+   * Returns a will's delay in seconds, which ends with its session at the latest [MQTT-3.1.2-8].
+   */
   static long delay(Session session, ClientPacket.Publish will) {
     return Math.clamp(will.properties().willDelaySeconds(), 0, session.expirySeconds);
   }
 
-  /** It has said good-bye [MQTT-3.1.2-10], or is back in time [MQTT-3.1.3-9]. */
+  /**
+   * Discards a will after DISCONNECT [MQTT-3.1.2-10], or after a timely reconnect [MQTT-3.1.3-9].
+   */
   void remove(String clientId) {
     stopWaiting(clientId);
     table.remove(clientId, Table.NOBODY);
@@ -121,7 +125,7 @@ final class Wills {
     }
   }
 
-  /** It has a new session: it was not gone, if it has come back from a broker that was. */
+  /** Discards the will of a client that starts a new session within the grace after a failover. */
   void sessionBegun(String clientId) {
     Waiting delayed = waiting.get(clientId);
     if (delayed != null && delayed.isGrace()) {
@@ -129,7 +133,7 @@ final class Wills {
     }
   }
 
-  /** Its session has ended: there is nothing to wait for any more [MQTT-3.1.2-8]. */
+  /** Ends a will's delay, because its session has ended [MQTT-3.1.2-8]. */
   void sessionEnded(String clientId) {
     Waiting delayed = waiting.get(clientId);
     if (delayed != null && delayed.isGrace()) {
@@ -139,7 +143,7 @@ final class Wills {
     }
   }
 
-  /** It is gone without a word. */
+  /** Publishes a client's will after a delay. */
   void publishLater(String clientId, long delaySeconds) {
     if (delaySeconds <= 0) {
       publish(clientId);
@@ -182,7 +186,7 @@ final class Wills {
     }
   }
 
-  /** What who has left it may do now: after a restart that may be less than it was. */
+  /** Returns the current permissions of the will's principal, which a restart may have reduced. */
   private Access access(String clientId, Message will) {
     String name = will.headers().get(PRINCIPAL).orElse("");
     return services.access(
@@ -194,7 +198,7 @@ final class Wills {
                 .orElse(new Principal(name, Permissions.NONE)));
   }
 
-  /** Forgets a will once it is a message like any other; keeps it for the next start if not. */
+  /** Removes a will once it is stored as a message. A refused will is kept for the next start. */
   private final class Published implements PublishListener {
     private final String clientId;
     private final String topic;
@@ -226,7 +230,7 @@ final class Wills {
   private final class Waiting extends Timeout {
     private final String clientId;
 
-    /** How much longer than its grace the will waits; {@link #NO_GRACE} if it has none. */
+    /** How long the will waits after its grace; {@link #NO_GRACE} if it has no grace. */
     private volatile long thenSeconds;
 
     Waiting(String clientId, long thenSeconds) {

@@ -3,7 +3,7 @@
  * io.blipmq.gateway.mqtt.MqttProtocol} is seen from outside.
  *
  * <pre>
- *   bytes ─▶ MqttConnection ─ packets ─▶ ConnectAdmission ─▶ Sessions: who has which session
+ *   bytes ─▶ MqttConnection ─ packets ─▶ ConnectAdmission ─▶ Sessions: one connection per session
  *                  │                                     │
  *                  │                                     ▼
  *                  ├─▶ PublishFlow ─▶ engine          Session: filters, packet identifiers
@@ -11,14 +11,13 @@
  *                  ├─▶ SubscribeFlow ─▶ engine sets, groups
  *                  └─▶ DeliveryFlow ◀─ SessionFeed × n ◀─ engine consumers
  *                          └─ PublishWriter ─▶ OutboundBuffer
- *   Wills, SystemTopics: what the broker publishes itself
+ *   Wills, SystemTopics: the broker's own publishes
  * </pre>
  *
- * <p>Everything of a connection, and of the session that it has, runs on the connection's event
- * loop, except that the engine posts answers and readiness into its mailbox from any thread. A
- * session goes from one connection to the next through {@link io.blipmq.gateway.mqtt.Sessions},
- * whose lock hands on what the loop before has written. What has to outlive the broker is in the
- * engine: docs/decisions/mqtt.md.
+ * <p>A connection and its session run on the connection's event loop, except that the engine posts
+ * answers and readiness into its mailbox from any thread. A session goes from one connection to the
+ * next through {@link io.blipmq.gateway.mqtt.Sessions}, whose lock makes the previous loop's writes
+ * visible. State that must survive a restart is in the engine; see docs/decisions/mqtt.md.
  */
 @NullMarked
 package io.blipmq.gateway.mqtt;

@@ -5,8 +5,9 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 
 /**
- * What a follower answers itself in one protocol, instead of relaying it. The first bytes of a
- * connection decide; they are read by index. On the connection's event loop.
+ * The requests of one protocol that a follower answers itself instead of relaying them. A
+ * connection's first bytes decide; the reader index must not change. Used on the connection's event
+ * loop.
  */
 public interface LocalAnswers {
   /** Whether the follower answers this connection, even though there is a leader. */
@@ -21,6 +22,6 @@ public interface LocalAnswers {
   /** The handler that answers. */
   ChannelHandler handler();
 
-  /** What that handler gets in the place of the first bytes, which this method takes over. */
+  /** Takes ownership of the first bytes, and returns the bytes to give to that handler instead. */
   ByteBuf adapt(ByteBuf first);
 }

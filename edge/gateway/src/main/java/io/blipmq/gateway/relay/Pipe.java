@@ -9,9 +9,9 @@ import io.netty.channel.socket.DuplexChannel;
 import io.netty.util.ReferenceCountUtil;
 
 /**
- * One direction of a relay: writes what its channel reads to another channel, and reads only while
- * that one takes more. So a relay holds one write buffer for each direction, which is counted. On
- * the event loop of both channels.
+ * One direction of a relay. It writes what its channel reads to another channel, and reads only
+ * while that one is writable. So a relay holds one counted write buffer for each direction. Used on
+ * the event loop that both channels share.
  */
 final class Pipe extends ChannelInboundHandlerAdapter {
   private final Channel to;
@@ -29,7 +29,7 @@ final class Pipe extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Once nothing can be written, the source is still read, so that it gets to its end. */
+  /** Once the target is closed, the source is still read, so that its end is noticed. */
   private boolean isOpen() {
     return to.unsafe().outboundBuffer() != null;
   }

@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The leader's end of a relayed connection: reads the greeting and the claim, and then makes way
- * for the client's protocol. Only the port between nodes leads here, and it has read the first byte
- * already. On the connection's event loop.
+ * The leader's end of a relayed connection. It reads the greeting and the claim, and then replaces
+ * itself with the handler of the client's protocol. Connections come only from the port between
+ * nodes, which has already read the first byte. Used on the connection's event loop.
  */
 public final class RelayEntrance extends ByteToMessageDecoder {
   private static final String REST_OF_MAGIC = RelayDescriptor.MAGIC.substring(1);
@@ -60,7 +60,7 @@ public final class RelayEntrance extends ByteToMessageDecoder {
   private void greet(ChannelHandlerContext ctx, ByteBuf in) {
     String magic = in.readSlice(REST_OF_MAGIC.length()).toString(StandardCharsets.US_ASCII);
     byte mode = in.readByte();
-    // Bytes that are here already would pass by TLS.
+    // Any further bytes that have already arrived would bypass TLS.
     if (!magic.equals(REST_OF_MAGIC)
         || (mode != RelayDescriptor.CLEAR && mode != RelayDescriptor.TLS)
         || in.isReadable()) {

@@ -41,10 +41,13 @@ import org.jspecify.annotations.Nullable;
  * its last bytes, and it is the leader that closes.
  */
 public final class RelayedConnection extends ChannelInboundHandlerAdapter {
-  /** The most that is read to find out who answers. */
+  /** The most bytes that are read to decide whether to answer locally. */
   private static final int MAX_FIRST_BYTES = 8 * 1024;
 
-  /** For one side to follow the other's end; the leader may take 30 seconds over last requests. */
+  /**
+   * How long one side may stay open after the other has ended. The leader may need 30 seconds for
+   * the last requests.
+   */
   private static final Duration LAST_BYTES = Duration.ofSeconds(35);
 
   private enum State {
@@ -187,7 +190,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Another node leads now, or none has for long. Any thread. */
+  /** Called when another node leads, or none has for a long time. Any thread. */
   void leaderChanged(@Nullable InetSocketAddress leader) {
     ChannelExecutor.of(client())
         .execute(() -> {
@@ -255,7 +258,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** The client gets what the leader has written last, and then the end. */
+  /** Closes the client's connection after the leader's last bytes have been written to it. */
   private void leaderClosed() {
     if (!client().isOpen()) {
       finish();
@@ -307,7 +310,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** One connection to a leader. It is the channel's handler until the bytes flow. */
+  /** One connection attempt to a leader. It is the channel's handler until relaying starts. */
   private final class Link extends ChannelInboundHandlerAdapter {
     private final InetSocketAddress leader;
     private final boolean encrypted =
@@ -394,7 +397,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
       Pipe.setReading(client(), true);
     }
 
-    /** At once, without TLS's farewell: the leader may be gone. */
+    /** Closes immediately, without TLS's closing message, because the leader may be gone. */
     void close() {
       if (channel().isRegistered()) {
         channel().unsafe().close(channel().voidPromise());
@@ -413,7 +416,10 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
       }
     }
 
-    /** Waits until TLS is set up, so that a leader that dies meanwhile is only another attempt. */
+    /**
+     * Waits for the TLS handshake, so that a leader's failure during it only causes another
+     * attempt.
+     */
     private final class Handshake extends ChannelInboundHandlerAdapter {
       @Override
       public void userEventTriggered(ChannelHandlerContext last, Object event) {

@@ -14,11 +14,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections that one node relays, and the leader that it relays them to. Any thread. A thread
- * of its own asks who leads and looks up that name, which may block.
+ * Tracks a node's relayed connections, and the leader that they go to. Any thread. A dedicated
+ * thread polls for the leader and resolves its name, which may block.
  */
 public final class Relays implements AutoCloseable {
-  /** How often the leader is asked for, and how soon a held connection tries again. */
+  /** The interval for polling the leader, and for retrying a held connection. */
   static final Duration INTERVAL = Duration.ofMillis(50);
 
   private static final Logger LOG = Logger.of(Relays.class);
@@ -30,7 +30,7 @@ public final class Relays implements AutoCloseable {
   private volatile @Nullable InetSocketAddress leader;
   private volatile boolean closed;
 
-  // The watching thread.
+  // Used only by the polling thread.
   private Optional<String> followed = Optional.empty();
   private long knownNanos;
 
@@ -68,7 +68,7 @@ public final class Relays implements AutoCloseable {
     }
   }
 
-  /** Connections outlast a short time without a leader: the same one may be heard again. */
+  /** Polls the leader. Connections survive a short time without one, since it may return. */
   private void look() {
     Optional<String> now = config.leader().get();
     InetSocketAddress address = now.map(Relays::resolve).orElse(null);

@@ -3,12 +3,12 @@ package io.blipmq.gateway.mqtt.packet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a client sends. Immutable but for arrays, which nobody changes. */
+/** A packet from a client. Immutable, except for arrays, which callers must not change. */
 public sealed interface ClientPacket {
   /**
    * Opens a session.
    *
-   * @param bridge whether the client is another broker that says so as mosquitto does
+   * @param bridge whether the client announces itself as a bridge, as mosquitto does
    */
   record Connect(
       int version,
@@ -21,10 +21,9 @@ public sealed interface ClientPacket {
       Properties properties)
       implements ClientPacket {}
 
-  /** Who a client says that it is. */
   record Credentials(@Nullable String userName, @Nullable String password) {}
 
-  /** A message, on its way or to be sent when the client is gone. */
+  /** A published message, or the message of a will. */
   final class Publish implements ClientPacket {
     private final int flags;
     private final String topic;
@@ -72,27 +71,28 @@ public sealed interface ClientPacket {
     }
   }
 
-  /** What to publish when the connection is gone without a DISCONNECT. */
+  /** The message to publish if the connection ends without DISCONNECT. */
   record Will(Publish message) {}
 
   /**
    * PUBACK, PUBREC, PUBREL or PUBCOMP.
    *
-   * @param type of {@link PacketDescriptor}
+   * @param type the packet type, from {@link PacketDescriptor}
    */
   record Ack(int type, int packetId, int reasonCode) implements ClientPacket {}
 
   /**
-   * Asks for what matches filters.
+   * Subscribes to filters.
    *
-   * @param identifier of the subscriptions; 0 if there is none
+   * @param identifier the subscription identifier; 0 if there is none
    */
   record Subscribe(int packetId, int identifier, List<Filter> filters) implements ClientPacket {}
 
   /**
    * One filter and its options.
    *
-   * @param retainHandling 0 retained messages, 1 if the subscription is new, 2 never
+   * @param retainHandling when to send retained messages: 0 always, 1 if the subscription is new, 2
+   *     never
    */
   record Filter(
       String filter, int qos, boolean noLocal, boolean retainAsPublished, int retainHandling) {}
@@ -100,13 +100,13 @@ public sealed interface ClientPacket {
   /** Ends subscriptions. */
   record Unsubscribe(int packetId, List<String> filters) implements ClientPacket {}
 
-  /** Asks for a sign of life. */
+  /** PINGREQ. */
   record Ping() implements ClientPacket {}
 
   /**
-   * The client goes.
+   * Ends the connection.
    *
-   * @param sessionExpirySeconds {@link Properties#ABSENT} to leave it as it is
+   * @param sessionExpirySeconds {@link Properties#ABSENT} to leave it unchanged
    */
   record Disconnect(int reasonCode, long sessionExpirySeconds) implements ClientPacket {}
 

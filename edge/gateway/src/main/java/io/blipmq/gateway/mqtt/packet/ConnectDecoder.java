@@ -7,7 +7,7 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** CONNECT. */
+/** Decodes a CONNECT packet. */
 final class ConnectDecoder {
   private static final int RESERVED = 1;
   private static final int CLEAN_START = 2;
@@ -17,7 +17,7 @@ final class ConnectDecoder {
   private static final int PASSWORD = 0x40;
   private static final int USER_NAME = 0x80;
 
-  /** A mosquitto that bridges by 3.1 or 3.1.1 sets this bit of the protocol level. */
+  /** A mosquitto bridge sets this bit of the protocol level with MQTT 3.1 and 3.1.1. */
   private static final int BRIDGE = 0x80;
 
   private final ByteBuf in;
@@ -82,7 +82,7 @@ final class ConnectDecoder {
         properties);
   }
 
-  /** 3.1 disregards flags that are not in use. */
+  /** Clears the unused flags that MQTT 3.1 ignores. */
   private int meaningful(int flags) {
     if (version != PacketDescriptor.VERSION_3_1) {
       return flags;
@@ -90,12 +90,17 @@ final class ConnectDecoder {
     return flags & ~((flags & WILL) == 0 ? RESERVED | WILL_QOS | WILL_RETAIN : RESERVED);
   }
 
-  /** Whether there is a field. In 3.1 the packet may end before it, whatever its flag says. */
+  /**
+   * Returns whether a field is present. In MQTT 3.1 the packet may end before it, despite its flag.
+   */
   private boolean follows(int flags, int field) {
     return (flags & field) != 0 && (version != PacketDescriptor.VERSION_3_1 || in.isReadable());
   }
 
-  /** [MQTT-3.1.2-3], [MQTT-3.1.2-11] to [MQTT-3.1.2-15], and [MQTT-3.1.2-22] of 3.1.1. */
+  /**
+   * Validates the flags: [MQTT-3.1.2-3], [MQTT-3.1.2-11] to [MQTT-3.1.2-15], and [MQTT-3.1.2-22] of
+   * 3.1.1.
+   */
   private void check(int flags) {
     int willQos = (flags & WILL_QOS) >> 3;
     if ((flags & RESERVED) != 0) {

@@ -1,8 +1,8 @@
 package io.blipmq.gateway.mqtt.packet;
 
 /**
- * What a client sent breaks the specification. The connection has to be closed; a client of version
- * 5 is told the reason code.
+ * A client has violated the specification. The connection must be closed; an MQTT 5 client is told
+ * the reason code.
  */
 public final class MalformedPacketException extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -19,22 +19,22 @@ public final class MalformedPacketException extends RuntimeException {
     return reasonCode;
   }
 
-  /** What is wrong. */
+  /** Returns a description of the problem. */
   public String text() {
     return String.valueOf(getMessage());
   }
 
-  /** It cannot be parsed. */
+  /** Creates one for a packet that cannot be parsed. */
   public static MalformedPacketException malformed(String text) {
     return new MalformedPacketException(ReasonCode.MALFORMED_PACKET, text);
   }
 
-  /** It can be parsed, and says what is not allowed, or not here. */
+  /** Creates one for a well-formed packet that is not allowed, at least not at this point. */
   public static MalformedPacketException protocolError(String text) {
     return new MalformedPacketException(ReasonCode.PROTOCOL_ERROR, text);
   }
 
-  /** For another reason. */
+  /** Creates one with another reason code. */
   public static MalformedPacketException of(int reasonCode, String text) {
     return new MalformedPacketException(reasonCode, text);
   }

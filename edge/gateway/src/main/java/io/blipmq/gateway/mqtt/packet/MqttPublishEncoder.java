@@ -6,8 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * PUBLISH, straight into the outbound buffer: its properties are gone over twice, first for their
- * length. One thread; makes no garbage for a message without properties.
+ * Encodes PUBLISH directly into the outbound buffer. It makes two passes over the properties, the
+ * first for their length. It allocates nothing for a message without properties. Used by one
+ * thread.
  */
 public final class MqttPublishEncoder {
   private static final int[] NO_IDENTIFIERS = {};
@@ -35,7 +36,7 @@ public final class MqttPublishEncoder {
     userProperties = List.of();
   }
 
-  /** Sets how long it lives from now on. */
+  /** Sets the remaining time to live. */
   public void expirySeconds(long seconds) {
     expirySeconds = seconds;
   }
@@ -48,23 +49,21 @@ public final class MqttPublishEncoder {
     contentType = type;
   }
 
-  /** Sets where an answer is to go, and what is to go with it. */
+  /** Sets the response topic and the correlation data. */
   public void response(@Nullable String topic, byte @Nullable [] correlation) {
     responseTopic = topic;
     correlationData = correlation;
   }
 
-  /** Sets the topic alias. */
   public void alias(int number) {
     alias = number;
   }
 
-  /** Sets the subscription identifiers. */
   public void identifiers(int[] numbers) {
     identifiers = numbers;
   }
 
-  /** Sets name, value, name, value …. */
+  /** Sets the user properties, as alternating names and values. */
   public void userProperties(List<String> pairs) {
     userProperties = pairs;
   }
@@ -78,11 +77,11 @@ public final class MqttPublishEncoder {
   }
 
   /**
-   * Writes everything but the payload.
+   * Writes everything except the payload.
    *
    * @param flags DUP, QoS and RETAIN as in the first byte
-   * @param topic in UTF-8; empty where the alias says it
-   * @return where the payload has to be put, before anything else is written
+   * @param topic in UTF-8; empty if the alias replaces it
+   * @return the space for the payload, which must be filled before anything else is written
    */
   public ByteBuffer encode(ByteBuf out, int flags, byte[] topic, int packetId, int payloadBytes) {
     int qos = flags >> 1 & 3;
@@ -126,7 +125,7 @@ public final class MqttPublishEncoder {
         + payloadBytes;
   }
 
-  /** Writes the properties, if there is where to; returns their length. */
+  /** Writes the properties unless the buffer is null, and returns their length. */
   private int properties(@Nullable ByteBuf out) {
     int length = 0;
     if (payloadFormat >= 0) {

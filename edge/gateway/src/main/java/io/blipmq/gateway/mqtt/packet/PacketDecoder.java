@@ -11,22 +11,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Bytes to packets, for one connection: knows the version once CONNECT has said it. Whatever is
- * wrong ends in a {@link MalformedPacketException}.
+ * Decodes the packets of one connection, in the version that its CONNECT names. Any invalid input
+ * causes a {@link MalformedPacketException}.
  */
 public final class PacketDecoder {
   private static final int PUBREL_FLAGS = 2;
 
-  /** Longer topics are decoded each time. */
+  /** Longer topics are not cached. */
   private static final int MOST_REMEMBERED = 256;
 
   private int version;
   private String lastTopic = "";
 
-  /** The last topic as it came, with its length. */
+  /** The encoded bytes of the previous topic, including its length. */
   private final ByteBuf topicBytes = Unpooled.buffer(0, MOST_REMEMBERED);
 
-  /** The protocol level; 0 before CONNECT has said it. */
+  /** Returns the protocol level; 0 before CONNECT. */
   public int version() {
     return version;
   }
@@ -35,7 +35,7 @@ public final class PacketDecoder {
    * Decodes a packet.
    *
    * @param first the first byte: type and flags
-   * @param body what the remaining length covers
+   * @param body the bytes after the fixed header
    */
   public ClientPacket decode(int first, ByteBuf body) {
     check(first);
@@ -61,7 +61,7 @@ public final class PacketDecoder {
     return packet;
   }
 
-  /** Whether a packet may begin so, however it goes on: its type and flags [MQTT-2.1.3-1]. */
+  /** Validates a packet's first byte, which holds its type and flags [MQTT-2.1.3-1]. */
   public void check(int first) {
     int type = first >> 4;
     int flags = first & 0xF;
@@ -86,7 +86,7 @@ public final class PacketDecoder {
     }
   }
 
-  /** In 3.1 they say nothing, or that a packet comes again. */
+  /** Validates the fixed flags. In MQTT 3.1 they are unused, or mark a repeated packet. */
   private void checkFlags(int type, int flags, int expected) {
     if (flags != expected && version != PacketDescriptor.VERSION_3_1) {
       throw malformed("invalid flags " + flags + " for packet type " + type);
@@ -135,7 +135,7 @@ public final class PacketDecoder {
     return new ClientPacket.Publish(flags, topic, packetId, properties, payload);
   }
 
-  /** The topic's name. Most connections publish to the same topic again and again. */
+  /** Reads the topic's name. The previous one is cached, because most clients repeat it. */
   private String topic(ByteBuf in) {
     int start = in.readerIndex();
     int known = topicBytes.readableBytes();

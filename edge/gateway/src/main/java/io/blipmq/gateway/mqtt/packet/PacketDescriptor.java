@@ -28,16 +28,13 @@ public final class PacketDescriptor {
   public static final int DISCONNECT = 14;
   public static final int AUTH = 15;
 
-  /** Beyond the types of packets: the properties of a will. */
+  /** A pseudo packet type for the properties of a will. */
   static final int WILL = 16;
 
-  /** The protocol level of 3.1. */
   public static final int VERSION_3_1 = 3;
 
-  /** The protocol level of 3.1.1. */
   public static final int VERSION_3_1_1 = 4;
 
-  /** The protocol level of 5. */
   public static final int VERSION_5 = 5;
 
   /** The largest remaining length. */

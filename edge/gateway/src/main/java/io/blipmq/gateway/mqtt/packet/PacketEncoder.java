@@ -5,22 +5,21 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What a server sends, but PUBLISH. Writes behind what the buffer has. */
+/** Appends the server's packets, except PUBLISH, to a buffer. */
 public final class PacketEncoder {
-  /** CONNACK that does not let a client in, without a reason string. */
+  /** The size of a refusing CONNACK without a reason string. */
   public static final int REFUSAL_BYTES = 5;
 
-  /** A reason string is cut where it would be longer. */
+  /** A longer reason string is truncated. */
   private static final int MOST_REASON_BYTES = 1_024;
 
   private PacketEncoder() {}
 
   /**
-   * What CONNACK of version 5 says beside the reason.
+   * The properties of an MQTT 5 CONNACK.
    *
-   * @param sessionExpirySeconds negative if it is what the client asked for, likewise the keep
-   *     alive
-   * @param assignedClientId null if the client has one
+   * @param sessionExpirySeconds negative if the client's own value applies, as for the keep alive
+   * @param assignedClientId null if the client has chosen its own
    */
   public record Granted(
       long sessionExpirySeconds,
@@ -30,7 +29,7 @@ public final class PacketEncoder {
       int topicAliasMaximum,
       int maximumPacketSize) {}
 
-  /** CONNACK that lets a client in. 3.1 does not say whether there was a session. */
+  /** Writes an accepting CONNACK. MQTT 3.1 has no session present flag. */
   public static void connack(ByteBuf out, int version, boolean sessionPresent, Granted granted) {
     int start = begin(out, PacketDescriptor.CONNACK << 4);
     boolean present = sessionPresent && version != PacketDescriptor.VERSION_3_1;
@@ -57,7 +56,7 @@ public final class PacketEncoder {
     end(out, start);
   }
 
-  /** CONNACK that does not. Session present is 0 then [MQTT-3.2.2-6]. */
+  /** Writes a refusing CONNACK, in which session present is 0 [MQTT-3.2.2-6]. */
   public static void refusal(ByteBuf out, int version, int reason, String text) {
     int start = begin(out, PacketDescriptor.CONNACK << 4);
     out.writeByte(0);
@@ -71,10 +70,10 @@ public final class PacketEncoder {
   }
 
   /**
-   * CONNACK that sends a client elsewhere: only for now, as the lead of a cluster moves
+   * Writes a CONNACK that redirects a client, only temporarily since the leader can change
    * [MQTT-4.13].
    *
-   * @param server where to; empty if that is not known
+   * @param server the leader's address; empty if it is unknown
    */
   public static void redirect(ByteBuf out, int version, Optional<String> server) {
     if (version != PacketDescriptor.VERSION_5 || server.isEmpty()) {
@@ -91,9 +90,9 @@ public final class PacketEncoder {
   }
 
   /**
-   * PUBACK, PUBREC, PUBREL or PUBCOMP.
+   * Writes PUBACK, PUBREC, PUBREL or PUBCOMP.
    *
-   * @param text why not; empty to leave it out
+   * @param text the reason string; empty to omit it
    */
   public static void ack(
       ByteBuf out, int version, int type, int packetId, int reason, String text) {
@@ -110,7 +109,7 @@ public final class PacketEncoder {
     end(out, start);
   }
 
-  /** SUBACK or UNSUBACK; before version 5, UNSUBACK has no codes. */
+  /** Writes SUBACK or UNSUBACK. Before version 5, UNSUBACK has no codes. */
   public static void codes(ByteBuf out, int version, int type, int packetId, List<Integer> codes) {
     int start = begin(out, type << 4);
     out.writeShort(packetId);
@@ -123,12 +122,12 @@ public final class PacketEncoder {
     end(out, start);
   }
 
-  /** PINGRESP. */
+  /** Writes PINGRESP. */
   public static void pong(ByteBuf out) {
     out.writeByte(PacketDescriptor.PINGRESP << 4).writeByte(0);
   }
 
-  /** DISCONNECT, which only version 5 has from a server. */
+  /** Writes DISCONNECT, which a server may send only in version 5. */
   public static void disconnect(ByteBuf out, int reason, String text) {
     int start = begin(out, PacketDescriptor.DISCONNECT << 4);
     out.writeByte(reason);
@@ -168,7 +167,7 @@ public final class PacketEncoder {
     return out.writerIndex();
   }
 
-  /** Writes the length of what has come since; makes room if it takes more than one byte. */
+  /** Fills in the remaining length, and moves the body if the length needs more than one byte. */
   private static void end(ByteBuf out, int start) {
     int length = out.writerIndex() - start;
     int more = PacketDescriptor.varintBytes(length) - 1;

@@ -2,7 +2,7 @@ package io.blipmq.gateway.mqtt.packet;
 
 import io.netty.buffer.ByteBuf;
 
-/** Reads what fields are made of; ends in a {@link MalformedPacketException} if it is not there. */
+/** Reads MQTT's basic data types. Missing bytes cause a {@link MalformedPacketException}. */
 final class PacketFields {
   private PacketFields() {}
 
@@ -21,7 +21,7 @@ final class PacketFields {
     return in.readUnsignedInt();
   }
 
-  /** A variable byte integer; one that is longer than it need be is refused [MQTT-1.5.5-1]. */
+  /** Reads a variable byte integer, and refuses an overlong encoding [MQTT-1.5.5-1]. */
   static int varint(ByteBuf in, String what) {
     int value = 0;
     for (int shift = 0; shift < 28; shift += 7) {
@@ -38,7 +38,7 @@ final class PacketFields {
     throw MalformedPacketException.malformed(what + " has more than four bytes");
   }
 
-  /** Two bytes of length; so much is there behind them. */
+  /** Reads a two-byte length, and checks that this many bytes follow. */
   static int length(ByteBuf in, String what) {
     int length = u16(in, what);
     need(in, length, what);

@@ -7,48 +7,45 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 
 /**
- * What a client sends, packet by packet, CONNECT first. Refuses a packet as soon as its first byte
- * is wrong: nobody waits for the rest of it. One thread.
+ * Reads a client's packets, of which CONNECT must be the first. Refuses a packet with an invalid
+ * first byte immediately, without waiting for the rest. Used by one thread.
  */
 public final class PacketReader implements AutoCloseable {
   private final PacketDecoder decoder = new PacketDecoder();
   private final PacketSplitter splitter;
 
-  /** Sees the packets; false to stop for now. */
+  /** Receives the packets. */
   public interface Handler {
-    /** A packet. */
+    /** Handles a packet; returns false to pause. */
     boolean packet(ClientPacket packet);
   }
 
-  /**
-   * A reader.
-   *
-   * @param maxBytes the largest packet
-   */
+  /** Creates a reader that accepts packets of up to {@code maxBytes}. */
   public PacketReader(ByteBufAllocator allocator, int maxBytes) {
     splitter = new PacketSplitter(allocator, maxBytes);
   }
 
-  /** Changes the largest packet, from the next one on. */
+  /** Changes the size limit, starting with the next packet. */
   public void maxBytes(int bytes) {
     splitter.maxBytes(bytes);
   }
 
-  /** What has come of a packet that is not complete. */
+  /** Returns how many bytes of an incomplete packet are buffered. */
   public int heldBytes() {
     return splitter.heldBytes();
   }
 
-  /** The protocol level; 0 before CONNECT has said it. */
+  /** Returns the protocol level; 0 before CONNECT. */
   public int version() {
     return decoder.version();
   }
 
   /**
-   * Takes what has come, and shows the packets that are complete. Stops behind one whose handler
-   * says so; what is left then stays in the buffer.
+   * Passes each complete packet to the handler. If the handler pauses, the remaining bytes stay in
+   * the buffer.
    *
-   * @throws MalformedPacketException of this or the handler; nothing more can be read then
+   * @throws MalformedPacketException from decoding or from the handler; nothing more can be read
+   *     then
    */
   public void feed(ByteBuf bytes, Handler handler) {
     splitter.feed(bytes, (first, body) -> handler.packet(read(first, body)));
@@ -69,21 +66,21 @@ public final class PacketReader implements AutoCloseable {
     return packet;
   }
 
-  /** [MQTT-3.1.0-1]. */
+  /** Checks that CONNECT comes first [MQTT-3.1.0-1]. */
   private void checkOrder(int first) {
     if (version() == 0 && first >> 4 != PacketDescriptor.CONNECT) {
       throw protocolError("the first packet is not CONNECT");
     }
   }
 
-  /** [MQTT-1.5.5-1]. */
+  /** Refuses an overlong remaining length [MQTT-1.5.5-1]. */
   private void checkLength() {
     if (splitter.overlong() && version() == PacketDescriptor.VERSION_5) {
       throw malformed("the remaining length is not encoded in the minimum number of bytes");
     }
   }
 
-  /** Lets go of what has come of a packet. */
+  /** Releases the bytes of an incomplete packet. */
   @Override
   public void close() {
     splitter.close();

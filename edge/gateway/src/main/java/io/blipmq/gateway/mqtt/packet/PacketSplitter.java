@@ -5,8 +5,9 @@ import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts a stream of bytes into packets. A packet that came whole is seen in place; the rest is
- * gathered in a buffer that grows with what has come, not with what was announced. One thread.
+ * Splits a stream of bytes into packets. A complete packet is passed on without a copy. An
+ * incomplete one is collected in a buffer that grows with the bytes received, not with the
+ * announced length. Used by one thread.
  */
 public final class PacketSplitter implements AutoCloseable {
   /** Where the remaining length begins. */
@@ -19,54 +20,54 @@ public final class PacketSplitter implements AutoCloseable {
   private int maxBytes;
   private boolean overlong;
 
-  /** What the last packet's length lies in, with the first byte. */
+  /** The size of the last packet's fixed header. */
   private int headerBytes;
 
-  /** Sees the packets; false to stop for now. */
+  /** Receives the packets. */
   public interface Handler {
-    /** A packet: type and flags, and what the remaining length covers; not to be kept. */
+    /**
+     * Handles a packet's first byte and its body, which is valid only during this call. Returns
+     * false to pause.
+     */
     boolean packet(int first, ByteBuf body);
   }
 
-  /**
-   * A splitter.
-   *
-   * @param maxBytes the largest packet
-   */
+  /** Creates a splitter that accepts packets of up to {@code maxBytes}. */
   public PacketSplitter(ByteBufAllocator allocator, int maxBytes) {
     this.allocator = allocator;
     this.maxBytes = maxBytes;
   }
 
-  /** Changes the largest packet, from the next one on. */
+  /** Changes the size limit, starting with the next packet. */
   public void maxBytes(int bytes) {
     maxBytes = bytes;
   }
 
   /**
-   * Whether the last packet's remaining length has more bytes than it need have, which version 5
-   * forbids [MQTT-1.5.5-1] and 3.1.1 does not.
+   * Returns whether the last packet's remaining length had an overlong encoding, which version 5
+   * forbids [MQTT-1.5.5-1] and 3.1.1 allows.
    */
   public boolean overlong() {
     return overlong;
   }
 
-  /** Bytes of a packet of which more is to come. */
+  /** Returns how many bytes of an incomplete packet are buffered. */
   public int heldBytes() {
     return gathered == null ? 0 : gathered.capacity();
   }
 
-  /** The first byte of a packet of which more is to come; negative if there is none. */
+  /** Returns the first byte of the incomplete packet; negative if there is none. */
   public int begun() {
     ByteBuf some = gathered;
     return some == null ? -1 : some.getUnsignedByte(some.readerIndex());
   }
 
   /**
-   * Takes what has come, shows the packets that are complete, and keeps the rest. Stops behind a
-   * packet whose handler says so; what is left then stays in the buffer.
+   * Passes each complete packet to the handler, and buffers the rest. If the handler pauses, the
+   * remaining bytes stay in the caller's buffer.
    *
-   * @throws MalformedPacketException of this or the handler; nothing more can be read then
+   * @throws MalformedPacketException from splitting or from the handler; nothing more can be read
+   *     then
    */
   public void feed(ByteBuf bytes, Handler handler) {
     boolean on = true;
@@ -99,7 +100,7 @@ public final class PacketSplitter implements AutoCloseable {
     completeWithoutMore(handler, on);
   }
 
-  /** A packet whose last byte was its length. */
+  /** Completes a buffered packet that has no body. */
   private void completeWithoutMore(Handler handler, boolean on) {
     ByteBuf whole = gathered;
     if (on && whole != null && wholeBytes(whole) == whole.readableBytes()) {
@@ -134,7 +135,7 @@ public final class PacketSplitter implements AutoCloseable {
     target.writeBytes(bytes, count);
   }
 
-  /** The packet's length with its header; negative if its length is not all there. */
+  /** Returns the packet's size including its header; negative if the length is incomplete. */
   private int wholeBytes(ByteBuf in) {
     int start = in.readerIndex() + LENGTH_OFFSET;
     int length = 0;
@@ -160,7 +161,7 @@ public final class PacketSplitter implements AutoCloseable {
     throw MalformedPacketException.malformed("the remaining length has more than four bytes");
   }
 
-  /** Lets go of what is gathered. */
+  /** Releases the bytes of an incomplete packet. */
   @Override
   public void close() {
     if (gathered != null) {

@@ -5,14 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The properties of a packet of version 5; what is not there is null, or {@link #ABSENT}. Filled by
- * the decoder, then read only.
+ * The properties of an MQTT 5 packet. A missing one is null or {@link #ABSENT}. Filled by the
+ * decoder, and read-only afterwards.
  */
 public final class Properties {
-  /** What a number has that is not there. */
+  /** The value of a missing numeric property. */
   public static final int ABSENT = -1;
 
-  /** None. */
   public static final Properties NONE = new Properties();
 
   int payloadFormat = ABSENT;
@@ -78,7 +77,10 @@ public final class Properties {
     return authenticationMethod;
   }
 
-  /** Whether the client has asked for reason strings, which it may be sent if it has not, too. */
+  /**
+   * Whether the client wants reason strings in every packet type, not only in CONNACK and
+   * DISCONNECT.
+   */
   public boolean wantsProblemInformation() {
     return requestProblemInformation == 1;
   }
@@ -101,12 +103,12 @@ public final class Properties {
     return topicAlias;
   }
 
-  /** From 1 on. */
+  /** At least 1. */
   public long maximumPacketSize() {
     return maximumPacketSize;
   }
 
-  /** Name, value, name, value …, in the order in which they came. */
+  /** Returns alternating names and values, in their original order. */
   public List<String> userProperties() {
     return userProperties == null ? List.of() : userProperties;
   }

@@ -5,11 +5,13 @@ import static io.blipmq.gateway.mqtt.packet.MalformedPacketException.protocolErr
 
 import io.netty.buffer.ByteBuf;
 
-/** Reads properties: each only where it is allowed, once, and with a value that it may have. */
+/**
+ * Decodes properties, and checks that each is allowed in its packet, not repeated, and in range.
+ */
 final class PropertiesDecoder {
   private PropertiesDecoder() {}
 
-  /** Reads the length of the properties and what it covers. */
+  /** Reads the properties, which their length precedes. */
   static Properties decode(ByteBuf in, int type) {
     int length = PacketFields.varint(in, "property length");
     if (length > in.readableBytes()) {
@@ -94,7 +96,7 @@ final class PropertiesDecoder {
     return value;
   }
 
-  /** [MQTT-3.3.2-14]. */
+  /** Reads a response topic, which must not contain wildcards [MQTT-3.3.2-14]. */
   private static String responseTopic(ByteBuf in) {
     String topic = Utf8.read(in, "response topic");
     if (topic.isEmpty() || topic.indexOf('+') >= 0 || topic.indexOf('#') >= 0) {

@@ -31,7 +31,7 @@ public final class ReasonCode {
   public static final int ADMINISTRATIVE_ACTION = 0x98;
   public static final int USE_ANOTHER_SERVER = 0x9C;
 
-  /** 3.1, 3.1.1: the answers of CONNACK. */
+  /** The return codes of CONNACK in MQTT 3.1 and 3.1.1. */
   public static final int OLD_UNACCEPTABLE_VERSION = 1;
 
   public static final int OLD_IDENTIFIER_REJECTED = 2;
@@ -39,17 +39,16 @@ public final class ReasonCode {
   public static final int OLD_BAD_USER_NAME_OR_PASSWORD = 4;
   public static final int OLD_NOT_AUTHORIZED = 5;
 
-  /** 3.1.1: a subscription that failed. */
+  /** The SUBACK code for a failure in MQTT 3.1.1. */
   public static final int OLD_FAILURE = 0x80;
 
   private ReasonCode() {}
 
-  /** From here on they say that something failed. */
   public static boolean isError(int code) {
     return code >= UNSPECIFIED_ERROR;
   }
 
-  /** What CONNACK of 3.1 and 3.1.1 says in the place of a code. */
+  /** Maps a reason code to the return code of CONNACK in MQTT 3.1 and 3.1.1. */
   public static int old(int code) {
     return switch (code) {
       case SUCCESS -> SUCCESS;

@@ -10,7 +10,10 @@ public final class TopicSyntax {
 
   private TopicSyntax() {}
 
-  /** [MQTT-3.3.2-2], [MQTT-4.7.1-1]: a name has no wildcards. Empty is for the caller to judge. */
+  /**
+   * Reads a topic name, which must have no wildcards [MQTT-3.3.2-2], [MQTT-4.7.1-1]. It may be
+   * empty.
+   */
   static String name(ByteBuf in, String what) {
     String topic = Utf8.read(in, what);
     if (isWild(topic)) {
@@ -20,8 +23,8 @@ public final class TopicSyntax {
   }
 
   /**
-   * Whether a filter is a shared subscription's, as version 5 has it; 3.1.1 knows none, so one that
-   * only begins like it is like any other there.
+   * Returns whether a filter is a shared subscription. MQTT 3.1.1 does not define them, so there a
+   * filter that only resembles one is an ordinary filter.
    */
   public static boolean isShared(String filter) {
     if (!filter.startsWith(SHARED)) {
@@ -49,7 +52,7 @@ public final class TopicSyntax {
     return text.indexOf('+') >= 0 || text.indexOf('#') >= 0;
   }
 
-  /** [MQTT-4.7.1-1], [MQTT-4.7.1-2], [MQTT-4.7.3-1]. */
+  /** Validates a filter: [MQTT-4.7.1-1], [MQTT-4.7.1-2], [MQTT-4.7.3-1]. */
   private static void check(String filter, String pattern) {
     boolean ok = !pattern.isEmpty();
     for (int i = 0; ok && i < pattern.length(); i++) {

@@ -4,9 +4,9 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Texts: two bytes of length, then UTF-8. Ill-formed UTF-8, surrogates and U+0000 are refused, as
- * they must be [MQTT-1.5.4-1], [MQTT-1.5.4-2], and so are control and non-characters, which both
- * specifications leave to the receiver. A U+FEFF stays where it is [MQTT-1.5.4-3].
+ * MQTT's strings: a two-byte length, then UTF-8. Ill-formed UTF-8, surrogates and U+0000 must be
+ * refused [MQTT-1.5.4-1], [MQTT-1.5.4-2]. Control characters and noncharacters are refused too,
+ * which the specifications allow. U+FEFF is preserved [MQTT-1.5.4-3].
  */
 final class Utf8 {
   private Utf8() {}
@@ -61,7 +61,8 @@ final class Utf8 {
   }
 
   /**
-   * Whether a text of other protocols can be sent: not too long, and without U+0000 [MQTT-1.5.4-2].
+   * Returns whether a text from another protocol can be sent: it is short enough, and has no U+0000
+   * [MQTT-1.5.4-2].
    */
   static boolean fits(String text) {
     return text.indexOf('\0') < 0 && bytes(text) <= PacketDescriptor.MAX_FIELD;
