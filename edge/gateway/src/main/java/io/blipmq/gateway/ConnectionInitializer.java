@@ -27,7 +27,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
    * The most consecutive reads while each fills its buffer. Requests that arrive together should be
    * answered together; once split, they would continue as two alternating halves.
    */
-  private static final int MOST_READS = 4;
+  private static final int MAX_READS = 4;
 
   private static final WriteBufferWaterMark WATER_MARK =
       new WriteBufferWaterMark(128 * 1024, 256 * 1024);
@@ -91,7 +91,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
         .setOption(
             ChannelOption.RECVBUF_ALLOCATOR,
             new AdaptiveRecvByteBufAllocator(SMALLEST_READ, FIRST_READ, LARGEST_READ)
-                .maxMessagesPerRead(MOST_READS));
+                .maxMessagesPerRead(MAX_READS));
     PendingInput.install(channel);
     handlers.accept(
         channel.pipeline().addLast(new HandshakeTimeout(config.helloDeadline(), services.stats())));

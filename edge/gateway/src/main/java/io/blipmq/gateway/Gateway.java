@@ -203,10 +203,10 @@ public final class Gateway implements AutoCloseable {
       Protocols protocols,
       Supplier<Broker> broker,
       Authenticator authenticator,
-      boolean oldestGoes,
+      boolean evictsOldest,
       Transport transport)
       throws IOException {
-    Gateway gateway = prepare(config, protocols, broker, authenticator, oldestGoes, transport);
+    Gateway gateway = prepare(config, protocols, broker, authenticator, evictsOldest, transport);
     gateway.listen(protocols::of, (listener, client) -> false);
     return gateway;
   }
@@ -217,10 +217,10 @@ public final class Gateway implements AutoCloseable {
       Protocols protocols,
       Supplier<Broker> broker,
       Authenticator authenticator,
-      boolean oldestGoes,
+      boolean evictsOldest,
       Transport transport) {
     GatewayStats stats = new GatewayStats();
-    Connections connections = new Connections(config.maxConnections(), oldestGoes, stats);
+    Connections connections = new Connections(config.maxConnections(), evictsOldest, stats);
     GatewayServices services =
         new GatewayServices(
             broker,

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  * @param patience how long a client may read nothing
  */
 public record ConnectionCheck(BufferMemory buffers, Duration patience) implements Check {
-  private static final int MOST_NAMED = 3;
+  private static final int MAX_NAMED = 3;
 
   @Override
   public String name() {
@@ -51,7 +51,7 @@ public record ConnectionCheck(BufferMemory buffers, Duration patience) implement
     List<String> some =
         stalled.stream()
             .skip(1)
-            .limit(MOST_NAMED)
+            .limit(MAX_NAMED)
             .map(one -> ConnectionLog.text(one.peer()))
             .toList();
     int more = stalled.size() - 1 - some.size();

@@ -14,14 +14,14 @@ import java.util.Set;
 public final class Connections {
   private final Set<Channel> open = new LinkedHashSet<>();
   private final int most;
-  private final boolean oldestGoes;
+  private final boolean evictsOldest;
   private final GatewayStats stats;
   private long last;
 
-  /** At the limit, a new connection is refused, or replaces the oldest if {@code oldestGoes}. */
-  public Connections(int most, boolean oldestGoes, GatewayStats stats) {
+  /** At the limit, a new connection is refused, or replaces the oldest if {@code evictsOldest}. */
+  public Connections(int most, boolean evictsOldest, GatewayStats stats) {
     this.most = most;
-    this.oldestGoes = oldestGoes;
+    this.evictsOldest = evictsOldest;
     this.stats = stats;
   }
 
@@ -46,7 +46,7 @@ public final class Connections {
 
   private synchronized boolean add(Channel channel) {
     if (open.size() >= most) {
-      if (!oldestGoes) {
+      if (!evictsOldest) {
         return false;
       }
       Channel oldest = open.iterator().next();

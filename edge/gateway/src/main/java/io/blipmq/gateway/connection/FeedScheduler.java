@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class FeedScheduler {
   /** The number of flushes before the event loop's other connections get a turn. */
-  private static final int MOST_WRITES = 16;
+  private static final int MAX_WRITES = 16;
 
   private final GatewayServices services;
   private final OutboundBuffer outbound;
@@ -133,7 +133,7 @@ public final class FeedScheduler {
           || (!active.isEmpty() && System.nanoTime() - gatheredSince >= flushIntervalNanos)) {
         outbound.flush();
         gatheredSince = System.nanoTime();
-        if (++writes == MOST_WRITES) {
+        if (++writes == MAX_WRITES) {
           mailbox.postOnce(next);
           return;
         }

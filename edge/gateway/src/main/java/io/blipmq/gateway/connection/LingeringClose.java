@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * the connection's event loop.
  */
 public final class LingeringClose extends ChannelDuplexHandler {
-  private static final long LONGEST_MILLIS = 1_000;
+  private static final long MAX_MILLIS = 1_000;
 
   private boolean closing;
 
@@ -43,7 +43,7 @@ public final class LingeringClose extends ChannelDuplexHandler {
           }
         });
     var ignored =
-        ctx.executor().schedule(() -> end(ctx, promise), LONGEST_MILLIS, TimeUnit.MILLISECONDS);
+        ctx.executor().schedule(() -> end(ctx, promise), MAX_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private static void end(ChannelHandlerContext ctx, ChannelPromise promise) {

@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
  * its event loop.
  *
  * <p>A topic's id selects its slot in an array, so that a publish costs one lookup. There are at
- * most {@value #MOST} slots. Beyond that, a new topic evicts an earlier one, which stops counting
- * the connection until it publishes there again.
+ * most {@value #MAX_TOPICS} slots. Beyond that, a new topic evicts an earlier one, which stops
+ * counting the connection until it publishes there again.
  */
 public final class PublishedTopics {
   /** The most topics that count one connection. */
-  static final int MOST = 64;
+  static final int MAX_TOPICS = 64;
 
   private static final int FIRST = 4;
 
@@ -76,7 +76,7 @@ public final class PublishedTopics {
       channel.closeFuture().addListener(closed -> end());
     }
     PublisherCount before = places[place(publisherCount, places.length)];
-    if (before != null && places.length < MOST) {
+    if (before != null && places.length < MAX_TOPICS) {
       grow();
       begin(publisherCount);
       return;

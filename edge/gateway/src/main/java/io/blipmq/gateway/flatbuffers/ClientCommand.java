@@ -46,7 +46,7 @@ sealed interface ClientCommand {
     private static final int ENTRY = 2;
 
     /** Longer topics are refused. */
-    private static final int MOST_TOPIC_BYTES = 256;
+    private static final int MAX_TOPIC_BYTES = 256;
 
     private Accessor(ByteBuffer buffer) {
       __reset(buffer.getInt(0), buffer);
@@ -74,9 +74,9 @@ sealed interface ClientCommand {
 
     private String topic() throws MalformedBufferException {
       byte[] utf8 = bytes(TOPIC);
-      if (utf8.length == 0 || utf8.length > MOST_TOPIC_BYTES) {
+      if (utf8.length == 0 || utf8.length > MAX_TOPIC_BYTES) {
         throw new MalformedBufferException(
-            "a topic of " + utf8.length + " bytes; use 1 to " + MOST_TOPIC_BYTES);
+            "a topic of " + utf8.length + " bytes; use 1 to " + MAX_TOPIC_BYTES);
       }
       String topic = text(utf8);
       if (topic.chars().anyMatch(c -> c == 0 || c == '\n' || c == '\r')) {

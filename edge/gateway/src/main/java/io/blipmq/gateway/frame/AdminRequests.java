@@ -34,10 +34,10 @@ import java.util.function.ToLongFunction;
  */
 final class AdminRequests {
   /** The most requests that may be queued behind the running one. */
-  private static final int MOST_WAITING = 64;
+  private static final int MAX_WAITING = 64;
 
   /** The most topics and subscriptions in one frame, which keeps it well below the size limit. */
-  private static final int MOST_ENTRIES = 4_000;
+  private static final int MAX_ENTRIES = 4_000;
 
   private static final int PAGE_TOPICS = 1_000;
 
@@ -179,7 +179,7 @@ final class AdminRequests {
           1
               + topics.get(i).partitions().size()
               + topics.get(i).subscriptions().stream().mapToInt(AdminRequests::entries).sum();
-      if (entries >= MOST_ENTRIES && i + 1 < topics.size()) {
+      if (entries >= MAX_ENTRIES && i + 1 < topics.size()) {
         replies.add(StatsReply.of(false, topics.subList(from, i + 1)));
         from = i + 1;
         entries = 0;
@@ -197,7 +197,7 @@ final class AdminRequests {
   void positions(long correlationId, List<Position> positions) {
     int from = 0;
     do {
-      int to = Math.min(from + MOST_ENTRIES, positions.size());
+      int to = Math.min(from + MAX_ENTRIES, positions.size());
       boolean last = to == positions.size();
       StatsReply reply = StatsReply.positions(last, positions.subList(from, to));
       ServerFrameEncoder.encode(outbound.buffer(), correlationId, reply);
@@ -206,10 +206,10 @@ final class AdminRequests {
   }
 
   private void slowly(long correlationId, Work work) {
-    if (waiting.size() > MOST_WAITING) {
+    if (waiting.size() > MAX_WAITING) {
       throw new BlipException.QueueFull(
           "more than "
-              + MOST_WAITING
+              + MAX_WAITING
               + " requests of this kind are pending on this connection; wait for their responses");
     }
     waiting.addLast(new Slow(correlationId, work));

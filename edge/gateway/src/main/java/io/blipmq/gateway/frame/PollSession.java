@@ -29,7 +29,7 @@ import java.util.function.Function;
 
 /** A connection of version 1, exactly as published. On the connection's event loop. */
 final class PollSession implements FrameSession {
-  private static final int MOST_QOS = QoS.AT_LEAST_ONCE.level();
+  private static final int MAX_QOS = QoS.AT_LEAST_ONCE.level();
 
   private final StreamConnection connection;
   private final GatewayServices services;
@@ -173,7 +173,7 @@ final class PollSession implements FrameSession {
     if (topic.isEmpty()) {
       throw new BlipException.InvalidRequest("empty topic");
     }
-    if (qos > MOST_QOS) {
+    if (qos > MAX_QOS) {
       throw new BlipException.InvalidRequest("invalid QoS value");
     }
   }

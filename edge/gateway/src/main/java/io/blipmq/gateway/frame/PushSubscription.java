@@ -25,7 +25,7 @@ final class PushSubscription extends Feed {
   private static final int NO_CURSOR = 0;
 
   /** The most ranges in one REVOKED frame. */
-  private static final int MOST_RANGES = 8_192;
+  private static final int MAX_RANGES = 8_192;
 
   private final int id;
   private final PushSession session;
@@ -89,12 +89,12 @@ final class PushSubscription extends Feed {
 
   /** Writes the REVOKED frames, which must precede any later delivery. */
   private void tellRevoked() {
-    if (revoked.size() > MOST_RANGES) {
+    if (revoked.size() > MAX_RANGES) {
       // Revokes the latest first, so that the client never sees a gap in a key between two frames.
       revoked.sort(Comparator.comparingLong(ClientFrame.Range::from).reversed());
     }
     while (!revoked.isEmpty()) {
-      List<ClientFrame.Range> some = revoked.subList(0, Math.min(revoked.size(), MOST_RANGES));
+      List<ClientFrame.Range> some = revoked.subList(0, Math.min(revoked.size(), MAX_RANGES));
       ServerFrameEncoder.encode(outbound.buffer(), 0, new ServerFrame.Revoked(id, some));
       some.clear();
     }

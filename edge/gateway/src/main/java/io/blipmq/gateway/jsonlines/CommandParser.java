@@ -23,7 +23,7 @@ final class CommandParser {
   private static final JsonFactory JSON =
       JsonFactory.builder().disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES).build();
 
-  private static final BigInteger MOST_INDEX = BigInteger.valueOf(Long.MAX_VALUE - 1);
+  private static final BigInteger MAX_INDEX = BigInteger.valueOf(Long.MAX_VALUE - 1);
   private static final BigInteger BEFORE_ALL = BigInteger.ONE.negate();
 
   /** The members' values: null if missing, and of an unexpected type if invalid. */
@@ -147,7 +147,7 @@ final class CommandParser {
 
   private static long index(Object member) throws BadLineException {
     if (member instanceof BigInteger index) {
-      return index.max(BEFORE_ALL).min(MOST_INDEX).longValueExact();
+      return index.max(BEFORE_ALL).min(MAX_INDEX).longValueExact();
     }
     throw new BadLineException(MALFORMED);
   }

@@ -24,7 +24,7 @@ final class SingleDeliveries {
 
   static final long NOBODY = 0;
 
-  private static final int MOST_TOPICS = 10_000;
+  private static final int MAX_TOPICS = 10_000;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<String, List<Long>> subscribers = new HashMap<>();
@@ -86,7 +86,7 @@ final class SingleDeliveries {
     if (here.size() > most) {
       here.remove(here.iterator().next());
     }
-    if (waiting.size() > MOST_TOPICS) {
+    if (waiting.size() > MAX_TOPICS) {
       waiting.remove(waiting.keySet().iterator().next());
     }
     return number;
@@ -100,7 +100,7 @@ final class SingleDeliveries {
     lock.lock();
     try {
       cacheBegins.merge(topic, offset, Math::max);
-      if (cacheBegins.size() > MOST_TOPICS) {
+      if (cacheBegins.size() > MAX_TOPICS) {
         cacheBegins.remove(cacheBegins.keySet().iterator().next());
       }
     } finally {

@@ -17,20 +17,20 @@ final class Consumers {
    * Creates the consumer of a session's own filters. It is named only if the session is persistent.
    */
   static ConsumerState ofSet(Broker broker, Optional<String> clientId, Runnable ready) {
-    return patient(broker.subscribeToFilters(clientId, SubscribeOptions.unnamed(), ready));
+    return withoutDeadline(broker.subscribeToFilters(clientId, SubscribeOptions.unnamed(), ready));
   }
 
   /** Creates a group's consumer. A new group starts at latest, as MQTT clients expect. */
   static ConsumerState ofGroup(Broker broker, String pattern, String group, Runnable ready) {
     SubscribeOptions options = SubscribeOptions.group(group).from(new StartPosition.Latest());
-    return patient(broker.subscribe(pattern, options, ready));
+    return withoutDeadline(broker.subscribe(pattern, options, ready));
   }
 
   /**
    * Disables the default ack deadline, because MQTT does not redeliver to a connected client
    * [MQTT-4.4.0-1]. A deadline that was set for the group still applies.
    */
-  private static ConsumerState patient(ConsumerState consumer) {
+  private static ConsumerState withoutDeadline(ConsumerState consumer) {
     consumer.disableDeadline();
     return consumer;
   }

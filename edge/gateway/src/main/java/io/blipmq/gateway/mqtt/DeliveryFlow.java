@@ -132,7 +132,7 @@ final class DeliveryFlow {
     SessionFeed feed = set;
     if (feed == null) {
       SessionFeed made = new SessionFeed(this, scheduler, null);
-      Optional<String> name = session.lasting ? Optional.of(session.clientId) : Optional.empty();
+      Optional<String> name = session.persistent ? Optional.of(session.clientId) : Optional.empty();
       made.start(Consumers.ofSet(peer.services().broker(), name, made::ready));
       feed = made;
       set = made;

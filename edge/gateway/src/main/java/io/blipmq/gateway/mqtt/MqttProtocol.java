@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class MqttProtocol implements Protocol {
   private static final int FIRST_BYTE = PacketDescriptor.CONNECT << 4;
 
-  private static final int MOST_LENGTH_BYTES = 4;
+  private static final int MAX_LENGTH_BYTES = 4;
 
   private final MqttConfig config;
   private volatile @Nullable MqttContext mqttContext;
@@ -45,7 +45,7 @@ public final class MqttProtocol implements Protocol {
     }
     name++;
     if (name + Short.BYTES > first.writerIndex()) {
-      return name - length > MOST_LENGTH_BYTES;
+      return name - length > MAX_LENGTH_BYTES;
     }
     int version = name + Short.BYTES + first.getUnsignedShort(name);
     if (version >= first.writerIndex()) {
@@ -62,7 +62,7 @@ public final class MqttProtocol implements Protocol {
 
   /** Returns the administration of sessions, which works once the protocol is open. */
   public MqttAdministration administration() {
-    return new KeptForClients(this::context);
+    return new SessionAdministration(this::context);
   }
 
   private MqttContext context() {

@@ -18,7 +18,7 @@ import io.blipmq.gateway.mqtt.packet.ReasonCode;
  * refused with 0x95.
  */
 final class OpenSession {
-  private static final int MOST_PONGS_DUE = 16;
+  private static final int MAX_PONGS_DUE = 16;
 
   private final Peer peer;
   private final Session session;
@@ -128,7 +128,7 @@ final class OpenSession {
    * bounded.
    */
   private void ping() {
-    if (pongsDue == MOST_PONGS_DUE) {
+    if (pongsDue == MAX_PONGS_DUE) {
       PacketEncoder.pong(peer.outbound().buffer());
     } else if (pongsDue++ == 0) {
       peer.mailbox().post(pong);

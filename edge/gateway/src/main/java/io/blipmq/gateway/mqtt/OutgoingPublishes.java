@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutgoingPublishes {
   /** Caps the client's receive maximum. */
-  private static final int MOST_AWAITED = 1_000;
+  private static final int MAX_AWAITED = 1_000;
 
   private final Peer peer;
   private final Session session;
@@ -48,7 +48,7 @@ final class OutgoingPublishes {
     this.writer = writer;
     this.deliveries = deliveries;
     this.packetIds = new PacketIdJournal(peer, session, this);
-    this.most = Math.min(MOST_AWAITED, peer.terms().receiveMaximum());
+    this.most = Math.min(MAX_AWAITED, peer.terms().receiveMaximum());
   }
 
   /** Returns whether the client's receive maximum is reached [MQTT-3.3.4-9]. */
@@ -366,7 +366,7 @@ final class OutgoingPublishes {
     resends.clear();
     for (InFlight one : session.window.inOrder()) {
       SessionFeed feed = one.feed;
-      if (feed != null && feed.shared() != null && one.qos == 2 && session.lasting) {
+      if (feed != null && feed.shared() != null && one.qos == 2 && session.persistent) {
         // [MQTT-4.8.2-4], [MQTT-4.8.2-5]
         keepOwn(one);
       } else if (feed != null && feed.shared() != null) {

@@ -201,7 +201,7 @@ final class PublishFlow {
         List.of(message),
         Durability.MEMORY,
         Publication.DEADLINE_NANOS,
-        incoming == null || !session.lasting ? 0 : incoming.producer,
+        incoming == null || !session.persistent ? 0 : incoming.producer,
         incoming == null ? 0 : incoming.sequence,
         Routing.byKey());
   }
@@ -351,7 +351,7 @@ final class PublishFlow {
 
     @Override
     public void appended(Durability durability) {
-      if (session.lasting) {
+      if (session.persistent) {
         peer.mailbox().post(this);
       } else {
         read();

@@ -14,20 +14,20 @@ import java.util.Map;
 final class PublishWriter {
   static final int DUP = 8;
 
-  private static final int MOST_ALIASES = 64;
+  private static final int MAX_ALIASES = 64;
 
   private static final byte[] NO_TOPIC = {};
 
   private final Peer peer;
   private final MqttPublishEncoder encoder = new MqttPublishEncoder();
   private final Map<String, Integer> aliases = new HashMap<>(0);
-  private final int mostAliases;
+  private final int maxAliases;
   private final boolean limited;
   private long payloadBytes;
 
   PublishWriter(Peer peer) {
     this.peer = peer;
-    this.mostAliases = Math.min(MOST_ALIASES, peer.terms().topicAliasMaximum());
+    this.maxAliases = Math.min(MAX_ALIASES, peer.terms().topicAliasMaximum());
     this.limited = peer.terms().maximumPacketSize() < PacketDescriptor.MAX_LENGTH;
   }
 
@@ -60,7 +60,7 @@ final class PublishWriter {
   void write(Route route, int flags, int packetId, Message message) {
     begin(route, message);
     byte[] topic = route.utf8();
-    if (mostAliases > 0) {
+    if (maxAliases > 0) {
       topic = alias(route, flags >> 1 & 3, message.size());
     }
     boolean retain =
@@ -95,7 +95,7 @@ final class PublishWriter {
       encoder.alias(known);
       return NO_TOPIC;
     }
-    if (aliases.size() < mostAliases) {
+    if (aliases.size() < maxAliases) {
       int alias = aliases.size() + 1;
       encoder.alias(alias);
       long bytes = encoder.bytes(route.utf8().length, qos, size);

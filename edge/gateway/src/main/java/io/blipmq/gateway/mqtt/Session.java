@@ -23,7 +23,7 @@ final class Session {
   final String clientId;
 
   /** Whether it is persistent, and so can outlive its connection. */
-  final boolean lasting;
+  final boolean persistent;
 
   /** Its owner; see {@link Principal#owner}. */
   String owner = "";
@@ -62,7 +62,7 @@ final class Session {
   Session(String clientId, long expirySeconds) {
     this.clientId = clientId;
     this.expirySeconds = expirySeconds;
-    this.lasting = expirySeconds > 0;
+    this.persistent = expirySeconds > 0;
   }
 
   /**

@@ -47,7 +47,7 @@ final class SessionStore {
    * @param sinceMillis when its client disconnected, in epoch milliseconds; 0 while it is connected
    */
   void put(Session session, long sinceMillis) {
-    if (session.lasting) {
+    if (session.persistent) {
       Message.Builder value =
           Message.builder("")
               .header(EXPIRY, Long.toString(session.expirySeconds))
@@ -78,7 +78,7 @@ final class SessionStore {
   }
 
   void put(Session session, GrantedSubscription granted, MessageLog.AppendListener stored) {
-    if (session.lasting) {
+    if (session.persistent) {
       subscriptions.put(
           TableKeys.of(session.clientId, granted.filter()), granted.toMessage(), stored);
     } else {
@@ -87,7 +87,7 @@ final class SessionStore {
   }
 
   void remove(Session session, String filter, MessageLog.AppendListener stored) {
-    if (session.lasting) {
+    if (session.persistent) {
       subscriptions.remove(TableKeys.of(session.clientId, filter), stored);
     } else {
       stored.appended(Durability.MEMORY);
@@ -99,7 +99,7 @@ final class SessionStore {
    * wait.
    */
   void put(Session session, int packetId, Session.Incoming one) {
-    if (session.lasting) {
+    if (session.persistent) {
       Message value =
           Message.builder("")
               .header(PRODUCER, Long.toString(one.producer))
@@ -110,7 +110,7 @@ final class SessionStore {
   }
 
   void removeIncoming(Session session, int packetId, MessageLog.AppendListener stored) {
-    if (session.lasting) {
+    if (session.persistent) {
       incoming.remove(TableKeys.of(session.clientId, packetId), stored);
     } else {
       stored.appended(Durability.MEMORY);
@@ -119,7 +119,7 @@ final class SessionStore {
 
   /** Returns whether a delivery's packet identifier must be stored before it is sent. */
   static boolean isNoted(Session session, InFlight one) {
-    return session.lasting && one.qos == 2;
+    return session.persistent && one.qos == 2;
   }
 
   void put(Session session, InFlight one, MessageLog.AppendListener stored) {

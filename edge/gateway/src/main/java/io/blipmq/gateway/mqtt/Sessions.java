@@ -47,7 +47,7 @@ final class Sessions {
   private final Map<String, CompletableFuture<?>> ending = new ConcurrentHashMap<>();
 
   /** The number of persistent sessions. */
-  private int lasting;
+  private int persistent;
 
   private static final class Slot {
     /** The session's owner, which the first connection sets. */
@@ -132,7 +132,7 @@ final class Sessions {
   }
 
   private void kept(int more) {
-    lasting += more;
+    persistent += more;
     stats.countSessions(more);
   }
 
@@ -140,7 +140,7 @@ final class Sessions {
   synchronized void whileKept(String clientId, Runnable what) {
     Slot slot = slots.get(clientId);
     Session session = slot == null ? null : slot.session;
-    if (session != null && session.lasting && !broker.filters(clientId).isEmpty()) {
+    if (session != null && session.persistent && !broker.filters(clientId).isEmpty()) {
       what.run();
     }
   }
@@ -196,7 +196,7 @@ final class Sessions {
     if (slot.session == session) {
       return;
     }
-    if (session.lasting && lasting >= config.maxSessions()) {
+    if (session.persistent && persistent >= config.maxSessions()) {
       stats.countSessionRefused();
       throw new BlipException.QueueFull(
           "this server keeps at most "
@@ -204,7 +204,7 @@ final class Sessions {
               + " sessions; connect with a session that ends with the connection, or raise"
               + " mqtt.max_sessions");
     }
-    if (session.lasting) {
+    if (session.persistent) {
       kept(1);
     }
     slot.session = session;
@@ -334,7 +334,7 @@ final class Sessions {
     if (slot != null && slot.session == session) {
       slot.session = null;
     }
-    if (session.lasting) {
+    if (session.persistent) {
       kept(-1);
       broker.deleteGroup("", session.clientId);
       removeStored(session);
@@ -354,7 +354,7 @@ final class Sessions {
   synchronized boolean drop(String clientId, RecordedListener ended) {
     Slot slot = slots.get(clientId);
     Session session = slot == null ? null : slot.session;
-    if (slot == null || session == null || !session.lasting) {
+    if (slot == null || session == null || !session.persistent) {
       return false;
     }
     if (slot.owner != null) {

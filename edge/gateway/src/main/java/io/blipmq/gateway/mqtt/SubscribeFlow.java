@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SubscribeFlow {
   /** The largest size of a SUBACK or UNSUBACK, not counting its codes. */
-  private static final int MOST_AROUND_CODES = 8;
+  private static final int MAX_AROUND_CODES = 8;
 
   private final Peer peer;
   private final Session session;
@@ -110,7 +110,7 @@ final class SubscribeFlow {
 
   /** The answer has a code for each filter, and must not be too large [MQTT-3.1.2-24]. */
   private void checkAnswer(int filters) {
-    long bytes = MOST_AROUND_CODES + (long) filters;
+    long bytes = MAX_AROUND_CODES + (long) filters;
     if (bytes > peer.terms().maximumPacketSize()) {
       throw MalformedPacketException.of(
           ReasonCode.PACKET_TOO_LARGE,

@@ -18,13 +18,13 @@ public final class PacketDecoder {
   private static final int PUBREL_FLAGS = 2;
 
   /** Longer topics are not cached. */
-  private static final int MOST_REMEMBERED = 256;
+  private static final int MAX_REMEMBERED = 256;
 
   private int version;
   private String lastTopic = "";
 
   /** The encoded bytes of the previous topic, including its length. */
-  private final ByteBuf topicBytes = Unpooled.buffer(0, MOST_REMEMBERED);
+  private final ByteBuf topicBytes = Unpooled.buffer(0, MAX_REMEMBERED);
 
   /** Returns the protocol level; 0 before CONNECT. */
   public int version() {
@@ -147,7 +147,7 @@ public final class PacketDecoder {
     }
     String topic = TopicSyntax.name(in, "topic");
     int bytes = in.readerIndex() - start;
-    if (bytes <= MOST_REMEMBERED) {
+    if (bytes <= MAX_REMEMBERED) {
       topicBytes.clear().writeBytes(in, start, bytes);
       lastTopic = topic;
     }

@@ -11,7 +11,7 @@ public final class PacketEncoder {
   public static final int REFUSAL_BYTES = 5;
 
   /** A longer reason string is truncated. */
-  private static final int MOST_REASON_BYTES = 1_024;
+  private static final int MAX_REASON_BYTES = 1_024;
 
   private PacketEncoder() {}
 
@@ -140,7 +140,7 @@ public final class PacketEncoder {
   private static void reasonString(ByteBuf out, String text) {
     int properties = begin(out);
     if (!text.isEmpty()) {
-      String cut = text.length() > MOST_REASON_BYTES / 3 ? printable(text) : text;
+      String cut = text.length() > MAX_REASON_BYTES / 3 ? printable(text) : text;
       out.writeByte(PropertyDescriptor.REASON_STRING);
       Utf8.write(out, cut, Utf8.bytes(cut));
     }
@@ -149,11 +149,11 @@ public final class PacketEncoder {
 
   /** How many bytes a reason string takes at most. */
   public static int reasonBytes(String text) {
-    return Math.min(MOST_REASON_BYTES, text.length() * 3);
+    return Math.min(MAX_REASON_BYTES, text.length() * 3);
   }
 
   private static String printable(String text) {
-    int end = MOST_REASON_BYTES / 3;
+    int end = MAX_REASON_BYTES / 3;
     return text.substring(0, Character.isHighSurrogate(text.charAt(end - 1)) ? end - 1 : end);
   }
 

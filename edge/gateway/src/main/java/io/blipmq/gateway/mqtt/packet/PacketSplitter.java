@@ -13,7 +13,7 @@ public final class PacketSplitter implements AutoCloseable {
   /** Where the remaining length begins. */
   private static final int LENGTH_OFFSET = 1;
 
-  private static final int MOST_LENGTH_BYTES = 4;
+  private static final int MAX_LENGTH_BYTES = 4;
 
   private final ByteBufAllocator allocator;
   private @Nullable ByteBuf gathered;
@@ -139,7 +139,7 @@ public final class PacketSplitter implements AutoCloseable {
   private int wholeBytes(ByteBuf in) {
     int start = in.readerIndex() + LENGTH_OFFSET;
     int length = 0;
-    for (int i = 0; i < MOST_LENGTH_BYTES; i++) {
+    for (int i = 0; i < MAX_LENGTH_BYTES; i++) {
       if (start + i >= in.writerIndex()) {
         return -1;
       }

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
  *
  * @param context throws until the protocol is open
  */
-record KeptForClients(Supplier<MqttContext> context) implements MqttAdministration {
+record SessionAdministration(Supplier<MqttContext> context) implements MqttAdministration {
   @Override
   public List<KeptSession> sessions(String after, int most) {
     return context.get().store().list(after, most);
