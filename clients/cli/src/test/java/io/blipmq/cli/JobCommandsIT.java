@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.Message;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
@@ -79,9 +80,30 @@ final class JobCommandsIT {
 
     assertThat(run("dead-letters show jobs --group workers").lines())
         .satisfiesExactly(
-            head -> assertThat(head).matches("letter +died +attempts +cause  detail"),
+            head -> assertThat(head).matches("letter +offset +died +payload +attempts +cause  detail"),
             row -> assertThat(row).startsWith("0:1 ").endsWith("1    failed  no disk\\n\\u001b[2J"),
             row -> assertThat(row).startsWith("0:2 ").endsWith("1  rejected"));
+  }
+
+  @Test
+  void deadLettersOfAPatternShowTheirTopicsOffsetsAndPayloads() throws InterruptedException {
+    try (Consumer worker = broker.subscribe("mail/+", WORKERS)) {
+      broker.topic("mail/normal").publish(Message.of("fine"));
+      worker.settle(new Settlement.Accept(next(worker))).join();
+      broker.topic("mail/normal").publish(Message.of("x".repeat(40)));
+      worker.settle(new Settlement.Reject(next(worker))).join();
+      broker.topic("mail/urgent").publish(Message.of(new byte[] {-1}));
+      worker.settle(new Settlement.Reject(next(worker))).join();
+    }
+
+    String time = " +[-0-9]{10}T[:0-9]{8}Z +";
+    assertThat(run("dead-letters show mail/+ --group workers").lines())
+        .satisfiesExactly(
+            head -> assertThat(head).matches("topic +letter +offset +died +payload .*"),
+            row -> assertThat(row).matches("mail/normal +0:0 +1" + time + "x{29}[.]{3} +1 +rejected"),
+            row -> assertThat(row).matches("mail/urgent +0:0 +0" + time + "[(]binary[)] +1 +rejected"));
+    assertThat(run("explain mail/urgent workers --offset 0"))
+        .contains("$ blipmq dead-letters resend mail/urgent --group workers --letter 0:0");
   }
 
   private static List<Delivery> next(Consumer consumer) throws InterruptedException {

@@ -1,5 +1,7 @@
 package io.blipmq.core;
 
+import io.blipmq.core.table.Tables;
+import io.blipmq.core.explain.UnreadTopicCheck;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.Durability;
@@ -111,9 +113,11 @@ public final class Broker implements AutoCloseable {
                 topics::count,
                 subscriptions.all(),
                 topics::require,
+                topics::awake,
                 subscriptions::reading,
                 services,
-                needs));
+                needs,
+                registry.deadLetters()));
 
     this.scheduler = new Scheduler(services, registry.tables(), registry::topic);
     this.checkpoint = new Checkpoint(registry);
@@ -154,6 +158,7 @@ public final class Broker implements AutoCloseable {
 
   private void start() {
     explainer.add(new ScheduleCheck(scheduler, services));
+    explainer.add(new UnreadTopicCheck(explainer.engine(), scheduler, table(Tables.RETAINED)));
     registry.expiry().start();
     if (recovered.records() > 0 || (journaled() && !services.environment().manual())) {
       maintenance.start();

@@ -171,7 +171,7 @@ class SchedulesTest {
     declare(MINUTELY);
     run(Duration.ofSeconds(310));
     time.jumpWall(Duration.ofMinutes(-4));
-    assertThat(findings()).containsExactly("schedule-ahead-of-clock");
+    assertThat(findings()).containsExactly("schedule-ahead-of-clock", "schedule-unread");
     run(Duration.ofMinutes(6));
 
     assertThat(minutes()).isEqualTo(range(1, 7));
@@ -184,13 +184,13 @@ class SchedulesTest {
     log.refuseAtOnce(new BlipException.StorageFull("the disk is full"));
     run(Duration.ofMinutes(2));
     assertThat(status().problem()).contains("the disk is full");
-    assertThat(findings()).containsExactly("schedule-refused");
+    assertThat(findings()).containsExactly("schedule-refused", "schedule-unread");
 
     log.refuseAtOnce(null);
     run(Duration.ofSeconds(5));
 
     assertThat(minutes()).isEqualTo(range(1, 3));
-    assertThat(findings()).isEmpty();
+    assertThat(findings()).containsExactly("schedule-unread");
   }
 
   @Test

@@ -1,5 +1,8 @@
 package io.blipmq.cli.admin;
 
+import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
 import io.blipmq.api.TopicName;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.GroupOptions;
@@ -24,15 +27,20 @@ import tools.jackson.databind.JsonNode;
     description = "Lists the dead letters of a group, and why each one failed.",
     footer = {
       "",
-      "The cause is deadline, failed, rejected or worker-lost. The detail comes from",
-      "the worker or the broker. Dead letters that were resent or discarded are not",
-      "listed. --json also includes the payloads and all headers.",
+      "The offset is that of the message in its own topic. The cause is deadline,",
+      "failed, rejected or worker-lost. The detail comes from the worker or the broker.",
+      "Dead letters that were resent or discarded are not listed. --json includes the",
+      "whole payloads and all headers.",
       "",
       "Examples:",
       "  blipmq dead-letters show orders --group billing",
       "  blipmq dead-letters show orders --group billing --json | jq .payload"
     })
 public final class DeadLetterShowCommand implements Callable<Integer> {
+  private static final List<String> HEADS =
+      List.of("letter", "offset", "died", "payload", "attempts", "cause", "detail");
+  private static final int PAYLOAD_LENGTH = 32;
+
   private final Blipmq blipmq;
 
   @Mixin private GroupOptions group = new GroupOptions();
@@ -50,46 +58,73 @@ public final class DeadLetterShowCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     HttpApi api = blipmq.api();
-    String path = HttpApi.path("topics", lettersTopic(api), "messages");
-    var table = new TextTable("letter", "died", "attempts", "cause", "detail").endingInText();
+    var table = new TextTable(row("topic", HEADS).toArray(String[]::new)).endingInText();
     var listing = new Listing(blipmq, table);
-    Map<String, String> query = new TreeMap<>(Map.of("max", "1000", "filter", filter));
-    String after = "offset:0";
-    // A page may be empty in the middle, where the broker has only skipped letters.
-    while (!after.equals(query.put("after", after))) {
-      JsonNode page = api.get(HttpApi.query(path, query));
-      for (JsonNode letter : page.path("messages")) {
-        add(listing, letter);
+    for (String topic : lettersTopics(api)) {
+      String path = HttpApi.path("topics", topic, "messages");
+      Map<String, String> query = new TreeMap<>(Map.of("max", "1000", "filter", filter));
+      String after = "offset:0";
+      // A page may be empty in the middle, where the broker has only skipped letters.
+      while (!after.equals(query.put("after", after))) {
+        JsonNode page = api.get(HttpApi.query(path, query));
+        for (JsonNode letter : page.path("messages")) {
+          add(listing, letter);
+        }
+        after = page.path("after").asString();
       }
-      after = page.path("after").asString();
     }
     listing.finish("no dead letters for " + group);
     return ExitCode.OK;
   }
 
-  private static void add(Listing listing, JsonNode letter) throws IOException {
+  /** The group of a pattern has letters from several topics, so its table names them. */
+  private List<String> row(String topic, List<String> cells) {
+    return TopicName.isPattern(group.pattern())
+        ? Stream.concat(Stream.of(topic), cells.stream()).toList()
+        : cells;
+  }
+
+  private void add(Listing listing, JsonNode letter) throws IOException {
     JsonNode headers = letter.path("headers");
-    listing.add(
-        letter,
-        letter.path("partition").asInt() + ":" + letter.path("offset").asLong(),
-        headers.path("blip-dead-time").asString("-"),
-        headers.path("blip-dead-attempts").asString("-"),
-        // Letters of earlier releases have only a reason.
-        headers.path("blip-dead-cause").asString(headers.path("blip-dead-reason").asString("-")),
-        headers.path("blip-dead-detail").asString(""));
+    String partition = headers.path("blip-dead-partition").asString("0");
+    List<String> cells =
+        List.of(
+            letter.path("partition").asInt() + ":" + letter.path("offset").asLong(),
+            (partition.equals("0") ? "" : partition + ":")
+                + headers.path("blip-dead-offset").asString("-"),
+            headers.path("blip-dead-time").asString("-").replaceFirst("\\.\\d+Z$", "Z"),
+            payload(letter),
+            headers.path("blip-dead-attempts").asString("-"),
+            // Letters of earlier releases have only a reason.
+            headers.path("blip-dead-cause").asString(headers.path("blip-dead-reason").asString("-")),
+            headers.path("blip-dead-detail").asString(""));
+    listing.add(letter, row(headers.path("blip-dead-topic").asString("-"), cells).toArray());
+  }
+
+  private static String payload(JsonNode letter) {
+    if (letter.path("encoding").asString("").equals("base64")) {
+      return "(binary)";
+    }
+    String text = letter.path("payload").asString("");
+    return text.codePointCount(0, text.length()) <= PAYLOAD_LENGTH
+        ? text
+        : text.substring(0, text.offsetByCodePoints(0, PAYLOAD_LENGTH - 3)) + "...";
   }
 
   /** The broker chooses another name where the usual one would be too long. */
-  private String lettersTopic(HttpApi api) {
+  private List<String> lettersTopics(HttpApi api) {
     String usual = "$dlq/" + group.pattern() + "/" + group.name();
-    if (usual.getBytes(StandardCharsets.UTF_8).length > TopicName.MAX_BYTES) {
-      for (JsonNode one : api.list("dead_letters", HttpApi.path("dead-letters"))) {
-        if (one.path("topic").asString().equals(group.pattern())
-            && one.path("group").asString().equals(group.name())) {
-          return one.path("letters").asString();
-        }
+    if (!TopicName.isPattern(group.pattern())
+        && usual.getBytes(StandardCharsets.UTF_8).length <= TopicName.MAX_BYTES) {
+      return List.of(usual);
+    }
+    List<String> topics = new ArrayList<>();
+    for (JsonNode one : api.list("dead_letters", HttpApi.path("dead-letters"))) {
+      if (TopicName.matches(group.pattern(), one.path("topic").asString())
+          && one.path("group").asString().equals(group.name())) {
+        topics.add(one.path("letters").asString());
       }
     }
-    return usual;
+    return topics;
   }
 }

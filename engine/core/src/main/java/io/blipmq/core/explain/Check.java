@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.core.topic.BrokerTopic;
 import java.util.function.Consumer;
 
 /** Looks for one kind of trouble. Any thread that may take milliseconds. */
@@ -9,4 +10,13 @@ public interface Check {
 
   /** Reports what it finds; nothing on a broker that is well. */
   void run(Consumer<Finding> found);
+
+  /** Reports what it finds about one topic. */
+  default void run(BrokerTopic topic, Consumer<Finding> found) {
+    run(finding -> {
+      if (finding.topic().equals(topic.name())) {
+        found.accept(finding);
+      }
+    });
+  }
 }

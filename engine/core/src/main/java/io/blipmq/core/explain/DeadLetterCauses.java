@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
 import io.blipmq.core.subscription.DeadLetters;
@@ -8,7 +9,6 @@ import io.blipmq.core.topic.Partition;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -59,10 +59,10 @@ final class DeadLetterCauses {
     }
   }
 
-  /** The causes of the oldest open letters with their counts, the most frequent one first. */
-  static List<Map.Entry<Cause, Long>> ofOpen(Partition letters) {
-    return read(letters, letters.firstUnsettled()).entrySet().stream()
-        .filter(letter -> letters.firstUnsettled(letter.getKey()) == letter.getKey())
+  /** The causes of the oldest pending letters with their counts, the most frequent one first. */
+  static List<Map.Entry<Cause, Long>> ofPending(Partition letters, PendingDeadLetters pending) {
+    return read(letters, pending.first(letters)).entrySet().stream()
+        .filter(letter -> pending.count(letters, letter.getKey(), letter.getKey() + 1) > 0)
         .collect(
             Collectors.groupingBy(
                 letter -> Cause.of(letter.getValue()), TreeMap::new, Collectors.counting()))
@@ -70,19 +70,6 @@ final class DeadLetterCauses {
         .stream()
         .sorted(Map.Entry.<Cause, Long>comparingByValue().reversed())
         .toList();
-  }
-
-  /** The cause of one message's letter, if that is among the newest. */
-  static Optional<Cause> ofMessage(Partition letters, int partition, long offset) {
-    return read(letters, Math.max(letters.firstKept(), letters.visible() - MAX_LETTERS))
-        .descendingMap()
-        .values()
-        .stream()
-        .filter(letter ->
-            Integer.toString(partition).equals(letter.getOrNull(DeadLetters.PARTITION))
-                && Long.toString(offset).equals(letter.getOrNull(DeadLetters.OFFSET)))
-        .findFirst()
-        .map(Cause::of);
   }
 
   /** The headers of a few letters from an offset on. */

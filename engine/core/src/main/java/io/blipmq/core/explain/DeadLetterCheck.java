@@ -1,14 +1,17 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.api.internal.Plural;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.registry.PendingDeadLetters;
+import java.util.Optional;
 import io.blipmq.core.explain.DeadLetterCauses.Cause;
-import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Whether there are messages that a group has given up on, and nobody has looked after since. */
+/** Finds dead letters that are pending, and that no group has acknowledged. */
 record DeadLetterCheck(EngineView engine) implements Check {
   /** Letters may have to be read from the log, so only this many topics get their causes. */
   private static final int MAX_READ = 20;
@@ -21,40 +24,57 @@ record DeadLetterCheck(EngineView engine) implements Check {
   @Override
   public void run(Consumer<Finding> found) {
     int read = 0;
-    for (BrokerTopic topic : engine.topics()) {
-      if (topic.hasDeadLetters()) {
-        Partition partition = topic.partitions().getFirst();
-        long letters = partition.unsettled();
-        if (letters > 0) {
-          found.accept(
-              finding(
-                  topic,
-                  letters,
-                  read++ < MAX_READ ? DeadLetterCauses.ofOpen(partition) : List.of()));
-        }
+    for (PendingDeadLetters.Count count : engine.deadLetters().counts()) {
+      if (count.letters() > 0 && acknowledged(count) < count.letters()) {
+        found.accept(read++ < MAX_READ ? finding(count) : finding(count, List.of()));
       }
     }
   }
 
-  private static Finding finding(
-      BrokerTopic topic, long letters, List<Map.Entry<Cause, Long>> causes) {
-    String name = topic.name().substring(BrokerTopic.DEAD_LETTERS.length());
-    int end = name.lastIndexOf('/');
-    String of = name.substring(0, end);
-    String group = name.substring(end + 1);
+  private Optional<Partition> partition(PendingDeadLetters.Count count) {
+    return engine
+        .awake()
+        .apply(DeadLetters.topic(count.topic(), count.group()))
+        .map(letters -> letters.partitions().getFirst());
+  }
+
+  private long acknowledged(PendingDeadLetters.Count count) {
+    return partition(count).map(engine.deadLetters()::countAcknowledged).orElse(0L);
+  }
+
+  /** Describes a group's pending letters from one topic; reads some of them. */
+  Finding finding(PendingDeadLetters.Count count) {
+    return finding(
+        count,
+        partition(count)
+            .map(letters -> DeadLetterCauses.ofPending(letters, engine.deadLetters()))
+            .orElse(List.of()));
+  }
+
+  private Finding finding(PendingDeadLetters.Count count, List<Map.Entry<Cause, Long>> causes) {
+    String name = DeadLetters.topic(count.topic(), count.group());
+    long letters = count.letters();
+    long acknowledged = acknowledged(count);
     Cause commonest = causes.isEmpty() ? Cause.UNKNOWN : causes.getFirst().getKey();
     return new Finding(
             "dead-letters",
-            Severity.WARNING,
-            "Group %s of %s has given up on messages".formatted(group, of),
-            "%s in %s. %s"
+            acknowledged < letters ? Severity.WARNING : Severity.INFO,
+            "Group %s of %s has given up on messages".formatted(count.group(), count.topic()),
+            "%s in %s. %s%s"
                 .formatted(
-                    Amounts.count(letters, "dead letter") + (letters == 1 ? " is" : " are"),
-                    topic.name(),
-                    why(letters, causes)),
+                    Plural.subject(letters, "dead letter", "is", "are"),
+                    name,
+                    why(letters, causes),
+                    acknowledged == 0
+                        ? ""
+                        : " A group has acknowledged %d of them, so the broker may discard those"
+                                .formatted(acknowledged)
+                            + " when it needs the space."),
             commonest.remedy + " Then resend them.")
-        .about(of, group)
-        .with(new Action.ReadMessages(topic.name()), new Action.ResendDeadLetters(of, group));
+        .about(count.topic(), count.group())
+        .with(
+            new Action.ReadMessages(name),
+            new Action.ResendDeadLetters(count.topic(), count.group()));
   }
 
   private static String why(long letters, List<Map.Entry<Cause, Long>> causes) {

@@ -1,5 +1,7 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.core.registry.PendingDeadLetters;
+import java.util.Optional;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
@@ -15,14 +17,18 @@ import java.util.function.IntSupplier;
  * @param topicCount how many there are, dormant ones included
  * @param subscriptions all that there are now
  * @param topic a topic by its name; throws if there is none
+ * @param awake a topic by its name, unless it is dormant
  * @param readers the subscriptions that read a topic, by its name
  * @param needs says who holds most of the log
+ * @param deadLetters says which dead letters are pending
  */
 public record EngineView(
     Collection<BrokerTopic> topics,
     IntSupplier topicCount,
     Collection<Subscription> subscriptions,
     Function<String, BrokerTopic> topic,
+    Function<String, Optional<BrokerTopic>> awake,
     Function<String, ? extends Collection<Subscription>> readers,
     EngineServices services,
-    LogNeeds needs) {}
+    LogNeeds needs,
+    PendingDeadLetters deadLetters) {}

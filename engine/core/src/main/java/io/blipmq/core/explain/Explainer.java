@@ -39,6 +39,11 @@ public final class Explainer {
                 new AbsentSessionCheck(engine)));
   }
 
+  /** Returns what the checks see. */
+  public EngineView engine() {
+    return engine;
+  }
+
   /** Adds a check of something that the engine does not know, such as connections. */
   public void add(Check check) {
     checks.add(check);
@@ -64,15 +69,11 @@ public final class Explainer {
     List<Finding> findings = new ArrayList<>();
     for (Check check : checks) {
       if (!(check instanceof GroupCheck)) {
-        check.run(finding -> {
-          if (finding.topic().equals(topic)) {
-            findings.add(finding);
-          }
-        });
+        check.run(found, findings::add);
       }
     }
     for (Subscription subscription : readers(found)) {
-      findings.add(new GroupExplainer(subscription).explain().getFirst());
+      findings.add(new GroupExplainer(engine, subscription).explain().getFirst());
     }
     return Report.of("topic", findings);
   }
@@ -84,7 +85,7 @@ public final class Explainer {
    * @throws BlipException.SubscriptionNotFound if there is no such group
    */
   public Report group(String topic, String group) {
-    return Report.of("group", new GroupExplainer(find(topic, group)).explain());
+    return Report.of("group", new GroupExplainer(engine, find(topic, group)).explain());
   }
 
   /**

@@ -1,5 +1,8 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.registry.PendingDeadLetters;
+import java.util.stream.Stream;
 import io.blipmq.core.subscription.ConsumerStatus;
 import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Subscription;
@@ -9,13 +12,15 @@ import java.util.Comparator;
 import java.util.List;
 
 /** Says why a subscription moves on, or does not. */
-record GroupExplainer(Subscription subscription) {
+record GroupExplainer(EngineView engine, Subscription subscription) {
   private static final int MOST_CONSUMERS = 10;
+  private static final int MAX_LETTER_TOPICS = 10;
 
-  /** The cause first, then what each consumer does. */
+  /** The cause first, then its dead letters, then what each consumer does. */
   List<Finding> explain() {
     List<Finding> found = new ArrayList<>();
     found.add(about(withoutLinkToThisReport(cause())));
+    letters().limit(MAX_LETTER_TOPICS).map(new DeadLetterCheck(engine)::finding).forEach(found::add);
     // A request that is only waiting says nothing about the receiver behind it.
     boolean polled = subscription.progress().polled();
     List<ConsumerStatus> consumers =
@@ -32,6 +37,28 @@ record GroupExplainer(Subscription subscription) {
     return found;
   }
 
+  /** Returns its pending dead letters, for each of its topics that has some. */
+  private Stream<PendingDeadLetters.Count> letters() {
+    String group = DeadLetters.owner(subscription);
+    return subscription.partitions().stream()
+        .map(partition -> partition.topic().name())
+        .distinct()
+        .map(topic ->
+            new PendingDeadLetters.Count(topic, group, engine.deadLetters().count(topic, group)))
+        .filter(count -> count.letters() > 0);
+  }
+
+  private Finding upToDate() {
+    long letters = letters().mapToLong(PendingDeadLetters.Count::letters).sum();
+    return new Finding(
+        "group-up-to-date",
+        Severity.INFO,
+        Names.of(subscription)
+            + (letters == 0 ? " is up to date" : " has " + Amounts.count(letters, "dead letter")),
+        letters == 0 ? "No messages are waiting." : "No other messages are waiting.",
+        "");
+  }
+
   private static Finding withoutLinkToThisReport(Finding finding) {
     return finding.with(
         finding.actions().stream()
@@ -46,12 +73,7 @@ record GroupExplainer(Subscription subscription) {
       return GroupCheck.paused(subscription, progress);
     }
     if (progress.lag() == 0) {
-      return new Finding(
-          "group-up-to-date",
-          Severity.INFO,
-          Names.of(subscription) + " is up to date",
-          "No messages are waiting.",
-          "");
+      return upToDate();
     }
     if (!progress.stuck().isZero()) {
       return GroupCheck.stuck(subscription, progress);

@@ -13,6 +13,9 @@ import java.util.Optional;
 
 /** Says what has become of one message, for each group by itself. */
 record MessageExplainer(EngineView engine, Partition partition, long offset, boolean showsKeys) {
+  private static final String REJECTED = "A consumer rejected it. ";
+  private static final String OUT_OF_ATTEMPTS =
+      "It used up its delivery attempts without being acknowledged. ";
 
   /** What these subscriptions have done with it. */
   List<Finding> explain(List<Subscription> subscriptions) {
@@ -135,7 +138,7 @@ record MessageExplainer(EngineView engine, Partition partition, long offset, boo
 
   /** Nobody has it: what the whole group waits for holds it up, too. */
   private Finding waits(Subscription subscription, String where) {
-    Finding cause = new GroupExplainer(subscription).cause();
+    Finding cause = new GroupExplainer(engine, subscription).cause();
     return finding(
         "message-waits",
         Names.of(subscription) + " has not received it yet",
@@ -196,43 +199,85 @@ record MessageExplainer(EngineView engine, Partition partition, long offset, boo
               who + " was moved past it",
               "The group was moved to a position after this message.",
               "Move the group back if it needs the message.");
-      case FORGOTTEN ->
-          finding(
-              "message-settled",
-              who + " is done with it",
-              "It was acknowledged or skipped, either before a restart or too long ago to"
-                  + " tell which.",
-              "");
+      case FORGOTTEN -> forgotten(subscription);
     };
   }
 
-  private Finding deadLetter(Subscription subscription, MessageStatus.Reason reason) {
-    String topic = partition.topic().name();
-    String group = DeadLetters.owner(subscription);
-    boolean kept = subscription.keepsDeadLetters();
-    Optional<DeadLetterCauses.Cause> cause = cause(DeadLetters.topic(topic, group));
-    Finding finding =
-        finding(
-            "message-dead-letter",
-            Names.of(subscription) + " has given up on it",
-            (reason == MessageStatus.Reason.REJECTED
-                    ? "A consumer rejected it. "
-                    : "It used up its delivery attempts without being acknowledged. "
-                        + cause.map(one -> "The last attempt " + one.text + ". ").orElse(""))
-                + (kept
-                    ? "It is in " + DeadLetters.topic(topic, group) + "."
-                    : "It was discarded, because this broker does not keep dead letters."),
-            kept ? "Fix the cause, then resend it." : "");
-    return kept ? finding.with(new Action.ResendDeadLetters(topic, group)) : finding;
+  /** The group no longer knows how the message ended, but a dead letter of it would say. */
+  private Finding forgotten(Subscription subscription) {
+    DeadLetterSearch search = search(subscription);
+    return search
+        .letter()
+        .map(letter -> deadLetter(subscription, letter))
+        .orElseGet(() ->
+            finding(
+                "message-settled",
+                Names.of(subscription) + " is done with it",
+                search.complete()
+                    ? "It was acknowledged or skipped, either before a restart or too long ago to"
+                        + " tell which."
+                    : "It was acknowledged, skipped or given up on, either before a restart or too"
+                        + " long ago to tell which. Not all of the group's dead letters could be"
+                        + " searched.",
+                ""));
   }
 
-  private Optional<DeadLetterCauses.Cause> cause(String letters) {
-    try {
-      Partition stored = engine.topic().apply(letters).partitions().getFirst();
-      return DeadLetterCauses.ofMessage(stored, partition.index(), offset);
-    } catch (BlipException.TopicNotFound e) {
-      return Optional.empty();
+  private DeadLetterSearch search(Subscription subscription) {
+    return engine
+        .awake()
+        .apply(lettersTopic(subscription))
+        .map(letters ->
+            DeadLetterSearch.run(letters.partitions().getFirst(), partition.index(), offset))
+        .orElse(DeadLetterSearch.NONE);
+  }
+
+  private String lettersTopic(Subscription subscription) {
+    return DeadLetters.topic(partition.topic().name(), DeadLetters.owner(subscription));
+  }
+
+  private Finding deadLetter(Subscription subscription, MessageStatus.Reason reason) {
+    String cause = reason == MessageStatus.Reason.REJECTED ? REJECTED : OUT_OF_ATTEMPTS;
+    if (!subscription.keepsDeadLetters()) {
+      return givenUp(
+          subscription, cause + "It was discarded, because this broker does not keep dead letters.", "");
     }
+    DeadLetterSearch search = search(subscription);
+    if (search.letter().isPresent()) {
+      return deadLetter(subscription, search.letter().get());
+    }
+    return search.complete()
+        ? givenUp(subscription, cause + "Its dead letter is no longer stored.", "")
+        : givenUp(
+            subscription,
+            cause + "Its dead letter went to " + lettersTopic(subscription) + ".",
+            "Fix the cause, then resend it.");
+  }
+
+  private Finding deadLetter(Subscription subscription, DeadLetterSearch.Letter letter) {
+    String cause =
+        letter.cause() == DeadLetterCauses.Cause.REJECTED
+            ? REJECTED
+            : OUT_OF_ATTEMPTS + "The last attempt " + letter.cause().text + ". ";
+    if (engine.deadLetters().count(letter.partition(), letter.offset(), letter.offset() + 1) == 0) {
+      return givenUp(
+          subscription,
+          cause + "Its dead letter has been resent with a new offset, or discarded.",
+          "");
+    }
+    return givenUp(
+            subscription,
+            cause
+                + "It is in %s. Its dead letter is 0:%d."
+                    .formatted(lettersTopic(subscription), letter.offset()),
+            "Fix the cause, then resend it.")
+        .with(
+            new Action.ResendDeadLetter(
+                partition.topic().name(), DeadLetters.owner(subscription), letter.offset()));
+  }
+
+  private static Finding givenUp(Subscription subscription, String why, String remedy) {
+    return finding(
+        "message-dead-letter", Names.of(subscription) + " has given up on it", why, remedy);
   }
 
   private static String times(int attempts) {

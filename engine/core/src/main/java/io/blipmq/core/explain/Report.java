@@ -18,7 +18,7 @@ public record Report(List<Finding> findings, int more, List<String> checked) {
   static Report of(List<Check> checks) {
     List<Finding> found = new ArrayList<>();
     checks.forEach(check -> check.run(found::add));
-    return new Report(found, checks.stream().map(Check::name).toList());
+    return new Report(found, checks.stream().map(Check::name).distinct().toList());
   }
 
   /** What was found by looking at one thing, the cause first. */

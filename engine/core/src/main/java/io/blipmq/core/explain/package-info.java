@@ -5,7 +5,8 @@
  * <pre>
  *   Explainer ──▶ Check: GroupCheck, PublisherCheck, MissedMessageCheck, … ──▶ Finding ──▶ Action
  *                   │
- *                   └──▶ subscription.Subscription, topic.BrokerTopic, port.MessageLog
+ *                   └──▶ subscription.Subscription, topic.BrokerTopic, port.MessageLog,
+ *                        registry.PendingDeadLetters
  * </pre>
  *
  * <p>Any thread that may take milliseconds, so no event loop. Each subscription and partition is

@@ -67,24 +67,12 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
         .forEach(entry -> {
           String name = entry.name().substring(DeadLetters.PREFIX.length());
           if (entry instanceof BrokerTopic letters && name.contains("/")) {
-            String group = groupOf(name);
+            String group = name.substring(name.lastIndexOf('/') + 1);
             String topic = name.substring(0, name.length() - group.length() - 1);
             counts.add(new Count(topic, group, count(letters.partitions().getFirst())));
           }
         });
     return counts;
-  }
-
-  /** Finds where the topic ends in "topic/group"; both can contain slashes. */
-  private String groupOf(String name) {
-    for (int end = name.lastIndexOf('/'); end > 0; end = name.lastIndexOf('/', end - 1)) {
-      String topic = name.substring(0, end);
-      String group = name.substring(end + 1);
-      if (registry.subscriptions().named(topic, group).isPresent()) {
-        return group;
-      }
-    }
-    return name.substring(name.lastIndexOf('/') + 1);
   }
 
   /** Returns the number of a group's pending letters from one topic. Does not read the journal. */
@@ -102,6 +90,11 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
   /** Returns the number of pending letters from one offset (inclusive) to another (exclusive). */
   public long count(Partition letters, long from, long to) {
     return from >= to ? 0 : ask(letters, group -> group.unsettled(letters, from, to), to - from);
+  }
+
+  /** Returns how many pending letters a group has acknowledged. */
+  public long countAcknowledged(Partition letters) {
+    return count(letters, letters.readRanges(letters.visible()));
   }
 
   /** Returns an offset before which no letter is pending. */

@@ -102,6 +102,11 @@ public final class TopicRegistry {
     return byId.get(id);
   }
 
+  /** Returns the topic of that name, unless it is dormant. */
+  public Optional<BrokerTopic> awake(String name) {
+    return Optional.ofNullable(awake.get(name));
+  }
+
   /** All that are awake. */
   public Collection<BrokerTopic> all() {
     return awake.values();

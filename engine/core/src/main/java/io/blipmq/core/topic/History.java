@@ -69,6 +69,15 @@ final class History {
     return head;
   }
 
+  /** Returns when the oldest kept message, or one shortly before it, was created; 0 for none. */
+  long firstCreatedMillis(long visible) {
+    if (!sparseIndex.isEmpty()) {
+      return sparseIndex.createdMillis(0);
+    }
+    Message first = withMessages(head).first(visible);
+    return first == null ? 0 : first.createdMillis();
+  }
+
   /** Whether somebody configured it. */
   boolean exact() {
     return exact;

@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import java.time.Duration;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
@@ -472,32 +473,6 @@ public final class Partition {
     }
   }
 
-  /** Messages that are kept and nobody has read; of dead letters, those that nobody settled. */
-  public long unsettled() {
-    lock.lock();
-    try {
-      followers.forEach(readMarks::add);
-      return readMarks.missing(history.firstKept(), visible, List.of());
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** The first of those that {@link #unsettled} has counted. */
-  public long firstUnsettled() {
-    return firstUnsettled(history.firstKept());
-  }
-
-  /** The same from an offset on. */
-  public long firstUnsettled(long from) {
-    lock.lock();
-    try {
-      return readMarks.firstUnread(from);
-    } finally {
-      lock.unlock();
-    }
-  }
-
   /**
    * Returns the kept messages before an offset that somebody has read, or settled if they are dead
    * letters, as pairs of from (inclusive) and to (exclusive).
@@ -518,6 +493,22 @@ public final class Partition {
     if (messages > 0) {
       topic.tally().dropped(DropReason.UNREAD, messages);
       engineServices.tally().dropped(DropReason.UNREAD, messages);
+    }
+  }
+
+  /** Whether somebody has read a message that it still keeps. */
+  public boolean wasRead() {
+    return !readRanges(Long.MAX_VALUE).isEmpty();
+  }
+
+  /** Returns about how old its oldest message is; zero if it has none. */
+  public Duration oldestAge() {
+    lock.lock();
+    try {
+      long created = history.firstCreatedMillis(visible);
+      return Duration.ofMillis(created == 0 ? 0 : topic.ageMillis(created, engineServices.millis()));
+    } finally {
+      lock.unlock();
     }
   }
 

@@ -53,11 +53,6 @@ final class ReadMarks {
     return ranges.get(at + 1) - ranges.get(at);
   }
 
-  /** The first offset from this one on that nobody has read. */
-  long firstUnread(long from) {
-    return read == null ? from : read.firstUnsettled(from);
-  }
-
   /** Whether all from an offset (inclusive) to another (exclusive) has been read. */
   boolean contains(long from, long to) {
     return from >= to || (read != null && read.contains(from, to));
