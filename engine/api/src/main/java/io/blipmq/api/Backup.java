@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.Plural;
 /** The result of a {@linkplain Admin#backup backup}. Immutable. */
 public final class Backup {
   private final long bytes;
@@ -27,6 +28,6 @@ public final class Backup {
 
   @Override
   public String toString() {
-    return bytes + " bytes, " + copiedBytes + " of them copied";
+    return Plural.plain(bytes, "byte") + ", " + copiedBytes + " of them copied";
   }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.Plural;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -157,12 +158,12 @@ public abstract sealed class BlipException extends RuntimeException {
     BadPayload(Delivery delivery, String what, Throwable cause) {
       super(
           ErrorCode.BAD_PAYLOAD,
-          "message %s/%d/%d (topic/partition/offset), %d bytes: %s"
+          "message %s/%d/%d (topic/partition/offset), %s: %s"
               .formatted(
                   delivery.topic(),
                   delivery.partition(),
                   delivery.offset(),
-                  delivery.message().size(),
+                  Plural.plain(delivery.message().size(), "byte"),
                   what));
       this.delivery = delivery;
       initCause(cause);

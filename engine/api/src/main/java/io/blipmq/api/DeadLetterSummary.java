@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.Plural;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Map;
@@ -85,6 +86,6 @@ public final class DeadLetterSummary {
 
   @Override
   public String toString() {
-    return count + " dead letters of group " + group + " of " + topic;
+    return Plural.plain(count, "dead letter") + " of group " + group + " of " + topic;
   }
 }

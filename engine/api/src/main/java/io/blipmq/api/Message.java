@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.Plural;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -252,7 +253,7 @@ public final class Message {
 
   @Override
   public String toString() {
-    return "Message[" + length + " bytes, " + qos + (key == null ? "" : ", key " + key) + "]";
+    return "Message[" + Plural.plain(length, "byte") + ", " + qos + (key == null ? "" : ", key " + key) + "]";
   }
 
   /** Reads a payload in place. Implementations must not retain or modify the array. */

@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.Plural;
 import java.util.List;
 
 /**
@@ -50,7 +51,7 @@ public final class MessagePage {
 
   @Override
   public String toString() {
-    return messages.size() + " messages from " + before + " to " + after;
+    return Plural.plain(messages.size(), "message") + " from " + before + " to " + after;
   }
 
   /** A message and its place in the topic. Immutable. */

@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.Plural;
 import java.util.List;
 
 /** What a {@linkplain Admin#purge(String, List) purge} has deleted, or would delete. Immutable. */
@@ -38,6 +39,6 @@ public final class Purge {
 
   @Override
   public String toString() {
-    return messages + " messages, " + bytes + " bytes, up to " + upTo;
+    return Plural.plain(messages, "message") + ", " + Plural.plain(bytes, "byte") + ", up to " + upTo;
   }
 }

@@ -200,7 +200,7 @@ class PurgeTest extends BacklogFixture {
     publish("t", 0, 1);
     assertThatThrownBy(() -> purge(1L, 2L))
         .isInstanceOf(BlipException.InvalidRequest.class)
-        .hasMessageContaining("2 offsets for the 1 partitions");
+        .hasMessageContaining("2 offsets for the 1 partition of");
     Admin operations = engine.broker.admin();
     assertThatThrownBy(() -> operations.purge("none", List.of()))
         .isInstanceOf(BlipException.TopicNotFound.class);

@@ -1,5 +1,6 @@
 package io.blipmq.core.admin;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Purge;
@@ -25,11 +26,8 @@ final class Previews {
     List<Partition> partitions = topic.partitions();
     if (!upTo.isEmpty() && upTo.size() != partitions.size()) {
       throw new BlipException.InvalidRequest(
-          "there are "
-              + upTo.size()
-              + " offsets for the "
-              + partitions.size()
-              + " partitions of topic "
+          "the request has " + Plural.plain(upTo.size(), "offset") + " for the "
+              + Plural.plain(partitions.size(), "partition") + " of topic "
               + topic.name()
               + "; give one for each");
     }
@@ -105,7 +103,7 @@ final class Previews {
   private static String words(TopicOptions options) {
     return options
         .retention()
-        .map(most -> most.messages() + " messages, " + most.bytes() + " bytes, age " + most.age())
+        .map(most -> Plural.plain(most.messages(), "message") + ", " + Plural.plain(most.bytes(), "byte") + ", age " + most.age())
         .orElse("default");
   }
 }

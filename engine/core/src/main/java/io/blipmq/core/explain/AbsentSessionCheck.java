@@ -73,11 +73,12 @@ record AbsentSessionCheck(EngineView engine) implements Check {
         "session-absent",
         Severity.WARNING,
         "MQTT session " + session.client() + " is filling the journal",
-        ("Its client has been offline for %s. The session holds %s, which keep %s of"
+        ("Its client has been offline for %s. The session holds %s, which %s %s of"
                 + " the journal%s.")
             .formatted(
                 Amounts.duration(session.away()),
                 Amounts.count(session.lag(), "message"),
+                session.lag() == 1 ? "keeps" : "keep",
                 Amounts.bytes(session.heldBytes()),
                 limit == 0 ? "" : "'s " + Amounts.bytes(limit)),
         "Reconnect the client, or delete the session if it is no longer needed. To"

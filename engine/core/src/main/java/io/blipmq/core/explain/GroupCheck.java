@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Retries;
@@ -70,7 +71,7 @@ record GroupCheck(EngineView engine) implements Check {
                 .formatted(
                     waiting(progress),
                     Amounts.duration(progress.stuck()),
-                    Amounts.count(progress.inFlight(), "message") + are(progress.inFlight())),
+                    Plural.subject(progress.inFlight(), "message", "is", "are")),
             "Check that the consumers acknowledge their messages, and restart any that"
                 + " hang. If the work takes longer than the ack deadline, extend or raise the"
                 + " deadline.")
@@ -128,11 +129,6 @@ record GroupCheck(EngineView engine) implements Check {
   }
 
   static String waiting(Progress progress) {
-    return Amounts.count(progress.lag(), "message")
-        + (progress.lag() == 1 ? " is waiting" : " are waiting");
-  }
-
-  private static String are(long number) {
-    return number == 1 ? " is" : " are";
+    return Plural.subject(progress.lag(), "message", "is", "are") + " waiting";
   }
 }

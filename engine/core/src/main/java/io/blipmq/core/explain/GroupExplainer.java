@@ -143,14 +143,17 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
   }
 
   private Finding consumer(ConsumerStatus consumer) {
+    boolean plural = Names.isPlural(consumer.peer());
     String why =
         consumer.inFlight() == 0
-            ? "It has acknowledged or returned every message it received"
-            : "It has held the oldest for " + Amounts.duration(consumer.oldest());
+            ? " acknowledged or returned every message " + (plural ? "they" : "it") + " received"
+            : " held the oldest for " + Amounts.duration(consumer.oldest());
+    String noCredit =
+        ", and will receive no more until " + (plural ? "they settle" : "it settles") + " some.";
     return holder(
-        Names.consumer(consumer.peer()) + " holds",
+        Names.consumer(consumer.peer()) + (plural ? " hold" : " holds"),
         consumer.inFlight(),
-        why + (consumer.credit() > 0 ? "." : ", and will receive no more until it settles some."));
+        (plural ? "They have" : "It has") + why + (consumer.credit() > 0 ? "." : noCredit));
   }
 
   /** Consumers without an address cannot be told apart, so they share one finding. */

@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.PartitionStats;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
@@ -64,8 +65,8 @@ record MemoryExplainer(EngineView engine) {
     return finding(
             "memory-of-topic",
             "Topic %s holds %s".formatted(topic.name(), Amounts.bytes(bytes)),
-            "%s are in memory, for subscriptions that have not read them yet and for future"
-                    .formatted(Amounts.count(inMemory, "message"))
+            "%s in memory, for subscriptions that are behind and for future"
+                    .formatted(Plural.subject(inMemory, "message", "is", "are"))
                 + " subscriptions.",
             "Consume the backlog, or shorten the topic's retention.")
         .about(topic.name());

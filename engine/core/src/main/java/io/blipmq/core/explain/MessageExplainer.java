@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.subscription.DeadLetters;
@@ -107,7 +108,7 @@ record MessageExplainer(EngineView engine, Partition partition, long offset, boo
                           showsKeys ? "the key " + one.key() : "the same key",
                           one.consumer().isEmpty()
                               ? "offset " + one.offset() + " is waiting to be redelivered"
-                              : one.consumer() + " has not acknowledged offset " + one.offset()),
+                              : one.consumer() + (Names.isPlural(one.consumer()) ? " have" : " has") + " not acknowledged offset " + one.offset()),
                   "Check what the consumer is doing with offset " + one.offset() + ".");
           case MessageStatus.GivenUp one ->
               finding(
@@ -121,10 +122,7 @@ record MessageExplainer(EngineView engine, Partition partition, long offset, boo
           case MessageStatus.Unread one ->
               waits(
                   subscription,
-                  "%s ahead of it."
-                      .formatted(
-                          Amounts.count(one.before(), "message")
-                              + (one.before() == 1 ? " is" : " are")));
+                  Plural.subject(one.before(), "message", "is", "are") + " ahead of it.");
           case MessageStatus.Acknowledged ignored ->
               finding(
                   "message-delivered",

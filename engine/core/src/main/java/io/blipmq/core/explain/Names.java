@@ -16,7 +16,15 @@ final class Names {
 
   /** At the beginning of a sentence. */
   static String consumer(String peer) {
+    if (isPlural(peer)) {
+      return Character.toUpperCase(peer.charAt(0)) + peer.substring(1);
+    }
     return peer.isEmpty() ? "A consumer" : peer;
+  }
+
+  /** Whether one consumer stands for many peers, as "Redis clients" and "HTTP workers" do. */
+  static boolean isPlural(String peer) {
+    return peer.endsWith(" clients") || peer.endsWith(" workers");
   }
 
   /** At the beginning of a sentence. */

@@ -30,8 +30,9 @@ public final class RecordedFuture extends CompletableFuture<Void>
       completeExceptionally(
           new BlipException.InvalidRequest(
               unknown
-                  + " of these deliveries are not in flight with this consumer any more; their ack"
-                  + " deadline may have passed, and they may be redelivered"));
+                  + (unknown == 1 ? " of these deliveries is" : " of these deliveries are")
+                  + " not in flight with this consumer any more; the ack"
+                  + " deadline may have passed, which leads to a redelivery"));
     }
   }
 

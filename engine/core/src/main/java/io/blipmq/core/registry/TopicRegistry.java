@@ -1,5 +1,6 @@
 package io.blipmq.core.registry;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicName;
@@ -296,7 +297,7 @@ public final class TopicRegistry {
     int count = size() == awake.size() ? 0 : matching(pattern, DormantTopic.class).size();
     if (count > 0) {
       long bytes = count * (PARTITION_BYTES - DORMANT_BYTES + Subscription.CURSOR_BYTES);
-      services.budget().checkState(bytes, "the " + count + " unread topics of " + pattern);
+      services.budget().checkState(bytes, "the " + Plural.plain(count, "unread topic") + " of " + pattern);
     }
   }
 

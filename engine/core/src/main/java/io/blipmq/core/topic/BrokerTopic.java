@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.DropStats;
 import io.blipmq.api.Message;
@@ -450,8 +451,7 @@ public final class BrokerTopic implements TopicEntry {
           "topic "
               + name
               + " has "
-              + partitions.size()
-              + " partitions, which cannot be changed to "
+              + Plural.plain(partitions.size(), "partition") + ", which cannot be changed to "
               + changed.partitions());
     }
     options = changed;
