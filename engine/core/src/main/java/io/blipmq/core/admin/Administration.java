@@ -71,7 +71,6 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
       Explainer explainer,
       ReentrantLock deadLetterLock,
       Semaphore browsers,
-      MessageFinder finder,
       Map<String, LogSnapshot> backups) {}
 
   private final Registry registry;
@@ -88,7 +87,6 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
             explainer,
             new ReentrantLock(),
             new Semaphore(MAX_BROWSERS, true),
-            new MessageFinder(registry.services().budget()),
             new ConcurrentHashMap<>()),
         LocalCaller.BROKER,
         change -> {});
@@ -511,7 +509,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
 
   @Override
   public JobStatus jobStatus(String topic, String id, String group) {
-    return new JobLookup(registry, shared.finder(), caller, topic, JobId.parse(id)).status(group);
+    return new JobLookup(registry, shared.explainer().finder(), caller, topic, JobId.parse(id)).status(group);
   }
 
   @Override

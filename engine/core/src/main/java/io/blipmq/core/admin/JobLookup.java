@@ -1,13 +1,14 @@
 package io.blipmq.core.admin;
 
+import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.api.Headers;
 import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
-import io.blipmq.core.admin.MessageFinder.Found;
-import io.blipmq.core.admin.MessageFinder.Kind;
+import io.blipmq.core.explain.MessageFinder.Found;
+import io.blipmq.core.explain.MessageFinder.Kind;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.Registry;
@@ -203,13 +204,7 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
     if (letters == null) {
       return Optional.empty();
     }
-    String index = Integer.toString(partition.index());
-    String position = Long.toString(offset);
-    Predicate<Message> isLetter =
-        letter ->
-            index.equals(letter.headers().getOrNull(DeadLetters.PARTITION))
-                && position.equals(letter.headers().getOrNull(DeadLetters.OFFSET));
-    return newest(letters, 0, Kind.DEAD_LETTER, position.hashCode(), isLetter)
+    return finder.deadLetter(letters.partitions().getFirst(), partition.index(), offset)
         .map(letter -> resent(group, partition, offset, letter).orElseGet(() -> dead(letter)));
   }
 

@@ -18,6 +18,7 @@ public final class Explainer {
   private static final int MOST_GROUPS = 100;
 
   private final EngineView engine;
+  private final MessageFinder finder;
   private final List<Check> checks;
   private volatile Function<String, List<Finding>> segments =
       file -> {
@@ -27,6 +28,7 @@ public final class Explainer {
   /** For a view whose collections follow the engine. */
   public Explainer(EngineView engine) {
     this.engine = engine;
+    this.finder = new MessageFinder(engine.services().budget());
     checks =
         new CopyOnWriteArrayList<>(
             List.of(
@@ -42,6 +44,11 @@ public final class Explainer {
   /** Returns what the checks see. */
   public EngineView engine() {
     return engine;
+  }
+
+  /** Returns the broker's one finder, whose cache all searches share. */
+  public MessageFinder finder() {
+    return finder;
   }
 
   /** Adds a check of something that the engine does not know, such as connections. */
@@ -103,7 +110,7 @@ public final class Explainer {
     BrokerTopic topic = engine.topic().apply(name);
     var message =
         new MessageExplainer(
-            engine, MessageExplainer.partition(topic, partition), offset, showsKeys);
+            engine, finder, MessageExplainer.partition(topic, partition), offset, showsKeys);
     return Report.of(
         "message", message.explain(named.map(List::of).orElseGet(() -> readers(topic))));
   }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Says what has become of one message, for each group by itself. */
-record MessageExplainer(EngineView engine, Partition partition, long offset, boolean showsKeys) {
+record MessageExplainer(EngineView engine, MessageFinder finder, Partition partition, long offset, boolean showsKeys) {
   private static final String REJECTED = "A consumer rejected it. ";
   private static final String OUT_OF_ATTEMPTS =
       "It used up its delivery attempts without being acknowledged. ";
@@ -203,30 +203,33 @@ record MessageExplainer(EngineView engine, Partition partition, long offset, boo
 
   /** The group no longer knows how the message ended, but a dead letter of it would say. */
   private Finding forgotten(Subscription subscription) {
-    DeadLetterSearch search = search(subscription);
-    return search
-        .letter()
+    boolean hasAllLetters =
+        subscription.keepsDeadLetters()
+            && letters(subscription).filter(letters -> letters.first() > 0).isEmpty();
+    return letter(subscription)
         .map(letter -> deadLetter(subscription, letter))
         .orElseGet(() ->
             finding(
                 "message-settled",
                 Names.of(subscription) + " is done with it",
-                search.complete()
-                    ? "It was acknowledged or skipped, either before a restart or too long ago to"
-                        + " tell which."
-                    : "It was acknowledged, skipped or given up on, either before a restart or too"
-                        + " long ago to tell which. Not all of the group's dead letters could be"
-                        + " searched.",
+                "It was %s, either before a restart or too long ago to tell which."
+                    .formatted(
+                        hasAllLetters
+                            ? "acknowledged or skipped"
+                            : "acknowledged, skipped or given up on"),
                 ""));
   }
 
-  private DeadLetterSearch search(Subscription subscription) {
+  private Optional<Partition> letters(Subscription subscription) {
     return engine
         .awake()
         .apply(lettersTopic(subscription))
-        .map(letters ->
-            DeadLetterSearch.run(letters.partitions().getFirst(), partition.index(), offset))
-        .orElse(DeadLetterSearch.NONE);
+        .map(letters -> letters.partitions().getFirst());
+  }
+
+  private Optional<MessageFinder.Found> letter(Subscription subscription) {
+    return letters(subscription)
+        .flatMap(letters -> finder.deadLetter(letters, partition.index(), offset));
   }
 
   private String lettersTopic(Subscription subscription) {
@@ -239,23 +242,17 @@ record MessageExplainer(EngineView engine, Partition partition, long offset, boo
       return givenUp(
           subscription, cause + "It was discarded, because this broker does not keep dead letters.", "");
     }
-    DeadLetterSearch search = search(subscription);
-    if (search.letter().isPresent()) {
-      return deadLetter(subscription, search.letter().get());
-    }
-    return search.complete()
-        ? givenUp(subscription, cause + "Its dead letter is no longer stored.", "")
-        : givenUp(
-            subscription,
-            cause + "Its dead letter went to " + lettersTopic(subscription) + ".",
-            "Fix the cause, then resend it.");
+    return letter(subscription)
+        .map(letter -> deadLetter(subscription, letter))
+        .orElseGet(() -> givenUp(subscription, cause + "Its dead letter is no longer stored.", ""));
   }
 
-  private Finding deadLetter(Subscription subscription, DeadLetterSearch.Letter letter) {
+  private Finding deadLetter(Subscription subscription, MessageFinder.Found letter) {
+    DeadLetterCauses.Cause last = DeadLetterCauses.Cause.of(letter.message().headers());
     String cause =
-        letter.cause() == DeadLetterCauses.Cause.REJECTED
+        last == DeadLetterCauses.Cause.REJECTED
             ? REJECTED
-            : OUT_OF_ATTEMPTS + "The last attempt " + letter.cause().text + ". ";
+            : OUT_OF_ATTEMPTS + "The last attempt " + last.text + ". ";
     if (engine.deadLetters().count(letter.partition(), letter.offset(), letter.offset() + 1) == 0) {
       return givenUp(
           subscription,

@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.api.KeptResults;
 import java.util.stream.Stream;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.ScheduleStatus;
@@ -22,8 +23,6 @@ public record UnreadTopicCheck(EngineView engine, Scheduler scheduler, Table ret
     implements Check {
   /** Producers often start before their workers. */
   private static final Duration PATIENCE = Duration.ofMinutes(5);
-
-  private static final String RESULTS = "results/";
 
   /** One mistyped prefix can make thousands of topics. */
   private static final int MAX_TOPICS = 5;
@@ -75,7 +74,7 @@ public record UnreadTopicCheck(EngineView engine, Scheduler scheduler, Table ret
   private boolean isUnread(BrokerTopic topic) {
     return !topic.isSubscribed()
         && !topic.name().startsWith("$")
-        && !topic.name().startsWith(RESULTS)
+        && !topic.name().startsWith(KeptResults.PREFIX)
         && retained.get(topic.name()) == null
         && topic.partitions().stream().noneMatch(Partition::wasRead);
   }

@@ -1,4 +1,4 @@
-package io.blipmq.core.admin;
+package io.blipmq.core.explain;
 
 import io.blipmq.api.JobId;
 import io.blipmq.api.KeptResults;
@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
  * for each, in pages; later searches read only new messages and the candidates. The cache takes at
  * most 1/64 of the memory limit, and drops the pages that were used least recently.
  */
-final class MessageFinder {
+public final class MessageFinder {
   private static final int PAGE_MESSAGES = 1_024;
   private static final long PAGE_BYTES = (long) PAGE_MESSAGES * Integer.BYTES + 128;
   private static final int MEMORY_SHARE = 64;
 
   /** What is hashed. */
-  enum Kind {
+  public enum Kind {
     JOB,
     RESULT,
     DEAD_LETTER;
@@ -43,7 +43,7 @@ final class MessageFinder {
   }
 
   /** A message and its position. */
-  record Found(Partition partition, long offset, Message message) {}
+  public record Found(Partition partition, long offset, Message message) {}
 
   private record PageKey(int topic, int partition, long firstOffset, Kind kind) {}
 
@@ -57,7 +57,7 @@ final class MessageFinder {
   }
 
   /** Returns the message at an offset, if it is still stored. */
-  static Optional<Found> at(Partition partition, long offset) {
+  public static Optional<Found> at(Partition partition, long offset) {
     @Nullable Found[] found = new Found[1];
     var ignored =
         MessageScan.run(
@@ -72,7 +72,7 @@ final class MessageFinder {
   }
 
   /** Returns the newest message from an offset on that has this hash and passes a test. */
-  Optional<Found> newest(
+  public Optional<Found> newest(
       Partition partition, long from, Kind kind, long hash, Predicate<Message> test) {
     long end = partition.visible();
     long lowest = Math.max(from, partition.first());
@@ -92,6 +92,20 @@ final class MessageFinder {
       }
     }
     return Optional.empty();
+  }
+
+  /** Returns the newest dead letter of the message at a position. */
+  public Optional<Found> deadLetter(Partition letters, int partition, long offset) {
+    String index = Integer.toString(partition);
+    String position = Long.toString(offset);
+    return newest(
+        letters,
+        0,
+        Kind.DEAD_LETTER,
+        position.hashCode(),
+        letter ->
+            index.equals(letter.headers().getOrNull(DeadLetters.PARTITION))
+                && position.equals(letter.headers().getOrNull(DeadLetters.OFFSET)));
   }
 
   private int[] page(Partition partition, long first, int length, Kind kind) {
