@@ -73,7 +73,7 @@ final class ClockJumps {
       return;
     }
     handled = jumps;
-    table.putBack(KEY, Message.of(clock.encode()), Table.NOBODY);
+    table.putSynced(KEY, Message.of(clock.encode()));
     if (registry.delayed().clockJumped()) {
       dueTimesChanged.set(true);
     }

@@ -79,6 +79,13 @@ public final class Table {
     append(new LogRecord.TablePut(name, key, value), stored);
   }
 
+  /** Puts a small value for which there is always room, and has the log sync it at once. */
+  public synchronized void putSynced(String key, Message value) {
+    recover(key, value);
+    var record = new LogRecord.TablePut(name, key, value);
+    services.log().ifPresent(log -> log.append(record, Durability.SYNCED, NOBODY));
+  }
+
   /** Removes an entry, if there is one. */
   public synchronized void remove(String key, MessageLog.AppendListener stored) {
     Message before = entries.remove(key);
