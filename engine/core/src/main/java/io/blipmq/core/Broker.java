@@ -1,7 +1,5 @@
 package io.blipmq.core;
 
-import io.blipmq.core.table.Tables;
-import io.blipmq.core.explain.UnreadTopicCheck;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.Durability;
@@ -18,6 +16,7 @@ import io.blipmq.core.admin.TopicListing;
 import io.blipmq.core.explain.EngineView;
 import io.blipmq.core.explain.Explainer;
 import io.blipmq.core.explain.ScheduleCheck;
+import io.blipmq.core.explain.UnreadTopicCheck;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
@@ -35,6 +34,7 @@ import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.RetainedStore;
 import io.blipmq.core.table.Table;
+import io.blipmq.core.table.Tables;
 import io.blipmq.core.timer.EngineClock;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.timer.TimerThread;

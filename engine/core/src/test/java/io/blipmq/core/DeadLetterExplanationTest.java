@@ -55,7 +55,8 @@ class DeadLetterExplanationTest {
     reject("mail/urgent", "mail/+", GROUP, 1);
     reject("mail/normal", "mail/+", GROUP, 2);
     engine = engine.restart();
-    assertThat(group("mail/+").getFirst().title()).isEqualTo("Group g of mail/+ has 3 dead letters");
+    assertThat(group("mail/+").getFirst().title())
+        .isEqualTo("Group g of mail/+ has 3 dead letters");
     assertThat(group("mail/+").stream().skip(1).map(Finding::why))
         .containsExactlyInAnyOrder(
             "1 dead letter is in $dlq/mail/urgent/g. The last attempt was rejected by the worker"

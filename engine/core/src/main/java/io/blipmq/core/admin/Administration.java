@@ -509,7 +509,8 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
 
   @Override
   public JobStatus jobStatus(String topic, String id, String group) {
-    return new JobLookup(registry, shared.explainer().finder(), caller, topic, JobId.parse(id)).status(group);
+    return new JobLookup(registry, shared.explainer().finder(), caller, topic, JobId.parse(id))
+        .status(group);
   }
 
   @Override

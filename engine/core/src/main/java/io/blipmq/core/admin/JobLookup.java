@@ -1,12 +1,12 @@
 package io.blipmq.core.admin;
 
-import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.api.Headers;
 import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
+import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.explain.MessageFinder.Found;
 import io.blipmq.core.explain.MessageFinder.Kind;
 import io.blipmq.core.port.LogRecord;
@@ -204,7 +204,8 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
     if (letters == null) {
       return Optional.empty();
     }
-    return finder.deadLetter(letters.partitions().getFirst(), partition.index(), offset)
+    return finder
+        .deadLetter(letters.partitions().getFirst(), partition.index(), offset)
         .map(letter -> resent(group, partition, offset, letter).orElseGet(() -> dead(letter)));
   }
 

@@ -1,12 +1,12 @@
 package io.blipmq.core.admin;
 
-import io.blipmq.api.internal.Plural;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Purge;
 import io.blipmq.api.SeekPlan;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.core.subscription.SeekPreview;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
@@ -26,8 +26,11 @@ final class Previews {
     List<Partition> partitions = topic.partitions();
     if (!upTo.isEmpty() && upTo.size() != partitions.size()) {
       throw new BlipException.InvalidRequest(
-          "the request has " + Plural.plain(upTo.size(), "offset") + " for the "
-              + Plural.plain(partitions.size(), "partition") + " of topic "
+          "the request has "
+              + Plural.plain(upTo.size(), "offset")
+              + " for the "
+              + Plural.plain(partitions.size(), "partition")
+              + " of topic "
               + topic.name()
               + "; give one for each");
     }
@@ -103,7 +106,12 @@ final class Previews {
   private static String words(TopicOptions options) {
     return options
         .retention()
-        .map(most -> Plural.plain(most.messages(), "message") + ", " + Plural.plain(most.bytes(), "byte") + ", age " + most.age())
+        .map(most ->
+            Plural.plain(most.messages(), "message")
+                + ", "
+                + Plural.plain(most.bytes(), "byte")
+                + ", age "
+                + most.age())
         .orElse("default");
   }
 }

@@ -1,8 +1,8 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
+import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;

@@ -1,13 +1,13 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.internal.Plural;
-import io.blipmq.core.subscription.DeadLetters;
-import io.blipmq.core.registry.PendingDeadLetters;
-import java.util.Optional;
 import io.blipmq.core.explain.DeadLetterCauses.Cause;
+import io.blipmq.core.registry.PendingDeadLetters;
+import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.topic.Partition;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 

@@ -1,12 +1,12 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.core.registry.PendingDeadLetters;
-import java.util.Optional;
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 

@@ -1,15 +1,15 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.registry.PendingDeadLetters;
-import java.util.stream.Stream;
 import io.blipmq.core.subscription.ConsumerStatus;
+import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Says why a subscription moves on, or does not. */
 record GroupExplainer(EngineView engine, Subscription subscription) {
@@ -20,7 +20,10 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
   List<Finding> explain() {
     List<Finding> found = new ArrayList<>();
     found.add(about(withoutLinkToThisReport(cause())));
-    letters().limit(MAX_LETTER_TOPICS).map(new DeadLetterCheck(engine)::finding).forEach(found::add);
+    letters()
+        .limit(MAX_LETTER_TOPICS)
+        .map(new DeadLetterCheck(engine)::finding)
+        .forEach(found::add);
     // A request that is only waiting says nothing about the receiver behind it.
     boolean polled = subscription.progress().polled();
     List<ConsumerStatus> consumers =

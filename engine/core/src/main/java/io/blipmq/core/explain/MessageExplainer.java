@@ -1,8 +1,8 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.api.internal.Plural;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.MessageStatus;
 import io.blipmq.core.subscription.Subscription;
@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /** Says what has become of one message, for each group by itself. */
-record MessageExplainer(EngineView engine, MessageFinder finder, Partition partition, long offset, boolean showsKeys) {
+record MessageExplainer(
+    EngineView engine, MessageFinder finder, Partition partition, long offset, boolean showsKeys) {
   private static final String REJECTED = "A consumer rejected it. ";
   private static final String OUT_OF_ATTEMPTS =
       "It used up its delivery attempts without being acknowledged. ";
@@ -108,7 +109,10 @@ record MessageExplainer(EngineView engine, MessageFinder finder, Partition parti
                           showsKeys ? "the key " + one.key() : "the same key",
                           one.consumer().isEmpty()
                               ? "offset " + one.offset() + " is waiting to be redelivered"
-                              : one.consumer() + (Names.isPlural(one.consumer()) ? " have" : " has") + " not acknowledged offset " + one.offset()),
+                              : one.consumer()
+                                  + (Names.isPlural(one.consumer()) ? " have" : " has")
+                                  + " not acknowledged offset "
+                                  + one.offset()),
                   "Check what the consumer is doing with offset " + one.offset() + ".");
           case MessageStatus.GivenUp one ->
               finding(
@@ -240,7 +244,9 @@ record MessageExplainer(EngineView engine, MessageFinder finder, Partition parti
     String cause = reason == MessageStatus.Reason.REJECTED ? REJECTED : OUT_OF_ATTEMPTS;
     if (!subscription.keepsDeadLetters()) {
       return givenUp(
-          subscription, cause + "It was discarded, because this broker does not keep dead letters.", "");
+          subscription,
+          cause + "It was discarded, because this broker does not keep dead letters.",
+          "");
     }
     return letter(subscription)
         .map(letter -> deadLetter(subscription, letter))

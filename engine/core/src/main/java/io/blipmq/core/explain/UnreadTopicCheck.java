@@ -84,7 +84,8 @@ public record UnreadTopicCheck(EngineView engine, Scheduler scheduler, Table ret
         .after("")
         .filter(status -> status.last().isPresent())
         .map(ScheduleStatus::schedule)
-        .filter(schedule -> engine.awake().apply(schedule.topic()).filter(this::isUnread).isPresent())
+        .filter(
+            schedule -> engine.awake().apply(schedule.topic()).filter(this::isUnread).isPresent())
         .map(UnreadTopicCheck::finding);
   }
 

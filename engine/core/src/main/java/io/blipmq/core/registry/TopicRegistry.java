@@ -1,11 +1,11 @@
 package io.blipmq.core.registry;
 
-import io.blipmq.api.internal.Plural;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.subscription.Subscription;
@@ -297,7 +297,9 @@ public final class TopicRegistry {
     int count = size() == awake.size() ? 0 : matching(pattern, DormantTopic.class).size();
     if (count > 0) {
       long bytes = count * (PARTITION_BYTES - DORMANT_BYTES + Subscription.CURSOR_BYTES);
-      services.budget().checkState(bytes, "the " + Plural.plain(count, "unread topic") + " of " + pattern);
+      services
+          .budget()
+          .checkState(bytes, "the " + Plural.plain(count, "unread topic") + " of " + pattern);
     }
   }
 

@@ -1,6 +1,5 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.api.internal.Plural;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.DropStats;
 import io.blipmq.api.Message;
@@ -11,6 +10,7 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import java.time.Duration;
@@ -451,7 +451,8 @@ public final class BrokerTopic implements TopicEntry {
           "topic "
               + name
               + " has "
-              + Plural.plain(partitions.size(), "partition") + ", which cannot be changed to "
+              + Plural.plain(partitions.size(), "partition")
+              + ", which cannot be changed to "
               + changed.partitions());
     }
     options = changed;

@@ -88,7 +88,11 @@ public final class IdDeduplication {
           ErrorCode.INVALID_REQUEST,
           ("%d of the %d messages in a batch %s a %s that the topic has already seen;"
                   + " publish them one by one")
-              .formatted(originals.size(), publication.count(), originals.size() == 1 ? "has" : "have", Message.DEDUP_ID));
+              .formatted(
+                  originals.size(),
+                  publication.count(),
+                  originals.size() == 1 ? "has" : "have",
+                  Message.DEDUP_ID));
     }
   }
 

@@ -1,6 +1,5 @@
 package io.blipmq.core.topic;
 
-import java.time.Duration;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
@@ -14,6 +13,7 @@ import io.blipmq.core.port.ReadRequest;
 import io.blipmq.core.port.SettledRanges;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -506,7 +506,8 @@ public final class Partition {
     lock.lock();
     try {
       long created = history.firstCreatedMillis(visible);
-      return Duration.ofMillis(created == 0 ? 0 : topic.ageMillis(created, engineServices.millis()));
+      return Duration.ofMillis(
+          created == 0 ? 0 : topic.ageMillis(created, engineServices.millis()));
     } finally {
       lock.unlock();
     }
