@@ -1,11 +1,11 @@
 package io.blipmq.cli;
 
-import io.blipmq.api.Message;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.Message;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
@@ -80,7 +80,8 @@ final class JobCommandsIT {
 
     assertThat(run("dead-letters show jobs --group workers").lines())
         .satisfiesExactly(
-            head -> assertThat(head).matches("letter +offset +died +payload +attempts +cause  detail"),
+            head ->
+                assertThat(head).matches("letter +offset +died +payload +attempts +cause  detail"),
             row -> assertThat(row).startsWith("0:1 ").endsWith("1    failed  no disk\\n\\u001b[2J"),
             row -> assertThat(row).startsWith("0:2 ").endsWith("1  rejected"));
   }
@@ -100,8 +101,11 @@ final class JobCommandsIT {
     assertThat(run("dead-letters show mail/+ --group workers").lines())
         .satisfiesExactly(
             head -> assertThat(head).matches("topic +letter +offset +died +payload .*"),
-            row -> assertThat(row).matches("mail/normal +0:0 +1" + time + "x{29}[.]{3} +1 +rejected"),
-            row -> assertThat(row).matches("mail/urgent +0:0 +0" + time + "[(]binary[)] +1 +rejected"));
+            row ->
+                assertThat(row).matches("mail/normal +0:0 +1" + time + "x{29}[.]{3} +1 +rejected"),
+            row ->
+                assertThat(row)
+                    .matches("mail/urgent +0:0 +0" + time + "[(]binary[)] +1 +rejected"));
     assertThat(run("explain mail/urgent workers --offset 0"))
         .contains("$ blipmq dead-letters resend mail/urgent --group workers --letter 0:0");
   }

@@ -1,6 +1,7 @@
 package io.blipmq.api;
 
 import io.blipmq.api.internal.Plural;
+
 /** The result of a {@linkplain Admin#backup backup}. Immutable. */
 public final class Backup {
   private final long bytes;

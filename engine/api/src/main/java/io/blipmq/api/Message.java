@@ -253,7 +253,12 @@ public final class Message {
 
   @Override
   public String toString() {
-    return "Message[" + Plural.plain(length, "byte") + ", " + qos + (key == null ? "" : ", key " + key) + "]";
+    return "Message["
+        + Plural.plain(length, "byte")
+        + ", "
+        + qos
+        + (key == null ? "" : ", key " + key)
+        + "]";
   }
 
   /** Reads a payload in place. Implementations must not retain or modify the array. */

@@ -39,6 +39,10 @@ public final class Purge {
 
   @Override
   public String toString() {
-    return Plural.plain(messages, "message") + ", " + Plural.plain(bytes, "byte") + ", up to " + upTo;
+    return Plural.plain(messages, "message")
+        + ", "
+        + Plural.plain(bytes, "byte")
+        + ", up to "
+        + upTo;
   }
 }

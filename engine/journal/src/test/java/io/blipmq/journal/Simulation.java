@@ -35,6 +35,7 @@ final class Simulation implements SimulationWorld {
   private final SimulationPlan plan;
   private final Random random;
   private final SimulationTime time;
+  private final SimulationClock clock;
   private final Promises promises;
   private final SimulationPublisher publisher;
   private final List<SimulationGroup> groups = new ArrayList<>();
@@ -52,6 +53,7 @@ final class Simulation implements SimulationWorld {
     this.plan = plan;
     random = new Random(seed);
     time = new SimulationTime(random);
+    clock = new SimulationClock(time, seed);
     promises = new Promises(plan.worth(), true);
     disk = new SimulationDisk(random);
     publisher = new SimulationPublisher(this, random);
@@ -79,6 +81,7 @@ final class Simulation implements SimulationWorld {
         disk.endAfter(life == 0 && endAfter >= 0 ? endAfter : chance);
         trouble();
       }
+      clock.boot(life);
       if (start(last)) {
         live(last ? 20 : 1 + random.nextInt(plan.steps()), last);
       }
@@ -162,6 +165,9 @@ final class Simulation implements SimulationWorld {
   private void live(int steps, boolean last) {
     for (int i = 0; i < steps && !disk.ended(); i++) {
       step(random.nextInt(100));
+      if (plan.calm()) {
+        clock.step(this::recordJump);
+      }
       if (plan.room() && !last && random.nextInt(30) == 0) {
         disk.room(random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(20_000));
       }
@@ -278,6 +284,16 @@ final class Simulation implements SimulationWorld {
     SimulationTrace.say("advance %s", by);
     time.advance(by);
     broker.runTimers();
+  }
+
+  /** Gives the broker the second that it may need to record a jump; false if it ends first. */
+  private boolean recordJump() {
+    for (int i = 0; i < 2; i++) {
+      advance(Duration.ofSeconds(1));
+      pump();
+    }
+    journal.stepSync();
+    return !disk.ended();
   }
 
   /** All that waits for the journal is done. */

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 public final class SimulationPublisher {
   private static final long DEADLINE_NANOS = Duration.ofSeconds(30).toNanos();
 
+  /** Longer than any history, so the message stays owed; but shorter than a jump of the clock. */
+  private static final long LONG_TTL_MILLIS = Duration.ofDays(10).toMillis();
+
   private final SimulationWorld simulation;
   private final Random random;
   private final List<Sent> open = new ArrayList<>();
@@ -66,7 +69,10 @@ public final class SimulationPublisher {
     return switch (random.nextInt(12)) {
       case 0 -> Terms.AT_MOST_ONCE;
       case 1 -> Terms.delayedUntil(now + 1 + random.nextInt(30_000));
-      case 2 -> Terms.expiringAt(now + 1 + random.nextInt(60_000));
+      case 2 ->
+          simulation.time().jumping()
+              ? Terms.AT_LEAST_ONCE
+              : Terms.expiringAt(now + 1 + random.nextInt(60_000));
       default -> Terms.AT_LEAST_ONCE;
     };
   }
@@ -78,7 +84,10 @@ public final class SimulationPublisher {
         Message.builder(number + " " + "x".repeat(filler))
             .key(key)
             .qos(terms.qos())
-            .createdMillis(now);
+            .createdMillis(simulation.time().wallMillis());
+    if (simulation.time().jumping() && number % 3 == 0) {
+      builder.ttlMillis(LONG_TTL_MILLIS);
+    }
     if (terms.dueMillis() > 0) {
       builder.delayMillis(terms.dueMillis() - now);
     }

@@ -11,6 +11,11 @@ public final class SimulationTime {
   private long nanos = 1_000_000_000;
   private long millis = Instant.parse("2026-11-21T00:00:00Z").toEpochMilli();
 
+  /** How far the broker's wall clock is ahead of the true time. */
+  private long errorMillis;
+
+  private boolean jumping;
+
   public SimulationTime(RandomGenerator random) {
     this.random = random;
   }
@@ -19,8 +24,34 @@ public final class SimulationTime {
     return nanos;
   }
 
+  /** The true time, which the promises go by. */
   public long millis() {
     return millis;
+  }
+
+  /** What the broker's wall clock shows. */
+  public long wallMillis() {
+    return millis + errorMillis;
+  }
+
+  /** Whether the wall clock is ever wrong in this history. */
+  public boolean jumping() {
+    return jumping;
+  }
+
+  long errorMillis() {
+    return errorMillis;
+  }
+
+  /** Sets the wall clock so far ahead of the true time. */
+  void setError(long aheadMillis) {
+    jumping = true;
+    errorMillis = aheadMillis;
+  }
+
+  /** Time passes that the monotonic clock does not count. */
+  void sleep(Duration by) {
+    millis += by.toMillis();
   }
 
   public void advance(Duration by) {
@@ -30,6 +61,7 @@ public final class SimulationTime {
 
   /** With timers that run when the simulation says so. */
   public Environment environment() {
-    return new Environment(this::nanos, () -> Instant.ofEpochMilli(millis), random, true);
+    return new Environment(
+        this::nanos, () -> Instant.ofEpochMilli(wallMillis()), random, true, true);
   }
 }

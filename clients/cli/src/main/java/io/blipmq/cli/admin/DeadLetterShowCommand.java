@@ -1,8 +1,5 @@
 package io.blipmq.cli.admin;
 
-import java.util.stream.Stream;
-import java.util.ArrayList;
-import java.util.List;
 import io.blipmq.api.TopicName;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.GroupOptions;
@@ -12,9 +9,12 @@ import io.blipmq.cli.command.TextTable;
 import io.blipmq.cli.shell.ExitCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -96,7 +96,9 @@ public final class DeadLetterShowCommand implements Callable<Integer> {
             payload(letter),
             headers.path("blip-dead-attempts").asString("-"),
             // Letters of earlier releases have only a reason.
-            headers.path("blip-dead-cause").asString(headers.path("blip-dead-reason").asString("-")),
+            headers
+                .path("blip-dead-cause")
+                .asString(headers.path("blip-dead-reason").asString("-")),
             headers.path("blip-dead-detail").asString(""));
     listing.add(letter, row(headers.path("blip-dead-topic").asString("-"), cells).toArray());
   }

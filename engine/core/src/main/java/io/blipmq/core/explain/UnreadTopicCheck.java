@@ -1,7 +1,6 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.KeptResults;
-import java.util.stream.Stream;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.ScheduleStatus;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
@@ -13,6 +12,7 @@ import io.blipmq.core.topic.TopicContents;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Finds topics and schedules whose messages nobody has ever read, which usually means a mistyped
