@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link Topics#alterGroup} changes only the settings that an instance contains. An instance
  * returned by {@link Topics#groupSettings} contains all settings, except that {@link
- * #retryBackoffMax} is present only if the group overrides it.
+ * #retryBackoffMax} and {@link #keepLeases} are present only if the group sets them.
  */
 public final class GroupSettings {
   private static final String ACK_DEADLINE = "ack_deadline_ms";
@@ -22,8 +22,9 @@ public final class GroupSettings {
   private static final String RETRY_BACKOFF = "retry_backoff_ms";
   private static final String RETRY_BACKOFF_MAX = "retry_backoff_max_ms";
   private static final String MAX_LOST_WORKERS = "max_lost_workers";
+  private static final String KEEP_LEASES = "keep_leases";
   private static final List<String> NAMES =
-      List.of(ACK_DEADLINE, MAX_RETRIES, RETRY_BACKOFF, RETRY_BACKOFF_MAX, MAX_LOST_WORKERS);
+      List.of(ACK_DEADLINE, MAX_RETRIES, RETRY_BACKOFF, RETRY_BACKOFF_MAX, MAX_LOST_WORKERS, KEEP_LEASES);
 
   /** Stands for the broker's default. */
   private static final String DEFAULT = "";
@@ -49,6 +50,20 @@ public final class GroupSettings {
       all = all.with(name, DEFAULT);
     }
     return all;
+  }
+
+  /**
+   * Returns the preset for job queues. A failed job is retried 32 times over about a day, after
+   * delays that double from one second to one hour. Running jobs {@linkplain #withKeepLeases stay
+   * with their workers} through a restart, and a job that keeps killing its workers becomes a dead
+   * letter after five deliveries. The ack deadline is not changed.
+   */
+  public static GroupSettings jobs() {
+    return NONE.withMaxRetries(32)
+        .withRetryBackoff(Duration.ofSeconds(1))
+        .withRetryBackoffMax(Duration.ofHours(1))
+        .withMaxLostWorkers(3)
+        .withKeepLeases(true);
   }
 
   /** Returns the group settings that the given options specify. */
@@ -113,6 +128,19 @@ public final class GroupSettings {
   }
 
   /**
+   * Sets whether running jobs stay with their workers through a restart of the broker or a change
+   * of leader. Their ack deadline then starts again, and the other messages flow at once. By
+   * default, all unsettled messages are redelivered at once.
+   *
+   * <p>Each delivery is written to the journal before the worker gets it, which lowers throughput.
+   * An HTTP worker that lets a deadline pass counts as a {@linkplain #withMaxLostWorkers lost
+   * worker} in such a group.
+   */
+  public GroupSettings withKeepLeases(boolean keep) {
+    return with(KEEP_LEASES, keep ? 1 : 0);
+  }
+
+  /**
    * Returns these settings with the changes applied. Settings reset to their default are removed.
    */
   public GroupSettings with(GroupSettings changes) {
@@ -125,7 +153,7 @@ public final class GroupSettings {
   private GroupSettings with(String name, long value) {
     boolean time = name.endsWith("_ms");
     long min = time ? 1 : 0;
-    long max = time ? LONGEST.toMillis() : Integer.MAX_VALUE;
+    long max = time ? LONGEST.toMillis() : name.equals(KEEP_LEASES) ? 1 : Integer.MAX_VALUE;
     if (value < min || value > max) {
       throw new BlipException.InvalidRequest(name + " is " + value + "; use " + min + " to " + max);
     }
@@ -167,6 +195,11 @@ public final class GroupSettings {
     return number(MAX_LOST_WORKERS).map(Long::intValue);
   }
 
+  /** Returns whether the group {@linkplain #withKeepLeases keeps its leases}, if that is set. */
+  public Optional<Boolean> keepLeases() {
+    return number(KEEP_LEASES).map(value -> value != 0);
+  }
+
   private Optional<Long> number(String name) {
     return Optional.ofNullable(values.get(name))
         .filter(text -> !text.equals(DEFAULT))
@@ -175,8 +208,8 @@ public final class GroupSettings {
 
   /**
    * Returns the settings as decimal numbers under the names {@code ack_deadline_ms}, {@code
-   * max_retries}, {@code retry_backoff_ms}, {@code retry_backoff_max_ms} and {@code
-   * max_lost_workers}. An empty value stands for the broker's default.
+   * max_retries}, {@code retry_backoff_ms}, {@code retry_backoff_max_ms}, {@code
+   * max_lost_workers} and {@code keep_leases} (0 or 1). An empty value stands for the broker's default.
    */
   public Map<String, String> toMap() {
     return Collections.unmodifiableMap(values);

@@ -47,6 +47,7 @@ public final class SubscribeOptions {
   private String filter = "";
   private long limit = NO_LIMIT;
   private List<Integer> partitions = List.of();
+  private boolean forJobs;
 
   private SubscribeOptions() {}
 
@@ -246,6 +247,27 @@ public final class SubscribeOptions {
     return copy;
   }
 
+  /**
+   * Gives the group the settings of {@link GroupSettings#jobs} that it does not have of its own. So
+   * every worker can use this option, and later changes to the group's settings stay in force.
+   *
+   * @throws BlipException.InvalidRequest if these options have no group
+   */
+  public SubscribeOptions forJobs() {
+    if (group == null) {
+      throw new BlipException.InvalidRequest(
+          "the settings for jobs belong to a group; use SubscribeOptions.group(name)");
+    }
+    SubscribeOptions copy = copy();
+    copy.forJobs = true;
+    return copy;
+  }
+
+  /** Returns whether {@link #forJobs} was called. */
+  public boolean isForJobs() {
+    return forJobs;
+  }
+
   /** Returns the name of the group, or empty for a subscription without a group. */
   public Optional<String> group() {
     return Optional.ofNullable(group);
@@ -339,6 +361,7 @@ public final class SubscribeOptions {
     copy.priority = priority;
     copy.filter = filter;
     copy.limit = limit;
+    copy.forJobs = forJobs;
     copy.partitions = partitions;
     return copy;
   }

@@ -1,6 +1,8 @@
 package io.blipmq.cli.admin;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Units;
 import io.blipmq.cli.command.Blipmq;
@@ -11,6 +13,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -30,6 +33,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  blipmq groups settings jobs --group workers",
+      "  blipmq groups settings jobs --group workers --preset jobs",
       "  blipmq groups settings jobs --group workers --ack-deadline 5m --max-retries 10",
       "  blipmq groups settings jobs --group workers --reset"
     })
@@ -57,12 +61,39 @@ public final class GroupSettingsCommand implements Callable<Integer> {
   private @Nullable Duration backoff;
 
   @Option(
+      names = "--retry-backoff-max",
+      paramLabel = "DURATION",
+      description = "The longest delay between two attempts.")
+  private @Nullable Duration maxBackoff;
+
+  @Option(
       names = "--max-lost-workers",
       paramLabel = "N",
       description =
           "How many workers may die while holding a message before it becomes a dead"
               + " letter. 0: no limit.")
   private @Nullable Integer lostWorkers;
+
+  @Option(
+      names = "--keep-leases",
+      paramLabel = "true|false",
+      arity = "1",
+      description =
+          "Whether running jobs stay with their workers through a restart or a change of leader.")
+  private @Nullable Boolean keepLeases;
+
+  @Option(
+      names = "--preset",
+      paramLabel = "jobs",
+      description =
+          "Apply the settings for job queues: retries for about a day, and kept leases. Implies"
+              + " --create.")
+  private @Nullable String preset;
+
+  @Option(
+      names = "--create",
+      description = "Create the group if no consumer has joined it yet.")
+  private boolean create;
 
   @Option(
       names = "--reset",
@@ -78,6 +109,9 @@ public final class GroupSettingsCommand implements Callable<Integer> {
     GroupSettings changes = changes();
     GroupSettings settings;
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
+      if (create || preset != null) {
+        createIfMissing(broker);
+      }
       if (!changes.equals(GroupSettings.unchanged())) {
         broker.topics().alterGroup(group.pattern(), group.name(), changes);
       }
@@ -91,8 +125,26 @@ public final class GroupSettingsCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
+  /** Joins only a missing group, because the first consumer of an idle group sets its filter. */
+  private void createIfMissing(BlipMQ broker) {
+    try {
+      broker.topics().groupSettings(group.pattern(), group.name());
+    } catch (BlipException.SubscriptionNotFound missing) {
+      broker.subscribe(group.pattern(), SubscribeOptions.group(group.name()).withPrefetch(0)).close();
+    }
+  }
+
   private GroupSettings changes() {
-    GroupSettings changes = reset ? GroupSettings.defaults() : GroupSettings.unchanged();
+    Map<String, String> base = new HashMap<>(reset ? GroupSettings.defaults().toMap() : Map.of());
+    if (preset != null) {
+      if (!preset.equals("jobs")) {
+        throw new BlipException.InvalidRequest("there is no preset \"" + preset + "\"; use jobs");
+      }
+      base.putAll(GroupSettings.jobs().toMap());
+    }
+    GroupSettings changes = GroupSettings.of(base);
+    changes = maxBackoff == null ? changes : changes.withRetryBackoffMax(maxBackoff);
+    changes = keepLeases == null ? changes : changes.withKeepLeases(keepLeases);
     changes = deadline == null ? changes : changes.withAckDeadline(deadline);
     changes = retries == null ? changes : changes.withMaxRetries(retries);
     changes = backoff == null ? changes : changes.withRetryBackoff(backoff);
@@ -101,7 +153,15 @@ public final class GroupSettingsCommand implements Callable<Integer> {
 
   /** Adds the settings to an object, with the names of the HTTP API. */
   static JsonWriter write(JsonWriter json, GroupSettings settings) {
-    settings.toMap().forEach((name, value) -> json.name(name).value(Long.parseLong(value)));
+    settings
+        .toMap()
+        .forEach((name, value) -> {
+          if (name.equals("keep_leases")) {
+            json.name(name).value(settings.keepLeases().orElseThrow());
+          } else {
+            json.name(name).value(Long.parseLong(value));
+          }
+        });
     return json;
   }
 
@@ -111,7 +171,9 @@ public final class GroupSettingsCommand implements Callable<Integer> {
     settings.ackDeadline().ifPresent(time -> words.put("ack deadline", Units.text(time)));
     settings.maxRetries().ifPresent(count -> words.put("max retries", count));
     settings.retryBackoff().ifPresent(time -> words.put("retry backoff", Units.text(time)));
+    settings.retryBackoffMax().ifPresent(time -> words.put("retry backoff max", Units.text(time)));
     settings.maxLostWorkers().ifPresent(count -> words.put("max lost workers", count));
+    settings.keepLeases().ifPresent(keep -> words.put("keep leases", keep));
     return words.entrySet().stream()
         .map(each -> "%-20s%16s\n".formatted(indent + each.getKey(), each.getValue()))
         .collect(Collectors.joining());

@@ -112,11 +112,12 @@ public final class BrokerAccess {
   /**
    * Begins a request for the messages of a topic or pattern; creates the group if it is missing.
    *
+   * @param worker names the process that asks, for the rule of lost workers; may be empty
    * @param ready run when a take may find something, or the group has ended; by any thread, and
    *     must not block
    * @throws BlipException.QueueFull if too many requests have unsettled messages
    */
-  public Fetch fetch(Receipts receipts, String pattern, SubscribeOptions options, Runnable ready) {
+  public Fetch fetch(Receipts receipts, String pattern, SubscribeOptions options, String worker, Runnable ready) {
     caller.checkSubscribe(pattern);
     if (options.group().isPresent()) {
       receipts.refuseIfFull();
@@ -124,7 +125,7 @@ public final class BrokerAccess {
     }
     ConsumerState consumer =
         registry.subscribe(TopicName.checkPattern(pattern), options.group(), options, () -> {});
-    return new Fetch(registry, receipts, consumer, options, ready);
+    return new Fetch(registry, receipts, consumer, options, worker, ready);
   }
 
   /**

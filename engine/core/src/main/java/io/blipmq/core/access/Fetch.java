@@ -29,12 +29,13 @@ public final class Fetch {
       Receipts receipts,
       ConsumerState consumer,
       SubscribeOptions options,
+      String worker,
       Runnable ready) {
     this.registry = registry;
     this.receipts = receipts;
     this.consumer = consumer;
     this.leases = receipts.leases(registry, consumer.subscription());
-    this.waiter = leases.request(receipts.newOwner(), consumer, options, ready);
+    this.waiter = leases.request(receipts.newOwner(), worker, consumer, options, ready);
   }
 
   /** Says who the client is, for reports. */
@@ -73,6 +74,16 @@ public final class Fetch {
   /** Returns the receipt of a lease that {@link Lease#needsSettling}. */
   public Receipt receipt(Lease lease) {
     return receipts.issue(consumer.subscription().id(), lease);
+  }
+
+  /** Returns whether the client must not see its messages until {@link #afterLeasesRecorded}. */
+  public boolean mustRecordLeases() {
+    return !unsettled.isEmpty() && leases.areKept();
+  }
+
+  /** Calls the listener when the journal knows who has the messages that it has taken. */
+  public void afterLeasesRecorded(RecordedListener listener) {
+    consumer.afterRecorded(listener);
   }
 
   /** Returns whether a message is on its way from the journal. */

@@ -9,12 +9,14 @@ import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -48,17 +50,69 @@ final class ReceiptBatch implements RecordedListener {
   }
 
   CompletableFuture<Verdict.Outcome> run(List<Receipt> all) {
-    for (Receipt receipt : all) {
+    // The last of a key first, or releasing an earlier one would take it back as an attempt.
+    proceed((verdict instanceof Verdict.Release ? all.reversed() : all).iterator());
+    return outcome;
+  }
+
+  /** Goes through the receipts; continues on the journal's thread when it has to read a message. */
+  private void proceed(Iterator<Receipt> rest) {
+    while (rest.hasNext()) {
+      Receipt receipt = rest.next();
       Place place = place(receipt);
-      if (place == null || !apply(receipt, place)) {
-        unknown.add(receipt);
+      CompletableFuture<?> resumed = place == null ? null : resume(receipt, place);
+      if (resumed != null && !resumed.isDone()) {
+        var ignored =
+            resumed
+                .thenRun(() -> {
+                  applyOrNote(receipt, place);
+                  proceed(rest);
+                })
+                .exceptionally(this::abort);
+        return;
       }
+      if (resumed != null && resumed.isCompletedExceptionally()) {
+        abort(resumed.exceptionNow());
+        return;
+      }
+      applyOrNote(receipt, place);
     }
+    awaitJournal();
+  }
+
+  private @Nullable Void abort(Throwable failure) {
+    outcome.completeExceptionally(
+        failure instanceof CompletionException && failure.getCause() != null
+            ? failure.getCause()
+            : failure);
+    return null;
+  }
+
+  /** A receipt of an earlier run gets its lease back first; returns null for any other. */
+  private @Nullable CompletableFuture<?> resume(Receipt receipt, Place place) {
+    if (!receipts.isOfEarlierRun(receipt)) {
+      return null;
+    }
+    return place
+        .leases()
+        .resume(
+            Receipts.name(receipt.owner()),
+            place.partition(),
+            receipt.offset(),
+            message -> (short) message.createdMillis() == receipt.created());
+  }
+
+  private void applyOrNote(Receipt receipt, @Nullable Place place) {
+    if (place == null || !apply(receipt, place)) {
+      unknown.add(receipt);
+    }
+  }
+
+  private void awaitJournal() {
     unrecorded.addAndGet(changed.size() + failed.size());
     failed.values().forEach(lease -> lease.afterRecorded(this));
     changed.forEach(group -> group.afterRecorded(this));
     recorded();
-    return outcome;
   }
 
   /**
@@ -83,7 +137,7 @@ final class ReceiptBatch implements RecordedListener {
     String owner = Receipts.name(receipt.owner());
     Lease lease = place.leases().find(place.partition(), receipt.offset(), owner);
     boolean done = lease != null && apply(lease, receipt, place);
-    if (receipts.hasReturned(receipt)) {
+    if (!done && receipts.hasReturned(receipt)) {
       late.add(receipt);
     }
     if (!done && verdict instanceof Verdict.Acknowledge) {
@@ -93,7 +147,7 @@ final class ReceiptBatch implements RecordedListener {
               .acknowledgeLate(
                   place.partition(), receipt.offset(), owner, receipts.hasReturned(receipt));
     }
-    if (done && !(verdict instanceof Verdict.Extend)) {
+    if (done && (!(verdict instanceof Verdict.Extend) || place.leases().areKept())) {
       changed.add(place.group());
     }
     return done;
@@ -107,6 +161,7 @@ final class ReceiptBatch implements RecordedListener {
     return switch (verdict) {
       case Verdict.Acknowledge ignored -> leases.acknowledge(List.of(lease)) > 0;
       case Verdict.Retry retry -> leases.retry(lease, retry.delayMillis(), retry.reason());
+      case Verdict.Release ignored -> leases.release(lease);
       case Verdict.Reject reject -> leases.reject(lease, reject.reason());
       case Verdict.Extend extend ->
           leases.extend(

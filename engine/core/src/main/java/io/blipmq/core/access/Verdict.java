@@ -16,6 +16,9 @@ public sealed interface Verdict {
    */
   record Retry(long delayMillis, String reason) implements Verdict {}
 
+  /** The worker has not started on them; they go back at once, and that is no attempt. */
+  record Release() implements Verdict {}
+
   /** They are to become dead letters. */
   record Reject(String reason) implements Verdict {}
 

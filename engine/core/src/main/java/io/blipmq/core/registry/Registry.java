@@ -210,7 +210,7 @@ public final class Registry {
       Subscription subscription =
           existing.orElseGet(() -> createSubscription(pattern, group, options, settings));
       ConsumerState consumer = subscription.attach(options, settings, ready);
-      subscriptions.alter(subscription, GroupSettings.of(options));
+      subscriptions.alter(subscription, options);
       return consumer;
     });
   }

@@ -6,9 +6,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.subscription.AttemptStore;
-import io.blipmq.core.subscription.DeadLetterPublisher;
 import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.subscription.SubscriptionIdentity;
 import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
@@ -38,7 +36,7 @@ public final class SubscriptionRegistry {
   private final TopicRegistry topics;
   private final EngineServices services;
   private final Optional<RetryingLog> log;
-  private final DeadLetterPublisher deadLetters;
+  private final Subscription.DeadLetterPublisher deadLetters;
   private final Table attempts;
   private int lastId;
 
@@ -46,7 +44,7 @@ public final class SubscriptionRegistry {
       TopicRegistry topics,
       EngineServices services,
       Optional<RetryingLog> log,
-      DeadLetterPublisher deadLetters,
+      Subscription.DeadLetterPublisher deadLetters,
       Table attempts) {
     this.attempts = attempts;
     this.topics = topics;
@@ -98,7 +96,7 @@ public final class SubscriptionRegistry {
     if (group.isPresent()) {
       log.ifPresent(RetryingLog::refuseIfOwed);
     }
-    var identity = new SubscriptionIdentity(lastId + 1, pattern, group, options.filter());
+    var identity = new Subscription.Identity(lastId + 1, pattern, group, options.filter());
     List<BrokerTopic> read = topics.readBy(pattern);
     checkMemory(bytes(identity), read, "a subscription of " + pattern);
     Subscription subscription = add(identity, settings);
@@ -116,13 +114,13 @@ public final class SubscriptionRegistry {
     services.budget().checkState(bytes + cursors * Subscription.CURSOR_BYTES, what);
   }
 
-  private static long bytes(SubscriptionIdentity identity) {
+  private static long bytes(Subscription.Identity identity) {
     return SUBSCRIPTION_BYTES
         + MemoryBudget.textBytes(identity.group().orElse(""))
         + FILTER_COPIES * MemoryBudget.textBytes(identity.filter());
   }
 
-  private Subscription add(SubscriptionIdentity identity, SubscriptionSettings settings) {
+  private Subscription add(Subscription.Identity identity, SubscriptionSettings settings) {
     Subscription subscription = new Subscription(identity, settings, services, deadLetters);
     subscription.storeAttemptsIn(attempts);
     lastId = Math.max(lastId, identity.id());
@@ -217,6 +215,12 @@ public final class SubscriptionRegistry {
     }
   }
 
+  /** Applies the settings of a consumer's options; a preset fills in what the group lacks. */
+  void alter(Subscription subscription, SubscribeOptions options) {
+    GroupSettings preset = options.isForJobs() ? GroupSettings.jobs() : GroupSettings.unchanged();
+    alter(subscription, preset.with(subscription.ownSettings()).with(GroupSettings.of(options)));
+  }
+
   private static LogRecord altered(Subscription subscription) {
     return new LogRecord.SubscriptionAltered(subscription.id(), subscription.ownSettings().toMap());
   }
@@ -295,7 +299,7 @@ public final class SubscriptionRegistry {
     }
     Subscription subscription =
         add(
-            new SubscriptionIdentity(
+            new Subscription.Identity(
                 opened.subscription(),
                 opened.pattern(),
                 Optional.of(opened.name()),

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the {@link Attempts} of a group's messages in a table of the journal, so that they survive
- * a restart and a change of leader. A message that succeeds at once has no entry. Guarded by the
+ * a restart and a change of leader. A message that succeeds at once has no entry, unless its
+ * group has {@link KeptLeases}. Guarded by the
  * subscription's lock.
  *
  * <p>A job that kills a program with an embedded broker kills the broker too, which cannot write
@@ -29,7 +30,16 @@ public final class AttemptStore {
   private static final int WATCHED_DELIVERIES = 4_096;
 
   /** An entry that was read at the start, and whose message the cursor has not come to yet. */
-  record Restored(int attempt, long dueMillis, Attempts attempts) {}
+  record Restored(int attempt, long dueMillis, Attempts attempts, @Nullable Holder holder) {}
+
+  /**
+   * Who has a message of a group that keeps its leases.
+   *
+   * @param peer the protocol, as in {@link Leases.Terms}
+   * @param deadlineMillis its ack deadline, which begins again at the start
+   * @param untilMillis the end of an extension, since 1970; 0 if there is none
+   */
+  record Holder(String peer, String owner, long deadlineMillis, long untilMillis) {}
 
   private final Subscription subscription;
   private final Table table;
@@ -89,8 +99,14 @@ public final class AttemptStore {
     attempts.stored = true;
     // A clock that was set back must not make the wait longer than it was.
     long setBack = Math.max(0, value.createdMillis() - subscription.services().millis());
-    var entry =
-        new Restored((int) number(stored, "attempt"), number(stored, "due") - setBack, attempts);
+    String peer = stored.getOrNull("peer");
+    Holder holder =
+        peer == null
+            ? null
+            : new Holder(
+                peer, value.text(), number(stored, "deadline"), number(stored, "until") - setBack);
+    long due = number(stored, "due") - setBack;
+    var entry = new Restored((int) number(stored, "attempt"), due, attempts, holder);
     if (number(stored, "running") != 0) {
       attempts.workerLost(attempts.isSuspect());
       write(cursor, offset, entry);
@@ -124,22 +140,48 @@ public final class AttemptStore {
   /** Stores a message's attempts, and when its wait is over. */
   void store(UnackedMessage unacked, long waitNanos) {
     long due = waitNanos <= 0 ? 0 : subscription.services().millis() + waitNanos / 1_000_000;
-    write(unacked.cursor, unacked.offset, new Restored(unacked.attempt, due, unacked.attempts()));
+    var entry = new Restored(unacked.attempt, due, unacked.attempts(), null);
+    write(unacked.cursor, unacked.offset, entry);
+  }
+
+  /** Stores who has a message in flight. */
+  void store(UnackedMessage unacked, Holder holder) {
+    var entry = new Restored(unacked.attempt, 0, unacked.attempts(), holder);
+    write(unacked.cursor, unacked.offset, entry);
+  }
+
+  boolean isRestored(Cursor cursor, long offset) {
+    return restored.getOrDefault(cursor, Map.of()).containsKey(offset);
+  }
+
+  /** Returns the offsets that were in flight before the start, and that it still has. */
+  List<Long> held(Cursor cursor) {
+    return restored.getOrDefault(cursor, Map.of()).entrySet().stream()
+        .filter(entry -> entry.getValue().holder() != null)
+        .map(Map.Entry::getKey)
+        .sorted()
+        .toList();
   }
 
   private void write(Cursor cursor, long offset, Restored entry) {
     Attempts attempts = entry.attempts();
-    Message value =
-        Message.builder("")
+    Holder holder = entry.holder();
+    Message.Builder value =
+        Message.builder(holder == null ? "" : holder.owner())
             .header("attempt", Integer.toString(entry.attempt()))
             .header("failures", Integer.toString(attempts.failures))
             .header("losses", Integer.toString(attempts.losses))
             .header("blames", Integer.toString(attempts.blames))
             .header("running", attempts.running ? "1" : "0")
             .header("due", Long.toString(entry.dueMillis()))
-            .createdMillis(subscription.services().millis())
-            .build();
-    attempts.stored |= put(prefix(cursor) + offset, value);
+            .createdMillis(subscription.services().millis());
+    if (holder != null) {
+      value
+          .header("peer", holder.peer())
+          .header("deadline", Long.toString(holder.deadlineMillis()))
+          .header("until", Long.toString(holder.untilMillis()));
+    }
+    attempts.stored |= put(prefix(cursor) + offset, value.build());
     // The cursor's next record follows this one, so waiting for that one covers both.
     subscription.changed(cursor);
   }

@@ -315,7 +315,9 @@ final class Backlog {
   private void holdOrDrop(long target, int mostHeld) {
     while (standsBefore(target)) {
       Message message = walker.message();
-      if (message == null || !cursor.wants(walker.offset, message)) {
+      if (cursor.taken.isAhead(walker.offset)) {
+        walker.offset++;
+      } else if (message == null || !cursor.wants(walker.offset, message)) {
         cursor.settleOffset(walker.offset++);
       } else if (!partition.droppable(message)) {
         break;

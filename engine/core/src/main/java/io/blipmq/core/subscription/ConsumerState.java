@@ -63,6 +63,9 @@ public final class ConsumerState implements AutoCloseable {
   /** Null unless its deliveries are leases. */
   @Nullable LeaseOwner leaseOwner;
 
+  /** Null unless it is a connection's, and its group keeps leases or did so. */
+  @Nullable DeliveryGate gate;
+
   private volatile Supplier<String> peer = () -> "";
   boolean refills;
   private @Nullable Worker worker;
@@ -146,6 +149,32 @@ public final class ConsumerState implements AutoCloseable {
     });
   }
 
+  /** Whether it runs in the broker's own process, and so does not outlive a restart. */
+  boolean isEmbedded() {
+    return worker != null && worker.isEmbedded();
+  }
+
+  /** A request has no connection to lose, so its silence is the only sign that its worker died. */
+  boolean isLostAtDeadline() {
+    return leaseOwner != null && leaseOwner.process != null && subscription.countsLostWorkers();
+  }
+
+  /**
+   * Takes over deliveries that its worker was running before the broker started, if the group has
+   * kept them. That costs no credit. Other deliveries to that worker go back to the group.
+   *
+   * @return completes on any thread, with the deliveries that it has in flight again
+   */
+  public CompletableFuture<List<Resumed>> resume(List<Running> running) {
+    return subscription.keptLeases().resume(this, running);
+  }
+
+  /** A delivery that a worker has from an earlier connection. */
+  public record Running(String topic, int partition, long offset, int attempt) {}
+
+  /** A delivery that is in flight again, and the number of its cursor. */
+  public record Resumed(int cursor, Running delivery) {}
+
   /** Marks it as one request of a receiver that comes back. */
   public void forOneRequest() {
     subscription.lock.run(() -> {
@@ -225,6 +254,9 @@ public final class ConsumerState implements AutoCloseable {
    */
   public void release() {
     subscription.lock.run(() -> {
+      if (gate != null) {
+        gate.cancel();
+      }
       credit = 0;
       subscription.stopWaiting(this);
       UnackedMessage followed = beforeAtMostOnce;
@@ -322,7 +354,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Gives back a message that never reached a worker; that is no failed attempt. */
   public void giveBack(int cursor, long offset) {
-    subscription.settle(this, cursor, offset, offset, new Disposition.GiveBack());
+    subscription.settle(this, cursor, offset, offset, new Disposition.GiveBack(false));
   }
 
   /** Gives up on offsets. */
@@ -417,6 +449,9 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   boolean mayTake(int bytes) {
+    if (leaseOwner != null) {
+      return leaseOwner.mayTake();
+    }
     if (hasSuspect || (pace != null && !pace.admits(inFlight.size()))) {
       throttled = true;
       return false;
@@ -426,6 +461,9 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Returns whether it may take a suspect now; then it gets nothing else until that has left. */
   boolean admitSuspect() {
+    if (leaseOwner != null) {
+      return leaseOwner.admitSuspect();
+    }
     if (worker == null || answersInBatches) {
       return true;
     }
@@ -436,7 +474,9 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   void suspectLeft() {
-    if (hasSuspect) {
+    if (hasSuspect && leaseOwner != null) {
+      leaseOwner.suspectLeft();
+    } else if (hasSuspect) {
       hasSuspect = false;
       Objects.requireNonNull(worker)
           .suspectLeft()
@@ -465,6 +505,9 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Gives back what it has in flight, once it has ended. */
   void leave() {
+    if (gate != null) {
+      gate.cancel();
+    }
     Worker whose = worker;
     boolean lost = whose != null && whose.isLost() && subscription.countsLostWorkers();
     List<UnackedMessage> all = inFlight.all();
@@ -496,6 +539,8 @@ public final class ConsumerState implements AutoCloseable {
     inFlight.add(unacked);
     if (leaseOwner != null) {
       leaseOwner.added(unacked);
+    } else if (gate != null) {
+      gate.added(unacked);
     }
     AttemptStore store = subscription.attempts();
     if (store != null
@@ -538,7 +583,7 @@ public final class ConsumerState implements AutoCloseable {
       leaseOwner.removed(unacked, byItself);
       return;
     }
-    if (ended != null) {
+    if ((gate != null && gate.withdraw(unacked)) || ended != null) {
       return;
     }
     if (pace != null && byItself) {
@@ -605,7 +650,7 @@ public final class ConsumerState implements AutoCloseable {
 
     record Accept(boolean through) implements Disposition {}
 
-    record GiveBack() implements Disposition {}
+    record GiveBack(boolean untouched) implements Disposition {}
 
     record Reject(String reason) implements Disposition {}
 

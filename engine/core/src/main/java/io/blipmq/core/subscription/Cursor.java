@@ -29,7 +29,7 @@ public final class Cursor extends PartitionReader {
   private static final int RANGES_COUNTED_TOGETHER = 256;
 
   final Subscription subscription;
-  final CursorCounters counters = new CursorCounters();
+  final Counters counters = new Counters();
   final UnackedMessages taken;
   private final Backlog backlog;
   private final Partition partition;
@@ -670,4 +670,25 @@ public final class Cursor extends PartitionReader {
   protected boolean publishersWait() {
     return subscription.settings().overflow() == OverflowPolicy.BLOCK;
   }
+
+/** What a cursor has done since the broker started. Guarded by the subscription's lock. */
+static final class Counters {
+  long delivered;
+  long acknowledged;
+  long redelivered;
+  long expired;
+  long dropped;
+  long lost;
+  long deadLettered;
+
+  void add(Counters other) {
+    delivered += other.delivered;
+    acknowledged += other.acknowledged;
+    redelivered += other.redelivered;
+    expired += other.expired;
+    dropped += other.dropped;
+    lost += other.lost;
+    deadLettered += other.deadLettered;
+  }
+}
 }

@@ -26,6 +26,27 @@ final class LeaseOwner {
   /** Whether it has been used since the last sweep. */
   boolean used = true;
 
+  /** Null unless it is a request that counts as a lost worker when a lease expires. */
+  @Nullable Process process;
+
+  /**
+   * The requests of one worker, which die together. As with a {@link Worker}, a suspect goes only to
+   * a process that holds nothing, and that process then gets nothing else.
+   */
+  static final class Process {
+    final String name;
+    final Set<LeaseOwner> requests = new LinkedHashSet<>();
+    private int held;
+    private boolean hasSuspect;
+
+    /** Whether one of its requests was refused a message because of what the process holds. */
+    private boolean blocked;
+
+    Process(String name) {
+      this.name = name;
+    }
+  }
+
   Runnable whenEnded = () -> {};
 
   /** The lease for the message that goes into flight next. */
@@ -48,6 +69,41 @@ final class LeaseOwner {
     return consumer.inFlight.size() == 0 && waiters.isEmpty();
   }
 
+  void join(Process whose) {
+    process = whose;
+    whose.requests.add(this);
+    budget().take(MemoryBudget.textBytes(whose.name));
+  }
+
+  boolean mayTake() {
+    if (process == null || !process.hasSuspect) {
+      return true;
+    }
+    process.blocked = true;
+    return false;
+  }
+
+  boolean admitSuspect() {
+    if (process == null) {
+      return true;
+    }
+    boolean alone = process.held == 0;
+    process.blocked |= !alone;
+    process.hasSuspect = alone;
+    consumer.hasSuspect = alone;
+    consumer.refusedSuspect = !alone;
+    return alone;
+  }
+
+  void suspectLeft() {
+    consumer.hasSuspect = false;
+    Objects.requireNonNull(process).hasSuspect = false;
+  }
+
+  void signalWaiters() {
+    waiters.forEach(waiter -> consumer.subscription.lock.later(waiter::signal));
+  }
+
   /** Polls through its own consumer or that of a waiter. */
   List<Lease> take(ConsumerState poller, int max, Predicate<Lease> wanted) {
     List<Lease> taken = new ArrayList<>(Math.min(max, 8));
@@ -55,15 +111,30 @@ final class LeaseOwner {
     return taken;
   }
 
-  /** Returns a sink that makes a lease of each delivery. */
-  DeliverySink sink(Leases.Filter filter, List<Lease> taken) {
-    return sink(wanted(filter), taken);
+  @Nullable Lease takeAt(Cursor cursor, long offset, Message message) {
+    List<Lease> taken = new ArrayList<>(1);
+    if (!cursor.taken.takeAt(offset, message, consumer, sink(lease -> true, taken))) {
+      return null;
+    }
+    consumer.subscription.services().tally().delivered(1);
+    return taken.getFirst();
+  }
+
+  /** Has a message in flight again that it had before the start; that is no new attempt. */
+  void restore(UnackedMessage unacked) {
+    Cursor cursor = unacked.cursor;
+    used = true;
+    next =
+        new Lease(
+            this, cursor, unacked.offset, unacked.attempt--, QoS.AT_LEAST_ONCE, unacked.message);
+    cursor.taken.markInFlight(unacked, consumer);
   }
 
   static Predicate<Lease> wanted(Leases.Filter filter) {
     return lease -> filter.accepts(lease.offset(), lease.message());
   }
 
+  /** Returns a sink that makes a lease of each delivery. */
   private DeliverySink sink(Predicate<Lease> wanted, List<Lease> taken) {
     used = true;
     return (Cursor cursor, long offset, int attempt, QoS qos, Message message) -> {
@@ -94,6 +165,9 @@ final class LeaseOwner {
     unacked.lease = lease;
     budget().take(Lease.BYTES);
     leases.added(lease);
+    if (process != null) {
+      process.held++;
+    }
   }
 
   /** A message has left its consumer. */
@@ -105,6 +179,10 @@ final class LeaseOwner {
     }
     budget().release(Lease.BYTES);
     leases.removed(lease, byOwner);
+    if (process != null && --process.held == 0 && process.blocked) {
+      process.blocked = false;
+      process.requests.forEach(LeaseOwner::signalWaiters);
+    }
     endIfDone();
   }
 
@@ -133,6 +211,10 @@ final class LeaseOwner {
     for (ConsumerState waiter : List.copyOf(waiters)) {
       remove(waiter);
       consumer.subscription.lock.later(waiter::signal);
+    }
+    if (process != null) {
+      process.requests.remove(this);
+      budget().release(MemoryBudget.textBytes(process.name));
     }
     leases.ended(this);
     whenEnded.run();

@@ -16,7 +16,9 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -71,10 +73,11 @@ public final class Leases {
   }
 
   final Subscription subscription;
-  private final Supplier<SubscriptionSettings> defaults;
   private final Map<String, LeaseOwner> owners = new HashMap<>();
+  private final Map<String, LeaseOwner.Process> processes = new HashMap<>(0);
   private final Sweep sweep = new Sweep();
   private Terms terms;
+  private Supplier<SubscriptionSettings> defaults;
   private int count;
 
   /** With so many owners, the idle ones go before another is added. */
@@ -83,9 +86,9 @@ public final class Leases {
   /** The leases of the first partition by offset; null until somebody lists them. */
   private @Nullable NavigableMap<Long, Lease> index;
 
-  Leases(Subscription subscription, Terms terms, Supplier<SubscriptionSettings> defaults) {
+  Leases(Subscription subscription, String peer, Supplier<SubscriptionSettings> defaults) {
     this.subscription = subscription;
-    this.terms = terms;
+    this.terms = new Terms(peer, Duration.ZERO, lease -> {});
     this.defaults = defaults;
   }
 
@@ -93,8 +96,17 @@ public final class Leases {
     return terms;
   }
 
-  void terms(Terms replacement) {
-    terms = replacement;
+  void use(Terms wanted, Supplier<SubscriptionSettings> settings) {
+    terms = wanted;
+    defaults = settings;
+  }
+
+  /**
+   * Returns whether the group keeps its leases through a restart. Then a client must not see a new
+   * lease until {@link Lease#afterRecorded}.
+   */
+  public boolean areKept() {
+    return subscription.keepsLeases();
   }
 
   // ---- taking
@@ -121,19 +133,16 @@ public final class Leases {
    *     unsettled messages take its share of the memory limit
    */
   public @Nullable Lease takeAt(String owner, long offset, Message message) {
-    List<Lease> taken = new ArrayList<>(1);
-    subscription.lock.run(() -> {
+    return subscription.lock.call(() -> {
       LeaseOwner taker = owner(owner);
       for (Cursor cursor : subscription.isPaused() ? List.<Cursor>of() : subscription.cursors()) {
         if (cursor.partitionIndex() == 0
-            && !(cursor.taken.isFull() && cursor.taken.isBeyondShare())
-            && cursor.taken.takeAt(
-                offset, message, taker.consumer, taker.sink(Filter.ALL, taken))) {
-          subscription.services().tally().delivered(1);
+            && !(cursor.taken.isFull() && cursor.taken.isBeyondShare())) {
+          return taker.takeAt(cursor, offset, message);
         }
       }
+      return null;
     });
-    return taken.isEmpty() ? null : taken.getFirst();
   }
 
   /** Detaches the owners that have neither leases nor waiters. */
@@ -142,6 +151,17 @@ public final class Leases {
         List.copyOf(owners.values()).stream()
             .filter(LeaseOwner::isIdle)
             .forEach(idle -> idle.consumer.close()));
+  }
+
+  /**
+   * Gives an owner from before the start its lease again, unless the message is settled or held.
+   *
+   * @param same whether the message at that offset is the one that the owner had
+   * @return completes on any thread, once the message has been read or has proved unreadable
+   */
+  public CompletableFuture<?> resume(
+      String owner, Partition partition, long offset, Predicate<Message> same) {
+    return subscription.keptLeases().resume(this, owner, partition, offset, same);
   }
 
   /**
@@ -165,14 +185,22 @@ public final class Leases {
    * Makes a new consumer the owner of one request's leases, and returns that request's waiter. The
    * consumer ends when the waiter is closed and no lease is left.
    *
+   * @param worker names the process that sends it, for the rule of lost workers; may be empty
    * @param options those that the consumer was attached with
    */
   public LeaseWaiter request(
-      String owner, ConsumerState consumer, SubscribeOptions options, Runnable ready) {
+      String owner, String worker, ConsumerState consumer, SubscribeOptions options, Runnable ready) {
     return subscription.lock.call(() -> {
       consumer.throwIfEnded();
       consumer.forOneRequest();
-      return add(owner, consumer).waiter(options, ready);
+      LeaseOwner request = add(owner, consumer);
+      if (areKept()) {
+        request.join(
+            worker.isEmpty()
+                ? new LeaseOwner.Process("")
+                : processes.computeIfAbsent(worker, LeaseOwner.Process::new));
+      }
+      return request.waiter(options, ready);
     });
   }
 
@@ -199,6 +227,14 @@ public final class Leases {
 
   /** Returns the owner of that name; creates it if it is missing. */
   LeaseOwner owner(String name) {
+    if (!owners.containsKey(name) && subscription.hasConsumers()) {
+      subscription.services().budget().checkConsumer(Subscription.CONSUMER_BYTES);
+    }
+    return returningOwner(name);
+  }
+
+  /** Like {@link #owner}, for one that had leases before the start and is never refused. */
+  LeaseOwner returningOwner(String name) {
     LeaseOwner owner = owners.get(name);
     if (owner != null) {
       return owner;
@@ -206,9 +242,6 @@ public final class Leases {
     if (owners.size() >= crowded) {
       detachIdle();
       crowded = Math.max(MAX_IDLE_OWNERS, 2 * owners.size());
-    }
-    if (subscription.hasConsumers()) {
-      subscription.services().budget().checkConsumer(Subscription.CONSUMER_BYTES);
     }
     var options = SubscribeOptions.unnamed().withFilter(subscription.identity().filter());
     ConsumerState consumer = subscription.attach(options, defaults.get(), () -> {});
@@ -272,7 +305,12 @@ public final class Leases {
   /** Returns leases to the group that no client has received; that is no failed attempt. */
   public void giveBack(List<Lease> leases) {
     subscription.lock.run(
-        () -> leases.forEach(lease -> disposeIfHeld(lease, new Disposition.GiveBack())));
+        () -> leases.forEach(lease -> disposeIfHeld(lease, new Disposition.GiveBack(false))));
+  }
+
+  /** Returns a lease that its worker has not started on, as if it had never been delivered. */
+  public boolean release(Lease lease) {
+    return disposeIfHeld(lease, new Disposition.GiveBack(true));
   }
 
   /**
@@ -450,6 +488,9 @@ public final class Leases {
 
   void ended(LeaseOwner owner) {
     owners.remove(owner.name);
+    if (owner.process != null && owner.process.requests.isEmpty()) {
+      processes.remove(owner.process.name);
+    }
     if (owners.isEmpty()) {
       subscription.services().timers().cancel(sweep);
     }

@@ -60,7 +60,7 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
   }
 
   private MessageStatus pending(UnackedMessage unacked) {
-    Lane lane = unacked.lane;
+    KeyLanes.Lane lane = unacked.lane;
     if (lane != null) {
       List<UnackedMessage> busy = cursor.taken.before(unacked.offset, lane);
       if (!busy.isEmpty()) {

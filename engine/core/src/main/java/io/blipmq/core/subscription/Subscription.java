@@ -1,5 +1,6 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.core.topic.PublishListener;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.GroupSettings;
@@ -43,7 +44,7 @@ public final class Subscription {
   /** A consumer that comes back at once looks at no more cursors than these. */
   private static final int MOST_LINGERING = 4;
 
-  private final SubscriptionIdentity identity;
+  private final Identity identity;
   private final EngineServices services;
   private final DeadLetterPublisher deadLetters;
   final DeferringLock lock = new DeferringLock(this::flush);
@@ -52,6 +53,7 @@ public final class Subscription {
   private final Cursors cursors = new Cursors(this);
   private final List<ConsumerState> consumers = new ArrayList<>();
   private final Map<String, Leases> leases = new HashMap<>(0);
+  private final KeptLeases keptLeases = new KeptLeases(this);
   private final Standstill standstill;
   private final @Nullable SettlementRecorder recorder;
   private @Nullable AttemptStore attempts;
@@ -62,6 +64,7 @@ public final class Subscription {
 
   private SubscriptionSettings defaults;
   private boolean ownDeadline;
+  private volatile boolean keepsLeases;
   private volatile GroupSettings own = GroupSettings.unchanged();
 
   /** Messages of the current poll that were counted when they were first delivered. */
@@ -73,7 +76,7 @@ public final class Subscription {
 
   /** A subscription without cursors and consumers. */
   public Subscription(
-      SubscriptionIdentity identity,
+      Identity identity,
       SubscriptionSettings settings,
       EngineServices services,
       DeadLetterPublisher deadLetters) {
@@ -88,7 +91,7 @@ public final class Subscription {
     this.standstill = new Standstill(this);
   }
 
-  public SubscriptionIdentity identity() {
+  public Identity identity() {
     return identity;
   }
 
@@ -143,6 +146,7 @@ public final class Subscription {
     lock.run(() -> {
       own = replacement;
       ownDeadline = replacement.ackDeadline().isPresent();
+      keepsLeases = replacement.keepLeases().orElse(false);
       settings = defaults.with(replacement);
     });
   }
@@ -162,6 +166,19 @@ public final class Subscription {
     if (attempts != null && !isRecovering() && !(ended instanceof BlipException.ShuttingDown)) {
       attempts.forget(cursor);
     }
+  }
+
+  /** Returns whether its running jobs stay with their workers through a restart. */
+  public boolean keepsLeases() {
+    return keepsLeases;
+  }
+
+  boolean hasEnded() {
+    return ended != null;
+  }
+
+  KeptLeases keptLeases() {
+    return keptLeases;
   }
 
   boolean hasOwnDeadline() {
@@ -224,10 +241,21 @@ public final class Subscription {
    */
   public Leases leases(Leases.Terms terms, Supplier<SubscriptionSettings> wanted) {
     return lock.call(() -> {
-      Leases found = leases.computeIfAbsent(terms.peer(), peer -> new Leases(this, terms, wanted));
-      found.terms(terms);
+      Leases found = leases(terms.peer());
+      found.use(terms, wanted);
+      keptLeases.readAll();
       return found;
     });
+  }
+
+  /** Returns a protocol's leases, which that protocol may not have asked for yet. */
+  Leases leases(String peer) {
+    return leases.computeIfAbsent(peer, absent -> new Leases(this, peer, () -> defaults));
+  }
+
+  /** Returns its cursor in a partition, or null; the lock is held. */
+  @Nullable Cursor cursor(String topic, int partition) {
+    return cursors.of(topic, partition);
   }
 
   /** The lock is held. */
@@ -282,13 +310,24 @@ public final class Subscription {
     return lock.call(() -> {
       consumer.showRevoked(sink);
       dispatcher.linger(lingers && consumers.size() == 1 && cursors.all().size() <= MOST_LINGERING);
-      int taken = consumer.ended == null ? dispatcher.poll(consumer, sink, max) : 0;
-      if (taken > 0) {
-        services.tally().delivered(taken - deliveredAgain);
-        deliveredAgain = 0;
+      if (consumer.ended != null) {
+        return 0;
       }
-      return taken;
+      if (keepsLeases && consumer.gate == null && keptLeases.isConnection(consumer)) {
+        consumer.gate = new DeliveryGate(consumer);
+      }
+      return consumer.gate == null ? dispatch(consumer, sink, max) : consumer.gate.poll(sink, max);
     });
+  }
+
+  /** Gives a consumer what it may have now; the lock is held. */
+  int dispatch(ConsumerState consumer, DeliverySink sink, int max) {
+    int taken = dispatcher.poll(consumer, sink, max);
+    if (taken > 0) {
+      services.tally().delivered(taken - deliveredAgain);
+      deliveredAgain = 0;
+    }
+    return taken;
   }
 
   void polled(boolean byRequests) {
@@ -301,6 +340,9 @@ public final class Subscription {
       if (consumer.refusedSuspect) {
         consumer.refusedSuspect = false;
         lock.later(consumer::signal);
+        if (consumer.leaseOwner != null) {
+          consumer.leaseOwner.signalWaiters();
+        }
       }
     }
   }
@@ -425,7 +467,11 @@ public final class Subscription {
         standstill.deadlinePassed(unacked);
         if (unacked.started) {
           consumer.wasOverdue = true;
-          unacked.cursor.taken.fail(unacked, DeadLetters.Cause.DEADLINE, "", -1);
+          if (consumer.isLostAtDeadline()) {
+            unacked.cursor.taken.fail(unacked, DeadLetters.Cause.WORKER_LOST, "", 0);
+          } else {
+            unacked.cursor.taken.fail(unacked, DeadLetters.Cause.DEADLINE, "", -1);
+          }
         } else {
           consumer.bufferExpired(unacked);
         }
@@ -638,6 +684,7 @@ public final class Subscription {
         recorder.pause(reading);
         if (!reading && attempts != null) {
           attempts.load(cursors.all());
+          keptLeases.started();
         }
         cursors.all().forEach(this::look);
       });
@@ -795,4 +842,20 @@ public final class Subscription {
       recorder.flush();
     }
   }
+
+/**
+ * What tells a subscription from others.
+ *
+ * @param id the number that the journal knows it by
+ * @param pattern the topic or pattern
+ * @param group the name, if it has one
+ * @param filter what it was made with
+ */
+public record Identity(int id, String pattern, Optional<String> group, String filter) {}
+
+/** Publishes to a dead-letter topic. Called without locks. */
+public interface DeadLetterPublisher {
+  /** Makes the topic if need be; the listener learns how it ended. */
+  void send(String topic, Message letter, PublishListener listener);
+}
 }

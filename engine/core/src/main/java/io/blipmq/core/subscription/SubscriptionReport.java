@@ -15,7 +15,7 @@ record SubscriptionReport(
     Subscription subscription, List<Cursor> cursors, List<ConsumerState> consumers) {
 
   SubscriptionStats of(BrokerTopic topic) {
-    CursorCounters all = new CursorCounters();
+    Cursor.Counters all = new Cursor.Counters();
     long lag = 0;
     long oldest = 0;
     for (Cursor cursor : cursors) {

@@ -56,7 +56,7 @@ final class UnackedMessage extends Timeout {
   @Nullable Lease lease;
 
   /** The lane of its key, if it has one. */
-  @Nullable Lane lane;
+  KeyLanes.@Nullable Lane lane;
 
   /** When its ack deadline is checked next, or when its backoff is over. */
   long ackDeadlineNanos;

@@ -136,7 +136,7 @@ final class UnackedMessages {
   }
 
   /** What of a lane has to be settled before an offset can be delivered. */
-  List<UnackedMessage> before(long offset, Lane lane) {
+  List<UnackedMessage> before(long offset, KeyLanes.Lane lane) {
     List<UnackedMessage> before = new ArrayList<>(unsettled.between(Long.MIN_VALUE, offset - 1));
     before.removeIf(unacked -> unacked.lane != lane);
     before.addAll(
@@ -295,7 +295,15 @@ final class UnackedMessages {
       withdraw(unacked, false);
       unacked.lane = null;
     }
-    return offer(unacked, consumer, sink);
+    return unacked.state != UnackedMessage.State.IN_FLIGHT && offer(unacked, consumer, sink);
+  }
+
+  /** Gives a message that was in flight before the start back to its holder, ahead of its turn. */
+  void restoreAhead(long offset, Message message) {
+    AttemptStore store = subscription.attempts();
+    if (offset >= cursor.position() && store != null && store.isRestored(cursor, offset)) {
+      enterAhead(offset, message);
+    }
   }
 
   private UnackedMessage enterAhead(long offset, Message message) {
@@ -312,6 +320,9 @@ final class UnackedMessages {
     ahead.put(offset, unacked);
     enter(unacked);
     cursor.takenAhead(offset);
+    if (entry != null && entry.holder() != null) {
+      subscription.keptLeases().restore(unacked, entry.holder());
+    }
     return unacked;
   }
 
@@ -380,6 +391,7 @@ final class UnackedMessages {
       lanes.deliver(unacked, key, consumer);
     }
     consumer.addInFlight(unacked);
+    subscription.keptLeases().delivered(unacked);
   }
 
   /** Moves an entry in flight to another consumer; that is no new attempt. */
@@ -390,6 +402,7 @@ final class UnackedMessages {
       lanes.transferred(unacked);
     }
     consumer.addInFlight(unacked);
+    subscription.keptLeases().delivered(unacked);
   }
 
   private void enter(UnackedMessage unacked) {
@@ -413,6 +426,9 @@ final class UnackedMessages {
     unacked.attempt = entry.attempt();
     unacked.history = entry.attempts();
     enter(unacked);
+    if (entry.holder() != null && subscription.keptLeases().restore(unacked, entry.holder())) {
+      return true;
+    }
     String key = subscription.laneKey(message);
     if (key != null) {
       lanes.await(unacked, key);
@@ -465,7 +481,11 @@ final class UnackedMessages {
                 : TimeUnit.MILLISECONDS.toNanos(Math.min(retry.delayMillis(), MAX_WAIT_MILLIS));
         fail(unacked, DeadLetters.Cause.FAILED, retry.reason(), delay);
       }
-      case ConsumerState.Disposition.GiveBack ignored -> giveBackIfInFlight(unacked);
+      case ConsumerState.Disposition.GiveBack back -> {
+        unacked.attempt -= back.untouched() ? 1 : 0;
+        unacked.released = back.untouched();
+        giveBackIfInFlight(unacked);
+      }
       case ConsumerState.Disposition.Reject reject -> {
         subscription.answered();
         leaveFlight(unacked, true, true);
@@ -486,6 +506,7 @@ final class UnackedMessages {
         Long before = unacked.attempts().extendedToNanos;
         unacked.attempts().extendedToNanos = before == null ? wanted : Math.max(before, wanted);
         unacked.started = true;
+        subscription.keptLeases().extended(unacked);
       }
     }
     return true;
@@ -595,7 +616,9 @@ final class UnackedMessages {
       return;
     }
     Attempts attempts = unacked.attempts();
-    attempts.overdue |= cause == DeadLetters.Cause.DEADLINE;
+    attempts.overdue |=
+        cause == DeadLetters.Cause.DEADLINE
+            || (cause == DeadLetters.Cause.WORKER_LOST && consumer.isLostAtDeadline());
     if (cause == DeadLetters.Cause.WORKER_LOST) {
       attempts.workerLost(alone);
     } else {

@@ -6,6 +6,7 @@ import static io.blipmq.gateway.http.Routes.Route.get;
 import static io.blipmq.gateway.http.Routes.Route.with;
 import static io.blipmq.gateway.http.Routes.Route.without;
 
+import io.blipmq.core.access.Receipts;
 import io.blipmq.api.Admin;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.gateway.connection.MqttAdministration;
@@ -45,8 +46,8 @@ public final class Api {
    * @param more what others add to the table
    */
   public static Routes routes(HttpConfig config, MqttAdministration mqtt, List<Route> more) {
-    LeasedConsumers leased = new LeasedConsumers(config.maxConsumers());
-    Messages messages = new Messages(config, leased);
+    Receipts receipts = new Receipts(config.maxConsumers());
+    Messages messages = new Messages(config, receipts);
     LiveFigures live = new LiveFigures();
     SessionRequests sessions = new SessionRequests(mqtt);
     byte[] description = description();
@@ -74,12 +75,12 @@ public final class Api {
             get(TOPIC + "/messages", reading(messages::read)),
             get(TOPIC + "/messages/{id}", JobEndpoint::handle),
             without(HttpMethod.POST, TOPIC + "/receive", reading(messages::receive)),
-            with(HttpMethod.POST, TOPIC + "/ack", reading(new SettleEndpoint(leased, Verb.ACK))),
-            with(HttpMethod.POST, TOPIC + "/nack", reading(new SettleEndpoint(leased, Verb.NACK))),
+            with(HttpMethod.POST, TOPIC + "/ack", reading(new SettleEndpoint(receipts, Verb.ACK))),
+            with(HttpMethod.POST, TOPIC + "/nack", reading(new SettleEndpoint(receipts, Verb.NACK))),
             with(
                 HttpMethod.POST,
                 TOPIC + "/extend",
-                reading(new SettleEndpoint(leased, Verb.EXTEND))),
+                reading(new SettleEndpoint(receipts, Verb.EXTEND))),
             get(ROOT + "/groups", watching(GroupList::answer)));
     return new Routes(
         Stream.of(

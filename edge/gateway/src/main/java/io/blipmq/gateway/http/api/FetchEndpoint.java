@@ -1,10 +1,12 @@
 package io.blipmq.gateway.http.api;
 
+import io.blipmq.core.access.Receipts;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.Fetch;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.RemoteCaller;
@@ -38,12 +40,13 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
   private @Nullable Future<?> timer;
 
   private FetchEndpoint(
-      Exchange exchange, LeasedConsumers leased, SubscribeOptions options, int max) {
+      Exchange exchange, Receipts receipts, SubscribeOptions options, int max) {
     this.exchange = exchange;
     this.max = max;
     String pattern = exchange.request().path("topic");
+    String worker = FetchParameters.worker(exchange.request().query());
     this.fetch =
-        access(exchange).fetch(leased.receipts(), pattern, options, () -> exchange.post(this));
+        access(exchange).fetch(receipts, pattern, options, worker, () -> exchange.post(this));
   }
 
   /** Returns the engine as the sender of a request may use it. */
@@ -54,12 +57,12 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
         .access(new RemoteCaller(exchange.access(), services.audit(), exchange.connection()));
   }
 
-  static void begin(Exchange exchange, LeasedConsumers leased, Duration maxWait) {
+  static void begin(Exchange exchange, Receipts receipts, Duration maxWait) {
     Query query = exchange.request().query();
     exchange.services().refuseIfGoingDown();
     SubscribeOptions options = FetchParameters.options(query);
     Duration wait = FetchParameters.wait(query, maxWait);
-    new FetchEndpoint(exchange, leased, options, FetchParameters.max(query)).run(wait);
+    new FetchEndpoint(exchange, receipts, options, FetchParameters.max(query)).run(wait);
   }
 
   private void run(Duration wait) {
@@ -124,7 +127,38 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     json = null;
     fetch.stopWaiting();
     whole.endArray().endObject();
-    exchange.answer(Response.json(HttpResponseStatus.OK, Unpooled.wrappedBuffer(whole.view())));
+    Reply reply = new Reply(exchange, whole);
+    if (fetch.mustRecordLeases()) {
+      fetch.afterLeasesRecorded(reply);
+    } else {
+      reply.read();
+    }
+  }
+
+  /** The answer goes out even if the journal refuses: workers have to drain a full disk. */
+  private static final class Reply extends Mailbox.Letter implements RecordedListener {
+    private final Exchange exchange;
+    private final JsonWriter json;
+
+    Reply(Exchange exchange, JsonWriter json) {
+      this.exchange = exchange;
+      this.json = json;
+    }
+
+    @Override
+    public void recorded() {
+      exchange.post(this);
+    }
+
+    @Override
+    public void failed(BlipException reason) {
+      recorded();
+    }
+
+    @Override
+    protected void read() {
+      exchange.answer(Response.json(HttpResponseStatus.OK, Unpooled.wrappedBuffer(json.view())));
+    }
   }
 
   @Override

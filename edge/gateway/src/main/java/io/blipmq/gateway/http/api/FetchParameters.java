@@ -1,6 +1,7 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.gateway.http.Query;
@@ -12,6 +13,7 @@ import java.util.stream.Stream;
 /** The parameters of a request for messages. Stateless. */
 final class FetchParameters {
   static final int MOST_MESSAGES = 1_000;
+  private static final int MAX_WORKER_LENGTH = 255;
   private static final int DEFAULT_MESSAGES = 10;
   private static final Duration DEFAULT_WAIT = Duration.ofSeconds(1);
   static final long MOST_ACK_DEADLINE_MILLIS = 24L * 3_600_000;
@@ -24,6 +26,8 @@ final class FetchParameters {
           "from",
           "filter",
           "priority",
+          "preset",
+          "worker",
           "max",
           "wait",
           "ack_deadline_ms",
@@ -69,6 +73,10 @@ final class FetchParameters {
     if (query.text("priority").isPresent()) {
       options = options.withPriority(topics(query.text("priority").get()));
     }
+    if (query.text("preset").isPresent()) {
+      var ignored = preset(query.text("preset").get());
+      options = options.forJobs();
+    }
     long deadline = query.number("ack_deadline_ms", 10, MOST_ACK_DEADLINE_MILLIS, 0);
     if (deadline > 0) {
       options = options.withAckDeadline(Duration.ofMillis(deadline));
@@ -81,11 +89,29 @@ final class FetchParameters {
     return backoff > 0 ? options.withRetryBackoff(Duration.ofMillis(backoff)) : options;
   }
 
+  /** Returns the group settings that a preset stands for. */
+  static GroupSettings preset(String name) {
+    if (!name.equals("jobs")) {
+      throw new BlipException.InvalidRequest("there is no preset \"" + name + "\"; use jobs");
+    }
+    return GroupSettings.jobs();
+  }
+
   /** Splits at commas; a comma within a name has a backslash in front. */
   private static String[] topics(String list) {
     return Stream.of(list.split("(?<!\\\\),", -1))
         .map(name -> name.replace("\\,", ","))
         .toArray(String[]::new);
+  }
+
+  /** Returns the name of the process that sends the request; empty if it gives none. */
+  static String worker(Query query) {
+    String name = query.text("worker").orElse("");
+    if (name.length() > MAX_WORKER_LENGTH) {
+      throw new BlipException.InvalidRequest(
+          "worker has " + name.length() + " characters; use at most " + MAX_WORKER_LENGTH);
+    }
+    return name;
   }
 
   static int max(Query query) {

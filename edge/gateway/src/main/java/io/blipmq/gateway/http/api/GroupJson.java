@@ -11,6 +11,9 @@ import java.util.Map;
 
 /** Writes the groups of one response with their figures and settings. One thread. */
 final class GroupJson {
+  /** The one setting that is true or false. */
+  static final String KEEP_LEASES = "keep_leases";
+
   private final Broker broker;
   private final JsonWriter json;
 
@@ -49,6 +52,14 @@ final class GroupJson {
   }
 
   static void writeSettings(JsonWriter json, GroupSettings settings) {
-    settings.toMap().forEach((name, value) -> json.name(name).value(Long.parseLong(value)));
+    settings
+        .toMap()
+        .forEach((name, value) -> {
+          if (name.equals(KEEP_LEASES)) {
+            json.name(name).value(settings.keepLeases().orElseThrow());
+          } else {
+            json.name(name).value(Long.parseLong(value));
+          }
+        });
   }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.http.api;
 
+import io.blipmq.core.access.Receipts;
 import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.http.ApiKey;
 import io.blipmq.gateway.http.Exchange;
@@ -13,7 +14,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
  * Messages of a topic. To read it leaves nothing behind, so it is a GET, which web pages can send
  * by an image; to receive for a group moves the group, so it is a POST.
  */
-record Messages(HttpConfig config, LeasedConsumers leased) {
+record Messages(HttpConfig config, Receipts receipts) {
   /**
    * Shows messages: a page of what is there, or what comes, as one answer or as a stream of events,
    * as the client accepts it.
@@ -39,7 +40,7 @@ record Messages(HttpConfig config, LeasedConsumers leased) {
     } else if (events) {
       EventStream.begin(exchange, config.heartbeat());
     } else {
-      FetchEndpoint.begin(exchange, leased, config.maxWait());
+      FetchEndpoint.begin(exchange, receipts, config.maxWait());
     }
   }
 
@@ -54,6 +55,6 @@ record Messages(HttpConfig config, LeasedConsumers leased) {
   /** Gives messages to a consumer of a group, with receipts. */
   void receive(Exchange exchange) {
     FetchParameters.checkReceive(exchange.request().query());
-    FetchEndpoint.begin(exchange, leased, config.maxWait());
+    FetchEndpoint.begin(exchange, receipts, config.maxWait());
   }
 }

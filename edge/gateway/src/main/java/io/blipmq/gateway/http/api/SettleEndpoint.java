@@ -2,6 +2,7 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.Receipt;
+import io.blipmq.core.access.Receipts;
 import io.blipmq.core.access.Verdict;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Endpoint;
@@ -21,7 +22,7 @@ import tools.jackson.core.JsonToken;
  * Acknowledges deliveries, gives them back or extends their deadline, by their receipts. Answers
  * once the journal has it, with the receipts that it could do nothing for and those that came late.
  */
-record SettleEndpoint(LeasedConsumers leased, Verb verb) implements Endpoint {
+record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
   private static final int MOST_RECEIPTS = 10_000;
   private static final long BACKOFF = -1;
 
@@ -39,7 +40,7 @@ record SettleEndpoint(LeasedConsumers leased, Verb verb) implements Endpoint {
     String pattern = exchange.request().path("topic");
     var ignored =
         FetchEndpoint.access(exchange)
-            .settle(leased.receipts(), pattern, order.receipts, order.verdict())
+            .settle(issued, pattern, order.receipts, order.verdict())
             .whenComplete(
                 (outcome, failure) -> exchange.post(new Answer(exchange, order, outcome, failure)));
   }
@@ -58,6 +59,7 @@ record SettleEndpoint(LeasedConsumers leased, Verb verb) implements Endpoint {
     private final List<Receipt> receipts = new ArrayList<>();
     private long delayMillis = BACKOFF;
     private boolean deadLetter;
+    private boolean release;
     private String reason = "";
 
     /** Null for the group's ack deadline. */
@@ -80,6 +82,10 @@ record SettleEndpoint(LeasedConsumers leased, Verb verb) implements Endpoint {
         case "dead_letter" -> {
           deadLetter = json.currentToken() == JsonToken.VALUE_TRUE;
           return verb == Verb.NACK && (deadLetter || json.currentToken() == JsonToken.VALUE_FALSE);
+        }
+        case "release" -> {
+          release = json.currentToken() == JsonToken.VALUE_TRUE;
+          return verb == Verb.NACK && json.currentToken().isBoolean();
         }
         case "reason" -> {
           reason = Json.string(name, json);
@@ -104,6 +110,10 @@ record SettleEndpoint(LeasedConsumers leased, Verb verb) implements Endpoint {
             "there are no receipts; send {\"receipts\":[\"…\"]} with the receipts of the"
                 + " messages");
       }
+      if (release && (deadLetter || delayMillis != BACKOFF)) {
+        throw new BlipException.InvalidRequest(
+            "release cannot be used with delay_ms or dead_letter; omit one of them");
+      }
       if (deadLetter && delayMillis != BACKOFF) {
         throw new BlipException.InvalidRequest(
             "delay_ms cannot be used for a dead letter; omit one of the two");
@@ -111,6 +121,9 @@ record SettleEndpoint(LeasedConsumers leased, Verb verb) implements Endpoint {
     }
 
     Verdict verdict() {
+      if (release) {
+        return new Verdict.Release();
+      }
       return switch (verb) {
         case ACK -> new Verdict.Acknowledge();
         case NACK ->

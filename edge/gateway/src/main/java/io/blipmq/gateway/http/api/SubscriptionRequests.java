@@ -130,7 +130,7 @@ final class SubscriptionRequests {
     if (request.body().length > 0) {
       wish.readGroup(request.body());
     }
-    GroupSettings changes = GroupSettings.of(wish.settings);
+    GroupSettings changes = wish.changes();
     String pattern = request.path("topic");
     String group = request.path("group");
     Broker broker = exchange.services().broker();
@@ -223,12 +223,13 @@ final class SubscriptionRequests {
     private @Nullable StartPosition from;
     private List<Long> positions = List.of();
     private String filter = "";
+    private GroupSettings preset = GroupSettings.unchanged();
 
     /** As {@link GroupSettings#toMap} has them. */
     private final Map<String, String> settings = new HashMap<>();
 
     void readGroup(byte[] body) {
-      Json.Member start = only("from", "filter");
+      Json.Member start = only("from", "filter", "preset");
       Json.object(
           "the body",
           body,
@@ -249,19 +250,32 @@ final class SubscriptionRequests {
     private boolean setting(String name, JsonParser json) {
       boolean known = GroupSettings.defaults().toMap().containsKey(name);
       if (known) {
-        settings.put(
-            name,
-            json.currentToken() == JsonToken.VALUE_NULL
-                ? ""
-                : Long.toString(Json.number(name, json, 0, MessageJson.MOST_MILLIS)));
+        settings.put(name, json.currentToken() == JsonToken.VALUE_NULL ? "" : value(name, json));
       }
       return known;
+    }
+
+    private static String value(String name, JsonParser json) {
+      if (!name.equals(GroupJson.KEEP_LEASES)) {
+        return Long.toString(Json.number(name, json, 0, MessageJson.MOST_MILLIS));
+      }
+      if (!json.currentToken().isBoolean()) {
+        throw new BlipException.InvalidRequest(name + " must be true, false or null");
+      }
+      return json.currentToken() == JsonToken.VALUE_TRUE ? "1" : "0";
+    }
+
+    /** Returns the settings of the body; those that it names override its preset. */
+    GroupSettings changes() {
+      preset.toMap().forEach(settings::putIfAbsent);
+      return GroupSettings.of(settings);
     }
 
     private boolean member(String name, JsonParser json) {
       switch (name) {
         case "from" -> from = Values.position(Json.string(name, json));
         case "positions" -> positions = Json.numbers(name, json, MOST_POSITIONS);
+        case "preset" -> preset = FetchParameters.preset(Json.string(name, json));
         case "filter" -> filter = Json.string(name, json);
         default -> {
           return false;

@@ -1,0 +1,117 @@
+package io.blipmq.core.subscription;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import java.util.ArrayDeque;
+import java.util.List;
+
+/**
+ * Holds a connection's deliveries back until the journal knows of them, for {@link KeptLeases}. A
+ * poll takes a round of messages, which are then in flight but not sent. The consumer is signalled
+ * when the journal has the round, and its next polls send it. So no protocol has to wait for the
+ * journal itself. Guarded by the subscription's lock.
+ */
+final class DeliveryGate implements ConsumerState.RecordedListener {
+  private static final int MAX_ROUND = 256;
+
+  private final ConsumerState consumer;
+  private final Subscription subscription;
+  private final ArrayDeque<UnackedMessage> unsent = new ArrayDeque<>();
+  private boolean taking;
+  private boolean recording;
+
+  /** How many messages the current poll has sent. */
+  private int sent;
+
+  DeliveryGate(ConsumerState consumer) {
+    this.consumer = consumer;
+    this.subscription = consumer.subscription;
+  }
+
+  /** Sends what the journal has, then takes the next round; returns how many it has sent. */
+  int poll(DeliverySink sink, int max) {
+    if (recording) {
+      return 0;
+    }
+    sent = 0;
+    while (sent < max && !unsent.isEmpty()) {
+      UnackedMessage next = unsent.getFirst();
+      if (!sink.accept(next.cursor, next.offset, next.attempt, QoS.AT_LEAST_ONCE, next.message)) {
+        return sent;
+      }
+      unsent.removeFirst();
+      sent++;
+    }
+    if (sent < max) {
+      take(sink, max - sent);
+    }
+    return sent;
+  }
+
+  private void take(DeliverySink sink, int max) {
+    taking = true;
+    try {
+      subscription.dispatch(
+          consumer,
+          (Cursor cursor, long offset, int attempt, QoS qos, Message message) -> {
+            if (qos == QoS.AT_LEAST_ONCE) {
+              return unsent.size() < MAX_ROUND;
+            }
+            // A message at QoS 0 cannot wait here, and must not overtake those that do.
+            boolean accepted = unsent.isEmpty() && sink.accept(cursor, offset, attempt, qos, message);
+            sent += accepted ? 1 : 0;
+            return accepted;
+          },
+          max);
+    } finally {
+      taking = false;
+    }
+    if (!unsent.isEmpty()) {
+      recording = true;
+      subscription.afterRecorded(this);
+    }
+  }
+
+  /** A message has gone into flight with the consumer. */
+  void added(UnackedMessage unacked) {
+    if (taking) {
+      unsent.add(unacked);
+    }
+  }
+
+  /** A message has left the consumer. Returns true if its client has never heard of it. */
+  boolean withdraw(UnackedMessage unacked) {
+    if (unsent.isEmpty() || !unsent.remove(unacked)) {
+      return false;
+    }
+    consumer.credit++;
+    consumer.creditBytes += unacked.message.size();
+    subscription.lock.later(consumer::signal);
+    return true;
+  }
+
+  /** Gives back the messages that have not been sent, as if they had never been delivered. */
+  void cancel() {
+    List<UnackedMessage> all = List.copyOf(unsent);
+    for (UnackedMessage unacked : all) {
+      unacked.attempt--;
+      unacked.released = true;
+    }
+    all.forEach(unacked -> unacked.cursor.taken.giveBackIfInFlight(unacked));
+  }
+
+  @Override
+  public void recorded() {
+    subscription.lock.run(() -> {
+      recording = false;
+      subscription.lock.later(consumer::signal);
+    });
+  }
+
+  /** The round goes out all the same: workers have to drain a full disk. */
+  @Override
+  public void failed(BlipException reason) {
+    recorded();
+  }
+}

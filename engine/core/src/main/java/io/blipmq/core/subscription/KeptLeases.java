@@ -1,0 +1,294 @@
+package io.blipmq.core.subscription;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.core.port.LogPage;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.subscription.ConsumerState.Resumed;
+import io.blipmq.core.subscription.ConsumerState.Running;
+import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.ReadPosition;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries a group's deliveries across a restart or a change of leader. Guarded by the
+ * subscription's lock.
+ *
+ * <p>A group that keeps its leases writes the holder of each delivery to the {@link AttemptStore}
+ * before the worker gets the message. After a start, each such entry becomes a lease of the same
+ * owner with a new deadline, since no worker could extend one while the broker was down. A
+ * connection is an owner too, and its worker takes its leases over when it subscribes again.
+ *
+ * <p>An entry stays when a message is given back without a failure, because a shutdown closes
+ * connections in just that way. At worst, a restart then delays that message by one deadline.
+ *
+ * <p>In any group, the owner of a receipt can have a lease again on a message that nobody holds.
+ */
+final class KeptLeases {
+  private static final String CONNECTIONS = "workers from before the start";
+
+  private record Place(Cursor cursor, long offset) {}
+
+  private final Subscription subscription;
+  private long startNanos;
+
+  /** Whether the start has found entries that {@link #readAll} has not looked at. */
+  private boolean unread;
+
+  /** Completes when {@link #readAll} has made leases of them. */
+  private CompletableFuture<@Nullable Void> allRead = CompletableFuture.completedFuture(null);
+
+  private boolean restoring;
+
+  KeptLeases(Subscription subscription) {
+    this.subscription = subscription;
+  }
+
+  // ---- recording
+
+  /** Whether a consumer is a connection's, whose worker may outlive the broker. */
+  boolean isConnection(ConsumerState consumer) {
+    return subscription.attempts() != null
+        && consumer.holder.leaseOwner == null
+        && !consumer.isEmbedded();
+  }
+
+  /** A message has gone into flight, or to another consumer. */
+  void delivered(UnackedMessage unacked) {
+    if (!subscription.keepsLeases() || restoring) {
+      return;
+    }
+    AttemptStore store = subscription.attempts();
+    ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
+    if (store == null || consumer.isEmbedded()) {
+      return;
+    }
+    LeaseOwner owner = consumer.leaseOwner;
+    long extension = extensionNanos(unacked);
+    store.store(
+        unacked,
+        new AttemptStore.Holder(
+            owner == null ? CONNECTIONS : owner.leases.terms().peer(),
+            owner == null ? consumer.peer() : owner.name,
+            TimeUnit.NANOSECONDS.toMillis(deadlineNanos(consumer)),
+            extension <= 0
+                ? 0
+                : subscription.services().millis() + TimeUnit.NANOSECONDS.toMillis(extension)));
+  }
+
+  /** A start renews the ack deadline, so only a longer extension has to be recorded. */
+  void extended(UnackedMessage unacked) {
+    if (subscription.keepsLeases()
+        && extensionNanos(unacked) > deadlineNanos(Objects.requireNonNull(unacked.consumer))) {
+      delivered(unacked);
+    }
+  }
+
+  private long extensionNanos(UnackedMessage unacked) {
+    Long until = unacked.history == null ? null : unacked.history.extendedToNanos;
+    return until == null ? 0 : until - subscription.services().nanos();
+  }
+
+  /** A consumer without a deadline is bounded by its connection, which does not outlast a start. */
+  private long deadlineNanos(ConsumerState consumer) {
+    return consumer.inFlight.disabled
+        ? subscription.settings().ackDeadline().toNanos()
+        : consumer.inFlight.deadlineNanos();
+  }
+
+  // ---- after a start
+
+  /** The journal has been read. */
+  void started() {
+    startNanos = subscription.services().nanos();
+    unread = true;
+  }
+
+  /** Makes a message a lease of its former holder; returns false if that lease is over. */
+  boolean restore(UnackedMessage unacked, AttemptStore.Holder holder) {
+    long now = subscription.services().nanos();
+    long due = startNanos + TimeUnit.MILLISECONDS.toNanos(holder.deadlineMillis());
+    long extension = holder.untilMillis() - subscription.services().millis();
+    if (extension > 0) {
+      due = Math.max(due, now + TimeUnit.MILLISECONDS.toNanos(extension));
+    }
+    if (due <= now || !subscription.keepsLeases()) {
+      return false;
+    }
+    LeaseOwner owner = subscription.leases(holder.peer()).returningOwner(holder.owner());
+    restoring = true;
+    try {
+      owner.restore(unacked);
+    } finally {
+      restoring = false;
+    }
+    AckDeadlines deadlines = owner.consumer.inFlight;
+    deadlines.remove(unacked);
+    unacked.sinceNanos = startNanos;
+    unacked.ackDeadlineNanos = due;
+    unacked.attempts().extendedToNanos = due;
+    deadlines.add(unacked);
+    return true;
+  }
+
+  /**
+   * Restores all leases, so that their owners find them. Otherwise each would be restored only when
+   * the cursor comes to it.
+   */
+  CompletableFuture<@Nullable Void> readAll() {
+    AttemptStore store = subscription.attempts();
+    if (unread && store != null) {
+      unread = false;
+      Queue<Place> places = new ArrayDeque<>();
+      for (Cursor cursor : subscription.cursors()) {
+        store.held(cursor).forEach(offset -> places.add(new Place(cursor, offset)));
+      }
+      allRead = new CompletableFuture<>();
+      readNext(places);
+    }
+    return allRead;
+  }
+
+  private void readNext(Queue<Place> places) {
+    for (Place next = places.poll(); next != null; next = places.poll()) {
+      Place place = next;
+      CompletableFuture<@Nullable Message> message =
+          // The cursor finds a message that cannot be read now, or reports it as lost.
+          read(place.cursor().partition(), place.offset()).exceptionally(failure -> null);
+      if (!message.isDone()) {
+        var ignored =
+            message.thenAccept(read ->
+                whenFree(() -> {
+                  enter(place, read);
+                  readNext(places);
+                }));
+        return;
+      }
+      enter(place, message.join());
+    }
+    CompletableFuture<@Nullable Void> done = allRead;
+    subscription.lock.later(() -> done.complete(null));
+  }
+
+  private void enter(Place place, @Nullable Message message) {
+    if (message != null && isLive(place.cursor())) {
+      place.cursor().taken.restoreAhead(place.offset(), message);
+    }
+  }
+
+  private boolean isLive(Cursor cursor) {
+    return !subscription.hasEnded() && subscription.cursor(cursor.partition()) == cursor;
+  }
+
+  private void whenFree(Runnable action) {
+    subscription.lock.later(() -> subscription.lock.run(action));
+  }
+
+  // ---- workers that come back
+
+  /** See {@link ConsumerState#resume}. Any thread. */
+  CompletableFuture<List<Resumed>> resume(ConsumerState consumer, List<Running> running) {
+    return subscription
+        .lock
+        .call(this::readAll)
+        .thenApply(ignored -> subscription.lock.call(() -> takeOver(consumer, running)));
+  }
+
+  private List<Resumed> takeOver(ConsumerState consumer, List<Running> running) {
+    List<Resumed> resumed = new ArrayList<>();
+    Set<LeaseOwner> former = new HashSet<>();
+    for (Running one : consumer.ended == null ? running : List.<Running>of()) {
+      Cursor cursor = subscription.cursor(one.topic(), one.partition());
+      UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(one.offset());
+      Lease lease = unacked == null ? null : unacked.lease;
+      if (unacked != null
+          && lease != null
+          && lease.attempt() == one.attempt()
+          && lease.owner.leases.terms().peer().equals(CONNECTIONS)) {
+        former.add(lease.owner);
+        long due = lease.owner.consumer.inFlight.dueNanos(unacked);
+        unacked.cursor.taken.transfer(unacked, consumer);
+        unacked.started = true;
+        unacked.attempts().extendedToNanos = due;
+        extended(unacked);
+        resumed.add(new Resumed(unacked.cursor.id(), one));
+      }
+    }
+    former.forEach(owner -> owner.consumer.close());
+    return resumed;
+  }
+
+  /** See {@link Leases#resume}. Any thread. */
+  CompletableFuture<?> resume(
+      Leases leases, String owner, Partition partition, long offset, Predicate<Message> same) {
+    if (!subscription.lock.call(() -> isFree(subscription.cursor(partition), offset, owner))) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return read(partition, offset)
+        .thenAccept(message ->
+            subscription.lock.run(() -> {
+              Cursor cursor = subscription.cursor(partition);
+              if (message != null
+                  && cursor != null
+                  && same.test(message)
+                  && isFree(cursor, offset, owner)) {
+                leases.returningOwner(owner).takeAt(cursor, offset, message);
+              }
+            }));
+  }
+
+  /** Whether a message is unsettled, nobody holds it, and this owner has not had it since. */
+  private boolean isFree(@Nullable Cursor cursor, long offset, String owner) {
+    if (cursor == null || subscription.hasEnded()) {
+      return false;
+    }
+    UnackedMessage unacked = cursor.taken.findDelivered(offset);
+    if (unacked == null) {
+      return !cursor.isSettled(offset);
+    }
+    LeaseOwner last = unacked.consumer == null ? null : unacked.consumer.leaseOwner;
+    return unacked.state != UnackedMessage.State.IN_FLIGHT
+        && (last == null || !last.name.equals(owner));
+  }
+
+  /** Reads one message from memory or from the journal; null if there is none at that offset. */
+  private static CompletableFuture<@Nullable Message> read(Partition partition, long offset) {
+    ReadPosition place = partition.resume(offset);
+    Chunk chunk = place.chunk();
+    if (place.offset() != offset || offset >= partition.visible()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    if (chunk != null) {
+      return CompletableFuture.completedFuture(chunk.message(offset));
+    }
+    CompletableFuture<@Nullable Message> message = new CompletableFuture<>();
+    partition.read(
+        offset,
+        offset + 1,
+        0,
+        1,
+        new MessageLog.PageListener() {
+          @Override
+          public void read(LogPage page) {
+            message.complete(page.size() == 0 ? null : page.message(0));
+          }
+
+          @Override
+          public void failed(BlipException reason) {
+            message.completeExceptionally(reason);
+          }
+        });
+    return message;
+  }
+}
