@@ -44,6 +44,7 @@ final class Attachment {
   private final SubscribeOptions options;
   private final Inbox inbox;
   private final UnackedDeliveries unacked;
+  private final CarriedDeliveries carried;
   private final ConsumerRegistry consumers;
   private final ClientSession session;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -76,6 +77,7 @@ final class Attachment {
     this.options = options;
     this.inbox = inbox;
     this.unacked = unacked;
+    this.carried = new CarriedDeliveries(unacked);
     this.session = session;
     this.consumers = session.subscriptions();
   }
@@ -83,6 +85,10 @@ final class Attachment {
   /** Completes when the broker has accepted the subscription for the first time, or fails. */
   CompletableFuture<Void> ready() {
     return ready;
+  }
+
+  CarriedDeliveries carried() {
+    return carried;
   }
 
   /** Subscribes on a connection; the caller flushes. */
@@ -97,13 +103,15 @@ final class Attachment {
     inbox.noteStarts(to.isTagged());
     int credit = grant();
     boolean resumes = to.isTagged() && options.group().isEmpty() && inbox.hasBegun();
+    List<ClientFrame.Running> running = carried.running();
+    boolean carries = to.isTagged() && options.group().isPresent();
     to.ask(
-        new ClientFrame.Subscribe(pattern, resumeOptions(), credit, 0, to.isTagged(), resumes),
+        new ClientFrame.Subscribe(pattern, resumeOptions(), credit, 0, to.isTagged(), resumes, carries ? Optional.of(running) : Optional.empty()),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {
             if (frame instanceof ServerFrame.Subscribed subscribed) {
-              attached(to, subscribed.subscription());
+              attached(to, subscribed, running);
             }
           }
 
@@ -129,8 +137,9 @@ final class Attachment {
         onePartition ? new StartPosition.Offset(resumeAt.getAsLong()) : new StartPosition.Latest());
   }
 
-  private void attached(Connection to, int subscription) {
-    number = subscription;
+  private void attached(
+      Connection to, ServerFrame.Subscribed answer, List<ClientFrame.Running> claimed) {
+    number = answer.subscription();
     attached = true;
     if (ended) {
       to.ask(new ClientFrame.Unsubscribe(number), ReplyHandler.NOBODY);
@@ -138,6 +147,7 @@ final class Attachment {
       return;
     }
     consumers.attached(number, this);
+    carried.attached(answer.resumed().isPresent(), claimed, answer.resumed().orElse(List.of()));
     if (!extendUpTo.isZero()) {
       extendUpTo(extendUpTo);
     }
@@ -365,7 +375,7 @@ final class Attachment {
     attached = false;
     cancelTimer.run();
     reportDue = false;
-    inbox.discard();
+    carried.lost(inbox.discard());
     unacked.reset(reason);
   }
 
@@ -376,6 +386,7 @@ final class Attachment {
     consumers.removed(number, this);
     inbox.end(reason);
     unacked.end(reason);
+    carried.end(reason);
     unacked.reset(reason);
     ready.completeExceptionally(reason);
   }

@@ -51,10 +51,14 @@ final class CursorState {
 
   /** Marks a delivery as in flight; returns false if its offset already was. */
   boolean add(Delivery delivery) {
-    if (delivery.attempt() > 1) {
-      attempts.put(delivery.offset(), delivery.attempt());
+    return add(delivery.offset(), delivery.attempt());
+  }
+
+  boolean add(long offset, int attempt) {
+    if (attempt > 1) {
+      attempts.put(offset, attempt);
     }
-    return offsets.add(delivery.offset());
+    return offsets.add(offset);
   }
 
   /** Removes an offset; returns false if it was not in flight. */

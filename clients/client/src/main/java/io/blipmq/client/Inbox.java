@@ -477,14 +477,16 @@ final class Inbox {
     }
   }
 
-  /** Empties the buffer after the connection is lost. */
-  void discard() {
+  /** Empties the buffer after the connection is lost; returns what it had. */
+  List<Delivery> discard() {
     lock.lock();
     try {
       for (Delivery delivery : deliveries) {
         resumeAt = resumeAt < 0 ? delivery.offset() : Math.min(resumeAt, delivery.offset());
       }
+      List<Delivery> discarded = List.copyOf(deliveries);
       deliveries.clear();
+      return discarded;
     } finally {
       lock.unlock();
     }

@@ -1,6 +1,7 @@
 package io.blipmq.client;
 
 import java.util.Arrays;
+import java.util.stream.LongStream;
 
 /**
  * A set of offsets without boxing: a hash table with open addressing, at most half full. Not
@@ -33,6 +34,11 @@ final class OffsetSet {
 
   boolean contains(long offset) {
     return slots[slotOf(offset)] == offset;
+  }
+
+  /** Returns the offsets in rising order. */
+  LongStream sorted() {
+    return LongStream.of(slots).filter(offset -> offset != FREE).sorted();
   }
 
   /** Removes an offset; returns false if it was absent. */

@@ -110,6 +110,20 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   @Override
   public CompletableFuture<Void> settle(Settlement settlement, String reason) {
+    List<Delivery> deliveries =
+        switch (settlement) {
+          case Settlement.Accept accept -> accept.deliveries();
+          case Settlement.AcceptThrough through -> List.of(through.last());
+          case Settlement.Retry retry -> retry.deliveries();
+          case Settlement.Reject reject -> reject.deliveries();
+          case Settlement.Commit ignored -> List.of();
+        };
+    return deliveries.isEmpty()
+        ? send(settlement, reason)
+        : attachment.carried().request(deliveries, () -> send(settlement, reason));
+  }
+
+  private CompletableFuture<Void> send(Settlement settlement, String reason) {
     String cut = reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH + 1));
     if (!takesBackKey(settlement)) {
       return unacked.settle(settlement, cut);
@@ -143,6 +157,10 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
       return CompletableFuture.failedFuture(
           new BlipException.InvalidRequest("an extension of " + time + "; use more than zero"));
     }
+    return attachment.carried().request(List.of(delivery), () -> sendExtension(delivery, time));
+  }
+
+  private CompletableFuture<Void> sendExtension(Delivery delivery, Duration time) {
     var reply = new PendingRequests.Reply(new CompletableFuture<>(), 0);
     List<Ranges> ranges = unacked.inFlight(List.of(delivery));
     if (ranges.isEmpty()) {
@@ -171,17 +189,22 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   @Override
   public boolean isInFlight(Delivery delivery) {
-    return delivery.message().qos() == QoS.AT_MOST_ONCE || unacked.isInFlight(delivery);
+    return delivery.message().qos() == QoS.AT_MOST_ONCE || attachment.carried().isInFlight(delivery);
   }
 
   @Override
   public void ack(Delivery delivery) {
-    unacked.acknowledge(List.of(delivery));
+    ack(List.of(delivery));
   }
 
   @Override
   public void ack(Collection<Delivery> deliveries) {
-    unacked.acknowledge(deliveries);
+    if (attachment.carried().isKept() && !deliveries.isEmpty()) {
+      // Only an acknowledgement with an answer can be repeated on the next connection.
+      var ignored = settle(new Settlement.Accept(List.copyOf(deliveries)));
+    } else {
+      unacked.acknowledge(deliveries);
+    }
   }
 
   @Override

@@ -250,6 +250,32 @@ final class UnackedDeliveries {
     return unsettled;
   }
 
+  /** Returns the deliveries that are not settled. */
+  synchronized List<ClientFrame.Running> all() {
+    return byCursor.values().stream()
+        .flatMap(cursor ->
+            cursor
+                .offsets()
+                .sorted()
+                .mapToObj(offset ->
+                    new ClientFrame.Running(
+                        cursor.topic(), cursor.partition(), offset, cursor.attempt(offset))))
+        .toList();
+  }
+
+  /** A delivery of an earlier connection is in flight again. It took no credit, so frees none. */
+  synchronized void resumed(int cursor, ClientFrame.Running delivery) {
+    CursorState state = byCursor.get(cursor);
+    if (state == null) {
+      state = new CursorState(cursor, delivery.topic(), delivery.partition());
+      cursor(state);
+    }
+    if (state.add(delivery.offset(), delivery.attempt())) {
+      unsettled++;
+      freed--;
+    }
+  }
+
   /** Queues any other request, such as a seek, in order with the settlements. */
   void enqueue(PendingRequests what) {
     boolean first = false;
@@ -351,7 +377,7 @@ final class UnackedDeliveries {
     awake = false;
     List<PendingRequests> batch = outgoing;
     outgoing = batch.isEmpty() ? batch : new ArrayList<>();
-    int credit = freed >= creditStep || urgent ? freed : 0;
+    int credit = freed >= creditStep || urgent ? Math.max(0, freed) : 0;
     urgent = false;
     freed -= credit;
     return new Batch(batch.isEmpty() ? List.of() : batch, credit);

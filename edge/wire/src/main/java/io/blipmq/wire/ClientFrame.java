@@ -38,6 +38,8 @@ public sealed interface ClientFrame {
    * @param reportsProgress whether the client sends PROGRESS when it starts on a delivery
    * @param resumes whether the start position applies only to partition 0, while the other
    *     partitions start at latest
+   * @param running the deliveries that the client has from an earlier connection; empty if it cannot
+   *     carry any over, and expects the short form of SUBSCRIBED
    */
   record Subscribe(
       String pattern,
@@ -45,8 +47,20 @@ public sealed interface ClientFrame {
       int creditMessages,
       int creditBytes,
       boolean reportsProgress,
-      boolean resumes)
+      boolean resumes,
+      Optional<List<Running>> running)
       implements ClientFrame {
+    /** Creates the frame for a client that carries no deliveries over. */
+    public Subscribe(
+        String pattern,
+        SubscribeOptions options,
+        int creditMessages,
+        int creditBytes,
+        boolean reportsProgress,
+        boolean resumes) {
+      this(pattern, options, creditMessages, creditBytes, reportsProgress, resumes, Optional.empty());
+    }
+
     /** Creates the frame for a client that sends no PROGRESS. */
     public Subscribe(
         String pattern, SubscribeOptions options, int creditMessages, int creditBytes) {
@@ -55,9 +69,15 @@ public sealed interface ClientFrame {
 
     @Override
     public Optional<String> needsTags() {
+      if (options.isForJobs()) {
+        return Optional.of("the settings for jobs");
+      }
       return options.priority().isEmpty() ? Optional.empty() : Optional.of("priorities");
     }
   }
+
+  /** A delivery that a client is still working on. */
+  record Running(String topic, int partition, long offset, int attempt) {}
 
   /** Allows the server to send this many more messages and bytes. */
   record Credit(int subscription, int messages, int bytes) implements ClientFrame {}

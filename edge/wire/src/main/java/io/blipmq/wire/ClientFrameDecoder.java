@@ -10,6 +10,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,7 +99,12 @@ public final class ClientFrameDecoder {
     int creditMessages = Fields.readCount(in);
     int creditBytes = Fields.readCount(in);
     options = options.withFilter(Fields.readText(in)).withPartitions(partitions(in));
-    Tags tags = Tags.read(in).knowing(TagNames.PRIORITY);
+    Tags tags = Tags.read(in).knowing(TagNames.PRIORITY, TagNames.PRESET);
+    Optional<String> preset = tags.text(TagNames.PRESET);
+    if (preset.isPresent() && !preset.get().equals(TagNames.JOBS)) {
+      throw MalformedFrameException.payload("the only preset is " + TagNames.JOBS);
+    }
+    options = preset.isPresent() ? options.forJobs() : options;
     Optional<String> priority = tags.text(TagNames.PRIORITY);
     if (priority.isPresent()) {
       options = options.withPriority(priority.get().split(TagNames.SEPARATOR, MAX_PRIORITY_PARTS));
@@ -109,7 +115,19 @@ public final class ClientFrameDecoder {
         creditMessages,
         creditBytes,
         tags.bytes(TagNames.PROGRESS).isPresent(),
-        tags.bytes(TagNames.RESUME).isPresent());
+        tags.bytes(TagNames.RESUME).isPresent(),
+        tags.bytes(TagNames.RUNNING).map(ClientFrameDecoder::running));
+  }
+
+  private static List<ClientFrame.Running> running(byte[] bytes) {
+    ByteBuf in = Unpooled.wrappedBuffer(bytes);
+    List<ClientFrame.Running> deliveries = new ArrayList<>();
+    while (in.isReadable()) {
+      deliveries.add(
+          new ClientFrame.Running(
+              Fields.readText(in), Fields.readShort(in), Fields.readLong(in), Fields.readInt(in)));
+    }
+    return List.copyOf(deliveries);
   }
 
   /** Reads the list of partitions, which is optional unless tags follow. */

@@ -5,6 +5,8 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -131,6 +133,10 @@ public final class ClientFrameEncoder {
     Fields.writeText(out, options.filter());
     Tags tags = frame.reportsProgress() ? Tags.NONE.with(TagNames.PROGRESS, "") : Tags.NONE;
     tags = frame.resumes() ? tags.with(TagNames.RESUME, "") : tags;
+    tags = options.isForJobs() ? tags.with(TagNames.PRESET, TagNames.JOBS) : tags;
+    if (frame.running().isPresent()) {
+      tags = tags.with(TagNames.RUNNING, running(frame.running().get()));
+    }
     if (!options.priority().isEmpty()) {
       tags = tags.with(TagNames.PRIORITY, String.join(TagNames.SEPARATOR, options.priority()));
     }
@@ -139,6 +145,15 @@ public final class ClientFrameEncoder {
       options.partitions().forEach(out::writeShort);
       tags.write(out);
     }
+  }
+
+  private static byte[] running(List<ClientFrame.Running> deliveries) {
+    ByteBuf out = Unpooled.buffer();
+    for (ClientFrame.Running one : deliveries) {
+      Fields.writeText(out, one.topic());
+      out.writeShort(one.partition()).writeLong(one.offset()).writeInt(one.attempt());
+    }
+    return ByteBufUtil.getBytes(out);
   }
 
   private static void action(ByteBuf out, ClientFrame.Action action) {

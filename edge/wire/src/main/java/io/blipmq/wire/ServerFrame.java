@@ -1,6 +1,7 @@
 package io.blipmq.wire;
 
 import io.blipmq.api.Durability;
+import java.util.Optional;
 import java.util.List;
 
 /**
@@ -86,8 +87,18 @@ public sealed interface ServerFrame
     }
   }
 
-  /** Answers SUBSCRIBE with the subscription's id on this connection. */
-  record Subscribed(int subscription) implements ServerFrame {}
+  /**
+   * Answers SUBSCRIBE with the subscription's id on this connection.
+   *
+   * @param resumed present if the client has named its running deliveries and the group keeps its
+   *     leases: for each delivery its cursor, or 0 if it is not in flight again
+   */
+  record Subscribed(int subscription, Optional<List<Integer>> resumed) implements ServerFrame {
+    /** Creates the short form, for a group that does not keep its leases. */
+    public Subscribed(int subscription) {
+      this(subscription, Optional.empty());
+    }
+  }
 
   /** Announces a cursor's topic and partition before its first DELIVER. */
   record Cursor(int subscription, int cursor, int partition, String topic) implements ServerFrame {

@@ -1,6 +1,7 @@
 package io.blipmq.wire;
 
 import io.netty.buffer.ByteBuf;
+import java.util.Optional;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -30,6 +31,18 @@ public final class ServerFrameDecoder {
     return frame;
   }
 
+  private static ServerFrame subscribed(ByteBuf in) {
+    int subscription = Fields.readInt(in);
+    if (!in.isReadable()) {
+      return new ServerFrame.Subscribed(subscription);
+    }
+    List<Integer> cursors = new ArrayList<>();
+    for (int left = Fields.readElements(in, Integer.BYTES); left > 0; left--) {
+      cursors.add(in.readInt());
+    }
+    return new ServerFrame.Subscribed(subscription, Optional.of(List.copyOf(cursors)));
+  }
+
   private static ServerFrame read(int type, ByteBuf in) {
     return switch (type) {
       case FrameDescriptor.PING -> new ClientFrame.Ping();
@@ -39,7 +52,7 @@ public final class ServerFrameDecoder {
       case FrameDescriptor.RESULT -> result(in);
       case FrameDescriptor.NACK -> new ServerFrame.Nack(Fields.readShort(in), Fields.readText(in));
       case FrameDescriptor.CONFIRM -> new ServerFrame.Confirm(runs(in));
-      case FrameDescriptor.SUBSCRIBED -> new ServerFrame.Subscribed(Fields.readInt(in));
+      case FrameDescriptor.SUBSCRIBED -> subscribed(in);
       case FrameDescriptor.CURSOR ->
           new ServerFrame.Cursor(
               Fields.readInt(in), Fields.readInt(in), Fields.readShort(in), Fields.readText(in));

@@ -77,7 +77,14 @@ public final class ServerFrameEncoder {
       }
       case ServerFrame.Nack f -> notice(out, f.code(), f.text());
       case ServerFrame.Confirm f -> runs(out, f.runs());
-      case ServerFrame.Subscribed f -> out.writeInt(f.subscription());
+      case ServerFrame.Subscribed f -> {
+        out.writeInt(f.subscription());
+        f.resumed()
+            .ifPresent(cursors -> {
+              out.writeInt(cursors.size());
+              cursors.forEach(out::writeInt);
+            });
+      }
       case ServerFrame.Cursor f -> {
         out.writeInt(f.subscription()).writeInt(f.cursor()).writeShort(f.partition());
         Fields.writeText(out, f.topic());

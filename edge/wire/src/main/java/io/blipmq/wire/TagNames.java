@@ -5,7 +5,12 @@ final class TagNames {
   static final String PROGRESS = "progress";
   static final String RESUME = "resume";
   static final String PRIORITY = Tags.REQUIRED + "priority";
+  static final String PRESET = Tags.REQUIRED + "preset";
+  static final String RUNNING = "running";
   static final String REASON = "reason";
+
+  /** The only value of {@link #PRESET}. */
+  static final String JOBS = "jobs";
 
   /** Separates the topics of {@link #PRIORITY}. No topic name contains it. */
   static final String SEPARATOR = "\0";

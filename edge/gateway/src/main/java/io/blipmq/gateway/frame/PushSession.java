@@ -17,7 +17,9 @@ import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
 import io.netty.buffer.ByteBuf;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** A connection of version 2. On the connection's event loop. */
 final class PushSession implements FrameSession {
@@ -124,19 +126,44 @@ final class PushSession implements FrameSession {
     }
     lastSubscription = id;
     subscriptions.put(id, subscription);
-    services
-        .broker()
-        .afterRecorded(consumer, new SubscribeAnswer(correlationId, subscription, frame));
+    if (frame.running().isEmpty() || !consumer.subscription().keepsLeases()) {
+      var answer = new ServerFrame.Subscribed(id);
+      services
+          .broker()
+          .afterRecorded(consumer, new SubscribeAnswer(correlationId, subscription, frame, answer));
+      return;
+    }
+    List<ConsumerState.Running> running =
+        frame.running().get().stream()
+            .map(one ->
+                new ConsumerState.Running(
+                    one.topic(), one.partition(), one.offset(), one.attempt()))
+            .toList();
+    var ignored =
+        consumer
+            .resume(running)
+            .thenAccept(cursors -> {
+              var answer = new ServerFrame.Subscribed(id, Optional.of(cursors));
+              services
+                  .broker()
+                  .afterRecorded(
+                      consumer, new SubscribeAnswer(correlationId, subscription, frame, answer));
+            });
   }
 
   /** Writes SUBSCRIBED, and then applies the initial credit. */
   private final class SubscribeAnswer extends RecordedAnswer {
     private final PushSubscription subscription;
     private final ClientFrame.Subscribe frame;
+    private final List<Integer> announced;
 
     SubscribeAnswer(
-        long correlationId, PushSubscription subscription, ClientFrame.Subscribe frame) {
-      super(mailbox, outbound, correlationId, new ServerFrame.Subscribed(subscription.id()));
+        long correlationId,
+        PushSubscription subscription,
+        ClientFrame.Subscribe frame,
+        ServerFrame.Subscribed answer) {
+      super(mailbox, outbound, correlationId, answer);
+      this.announced = answer.resumed().orElse(List.of());
       this.subscription = subscription;
       this.frame = frame;
     }
@@ -150,6 +177,7 @@ final class PushSession implements FrameSession {
       if (hasFailed()) {
         remove(subscription);
       } else {
+        announced.forEach(subscription::announced);
         subscription.start(frame.creditMessages(), frame.creditBytes());
       }
     }

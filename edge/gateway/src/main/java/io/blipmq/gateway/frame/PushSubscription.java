@@ -49,6 +49,11 @@ final class PushSubscription extends Feed {
     return id;
   }
 
+  /** SUBSCRIBED has told the client what a cursor's number stands for. */
+  void announced(int cursor) {
+    announced.set(cursor);
+  }
+
   @Override
   protected void polled() {
     endFrame();

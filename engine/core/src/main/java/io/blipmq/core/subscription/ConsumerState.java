@@ -163,17 +163,15 @@ public final class ConsumerState implements AutoCloseable {
    * Takes over deliveries that its worker was running before the broker started, if the group has
    * kept them. That costs no credit. Other deliveries to that worker go back to the group.
    *
-   * @return completes on any thread, with the deliveries that it has in flight again
+   * @return completes on any thread, with the number of each delivery's cursor, or 0 for a delivery
+   *     that it does not have in flight again
    */
-  public CompletableFuture<List<Resumed>> resume(List<Running> running) {
+  public CompletableFuture<List<Integer>> resume(List<Running> running) {
     return subscription.keptLeases().resume(this, running);
   }
 
   /** A delivery that a worker has from an earlier connection. */
   public record Running(String topic, int partition, long offset, int attempt) {}
-
-  /** A delivery that is in flight again, and the number of its cursor. */
-  public record Resumed(int cursor, Running delivery) {}
 
   /** Marks it as one request of a receiver that comes back. */
   public void forOneRequest() {

@@ -4,7 +4,6 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.subscription.ConsumerState.Resumed;
 import io.blipmq.core.subscription.ConsumerState.Running;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.Partition;
@@ -198,21 +197,22 @@ final class KeptLeases {
   // ---- workers that come back
 
   /** See {@link ConsumerState#resume}. Any thread. */
-  CompletableFuture<List<Resumed>> resume(ConsumerState consumer, List<Running> running) {
+  CompletableFuture<List<Integer>> resume(ConsumerState consumer, List<Running> running) {
     return subscription
         .lock
         .call(this::readAll)
         .thenApply(ignored -> subscription.lock.call(() -> takeOver(consumer, running)));
   }
 
-  private List<Resumed> takeOver(ConsumerState consumer, List<Running> running) {
-    List<Resumed> resumed = new ArrayList<>();
+  private List<Integer> takeOver(ConsumerState consumer, List<Running> running) {
+    List<Integer> resumed = new ArrayList<>();
     Set<LeaseOwner> former = new HashSet<>();
-    for (Running one : consumer.ended == null ? running : List.<Running>of()) {
+    for (Running one : running) {
       Cursor cursor = subscription.cursor(one.topic(), one.partition());
       UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(one.offset());
       Lease lease = unacked == null ? null : unacked.lease;
-      if (unacked != null
+      if (consumer.ended == null
+          && unacked != null
           && lease != null
           && lease.attempt() == one.attempt()
           && lease.owner.leases.terms().peer().equals(CONNECTIONS)) {
@@ -222,7 +222,9 @@ final class KeptLeases {
         unacked.started = true;
         unacked.attempts().extendedToNanos = due;
         extended(unacked);
-        resumed.add(new Resumed(unacked.cursor.id(), one));
+        resumed.add(unacked.cursor.id());
+      } else {
+        resumed.add(0);
       }
     }
     former.forEach(owner -> owner.consumer.close());

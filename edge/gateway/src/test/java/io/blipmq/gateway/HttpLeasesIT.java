@@ -1,0 +1,154 @@
+package io.blipmq.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Receipts across restarts, and the settings for jobs, over HTTP. */
+final class HttpLeasesIT {
+  private static final String T = "/api/v1/topics/t";
+  private static final String GROUP = T + "/groups/g";
+
+  private KeptLog log = new KeptLog();
+  private RunningGateway server = RunningGateway.withLog(log);
+  private HttpPeer http = new HttpPeer(server.port());
+
+  @AfterEach
+  void close() {
+    http.close();
+    server.close();
+  }
+
+  private void kill() {
+    log = log.copy();
+    close();
+    server = RunningGateway.withLog(log);
+    http = new HttpPeer(server.port());
+  }
+
+  private void publish(String... payloads) {
+    List.of(payloads).forEach(payload -> http.post(T + "/messages", payload).expect(200));
+  }
+
+  private HttpPeer.Answer receive(String more) {
+    return http.post(T + "/receive?group=g&wait=0" + more, "");
+  }
+
+  private String send(String verb, List<String> receipts, String more) {
+    return http.settle(T + "/" + verb, receipts, more)
+        .expect(200)
+        .body()
+        .replace(receipts.getFirst(), "R");
+  }
+
+  @Test
+  void aJobThatFinishesAfterARestartDoesNotRunAgain() {
+    publish("finished", "abandoned");
+    List<String> finished = receive("&max=1").receipts();
+    receive("&max=1");
+    kill();
+
+    assertThat(send("extend", finished, "")).isEqualTo("{\"extended\":1,\"unknown\":[]}");
+    assertThat(receive("").payloads()).containsExactly("abandoned");
+    kill();
+    assertThat(send("ack", finished, "")).isEqualTo("{\"settled\":1,\"unknown\":[]}");
+    assertThat(receive("").payloads()).containsExactly("abandoned");
+  }
+
+  @Test
+  void receiptsCannotBeGuessedAndThoseOfOlderReleasesAreUnknown() {
+    publish("a", "b");
+    List<String> receipts = receive("").receipts();
+    assertThat(receipts).allMatch(receipt -> receipt.matches("[0-9a-f]{16}-[0-9]+-[0-9]+"));
+    String[] first = receipts.get(0).split("-", -1);
+    String[] second = receipts.get(1).split("-", -1);
+
+    for (String guess : List.of(first[0] + "-" + second[1] + "-1", "0123456789abcdef-1-1")) {
+      assertThat(send("ack", List.of(guess), "")).isEqualTo("{\"settled\":0,\"unknown\":[\"R\"]}");
+    }
+    assertThat(send("ack", receipts, "")).isEqualTo("{\"settled\":2,\"unknown\":[]}");
+  }
+
+  @Test
+  void withKeptLeasesARunningJobStaysWithItsWorker() {
+    http.send("PUT", GROUP, "{\"keep_leases\":true}").expect(204);
+    publish("running", "waiting");
+    List<String> running = receive("&max=1").receipts();
+    kill();
+
+    assertThat(receive("").payloads()).containsExactly("waiting");
+    assertThat(send("ack", running, "")).isEqualTo("{\"settled\":1,\"unknown\":[]}");
+  }
+
+  @Test
+  void thePresetCreatesAGroupAndOtherMembersOverrideIt() {
+    http.send("PUT", GROUP, "{\"max_retries\":7,\"preset\":\"jobs\"}").expect(204);
+    receive("&preset=jobs").expect(200);
+
+    JsonNode settings = http.get(GROUP).json();
+    assertThat(settings.get("keep_leases").isBoolean()).isTrue();
+    assertThat(settings.get("keep_leases").asBoolean()).isTrue();
+    assertThat(settings.get("max_retries").asInt()).isEqualTo(7);
+    assertThat(settings.get("retry_backoff_max_ms").asInt()).isEqualTo(3_600_000);
+    assertThat(receive("&preset=job").expect(400).body()).contains("use jobs");
+    assertThat(http.send("PUT", GROUP, "{\"keep_leases\":2}").expect(400).body())
+        .contains("true, false or null");
+  }
+
+  @Test
+  void aReleasedJobReturnsAtOnceWithoutAnAttempt() {
+    http.send("PUT", GROUP, "{\"max_retries\":0}").expect(204);
+    http.post(T + "/messages", "a", "Blip-Key", "k").expect(200);
+    http.post(T + "/messages", "b", "Blip-Key", "k").expect(200);
+
+    assertThat(send("nack", receive("").receipts(), ",\"release\":true"))
+        .isEqualTo("{\"settled\":2,\"unknown\":[]}");
+    assertThat(receive("").messages()).map(job -> job.get("attempt").asInt()).containsExactly(1, 1);
+  }
+
+  @Test
+  void aJobThatKeepsKillingItsWorkersIsBuriedAfterFiveDeliveriesAndTheOthersAreNot() {
+    publish("poison", "innocent");
+    for (int i = 0; i < 2; i++) {
+      assertThat(receive("&preset=jobs").payloads()).containsExactly("poison", "innocent");
+      server.advance(Duration.ofSeconds(30));
+    }
+    for (int i = 0; i < 3; i++) {
+      assertThat(receive("").payloads()).containsExactly("poison");
+      server.advance(Duration.ofSeconds(30));
+    }
+
+    assertThat(receive("").payloads()).containsExactly("innocent");
+    assertThat(http.get("/api/v1/topics/%24dlq%2Ft%2Fg/messages?after=").messages())
+        .map(letter -> letter.at("/headers/blip-dead-cause").asString())
+        .containsExactly("worker-lost");
+  }
+
+  @Test
+  void aNamedWorkerGetsASuspectOnlyWhenItHoldsNothingElse() {
+    publish("suspect");
+    receive("&preset=jobs");
+    server.advance(Duration.ofSeconds(30));
+    receive("");
+    server.advance(Duration.ofSeconds(20));
+    publish("other");
+    List<String> other = receive("&worker=w").receipts();
+    server.advance(Duration.ofSeconds(10));
+
+    assertThat(receive("&worker=w").payloads()).isEmpty();
+    CompletableFuture<HttpPeer.Answer> waiting =
+        http.later("POST", T + "/receive?group=g&worker=w&wait=20s", "");
+    send("ack", other, "");
+    assertThat(waiting.join().payloads()).containsExactly("suspect");
+
+    publish("next");
+    assertThat(receive("&worker=w").payloads()).isEmpty();
+    send("ack", waiting.join().receipts(), "");
+    assertThat(receive("&worker=w").payloads()).containsExactly("next");
+  }
+}
