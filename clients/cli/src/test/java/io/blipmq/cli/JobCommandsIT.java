@@ -69,6 +69,24 @@ final class JobCommandsIT {
   }
 
   @Test
+  void thePresetForJobsCreatesAGroupAndOtherFlagsOverrideIt() {
+    assertThat(run("groups settings exports --group new --preset jobs --retry-backoff-max 10m"))
+        .isEqualTo(
+            """
+            ack deadline                     30s
+            max retries                       32
+            retry backoff                     1s
+            retry backoff max                10m
+            max lost workers                   3
+            keep leases                     true
+            """);
+    assertThat(run("groups settings exports --group new --keep-leases false --json"))
+        .contains("\"keep_leases\":false");
+    assertThat(run("groups settings exports --group plain --create --max-retries 1 --json"))
+        .contains("\"max_retries\":1");
+  }
+
+  @Test
   void deadLettersShowWhyTheyFailed() throws InterruptedException {
     publish("a", "b", "c");
     try (Consumer worker = broker.subscribe("jobs", WORKERS.withMaxRetries(0))) {

@@ -106,7 +106,14 @@ final class Attachment {
     List<ClientFrame.Running> running = carried.running();
     boolean carries = to.isTagged() && options.group().isPresent();
     to.ask(
-        new ClientFrame.Subscribe(pattern, resumeOptions(), credit, 0, to.isTagged(), resumes, carries ? Optional.of(running) : Optional.empty()),
+        new ClientFrame.Subscribe(
+            pattern,
+            resumeOptions(),
+            credit,
+            0,
+            to.isTagged(),
+            resumes,
+            carries ? Optional.of(running) : Optional.empty()),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {

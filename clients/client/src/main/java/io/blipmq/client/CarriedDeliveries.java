@@ -17,8 +17,8 @@ import java.util.function.Supplier;
  * lead puts them in flight again. Until then, their settlements and extensions wait here; so do
  * those that the lost connection never confirmed.
  *
- * <p>Any thread. This object's lock comes before that of {@link UnackedDeliveries}, and no future of
- * the program is completed while it is held.
+ * <p>Any thread. This object's lock comes before that of {@link UnackedDeliveries}, and no future
+ * of the program is completed while it is held.
  */
 final class CarriedDeliveries {
   private record Request(

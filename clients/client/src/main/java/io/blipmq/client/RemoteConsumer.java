@@ -189,7 +189,8 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   @Override
   public boolean isInFlight(Delivery delivery) {
-    return delivery.message().qos() == QoS.AT_MOST_ONCE || attachment.carried().isInFlight(delivery);
+    return delivery.message().qos() == QoS.AT_MOST_ONCE
+        || attachment.carried().isInFlight(delivery);
   }
 
   @Override

@@ -38,8 +38,8 @@ public sealed interface ClientFrame {
    * @param reportsProgress whether the client sends PROGRESS when it starts on a delivery
    * @param resumes whether the start position applies only to partition 0, while the other
    *     partitions start at latest
-   * @param running the deliveries that the client has from an earlier connection; empty if it cannot
-   *     carry any over, and expects the short form of SUBSCRIBED
+   * @param running the deliveries that the client has from an earlier connection; empty if it
+   *     cannot carry any over, and expects the short form of SUBSCRIBED
    */
   record Subscribe(
       String pattern,
@@ -58,7 +58,14 @@ public sealed interface ClientFrame {
         int creditBytes,
         boolean reportsProgress,
         boolean resumes) {
-      this(pattern, options, creditMessages, creditBytes, reportsProgress, resumes, Optional.empty());
+      this(
+          pattern,
+          options,
+          creditMessages,
+          creditBytes,
+          reportsProgress,
+          resumes,
+          Optional.empty());
     }
 
     /** Creates the frame for a client that sends no PROGRESS. */

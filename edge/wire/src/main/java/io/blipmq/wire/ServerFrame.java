@@ -1,8 +1,8 @@
 package io.blipmq.wire;
 
 import io.blipmq.api.Durability;
-import java.util.Optional;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A frame that a version 2 server sends. DELIVER is not among them, because {@link DeliverEncoder}

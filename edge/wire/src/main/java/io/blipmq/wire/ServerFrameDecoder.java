@@ -1,12 +1,12 @@
 package io.blipmq.wire;
 
 import io.netty.buffer.ByteBuf;
-import java.util.Optional;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Decodes the frames of version 2 servers. Stateless. */
 public final class ServerFrameDecoder {

@@ -24,7 +24,13 @@ public final class GroupSettings {
   private static final String MAX_LOST_WORKERS = "max_lost_workers";
   private static final String KEEP_LEASES = "keep_leases";
   private static final List<String> NAMES =
-      List.of(ACK_DEADLINE, MAX_RETRIES, RETRY_BACKOFF, RETRY_BACKOFF_MAX, MAX_LOST_WORKERS, KEEP_LEASES);
+      List.of(
+          ACK_DEADLINE,
+          MAX_RETRIES,
+          RETRY_BACKOFF,
+          RETRY_BACKOFF_MAX,
+          MAX_LOST_WORKERS,
+          KEEP_LEASES);
 
   /** Stands for the broker's default. */
   private static final String DEFAULT = "";
@@ -208,8 +214,8 @@ public final class GroupSettings {
 
   /**
    * Returns the settings as decimal numbers under the names {@code ack_deadline_ms}, {@code
-   * max_retries}, {@code retry_backoff_ms}, {@code retry_backoff_max_ms}, {@code
-   * max_lost_workers} and {@code keep_leases} (0 or 1). An empty value stands for the broker's default.
+   * max_retries}, {@code retry_backoff_ms}, {@code retry_backoff_max_ms}, {@code max_lost_workers}
+   * and {@code keep_leases} (0 or 1). An empty value stands for the broker's default.
    */
   public Map<String, String> toMap() {
     return Collections.unmodifiableMap(values);

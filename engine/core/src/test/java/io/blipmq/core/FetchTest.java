@@ -128,7 +128,9 @@ final class FetchTest extends BacklogFixture {
       for (int worker = 0; worker < (round % 50 == 0 ? 4 : 3); worker++) {
         running.addAll(receive(1));
       }
-      assertThat(running).extracting(Job::number).containsExactlyInAnyOrderElementsOf(next.values());
+      assertThat(running)
+          .extracting(Job::number)
+          .containsExactlyInAnyOrderElementsOf(next.values());
       running.forEach(job -> send(ACK, job));
       next.replaceAll((key, number) -> number + 3);
     }

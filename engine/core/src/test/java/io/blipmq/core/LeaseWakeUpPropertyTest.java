@@ -144,7 +144,8 @@ final class LeaseWakeUpPropertyTest {
           .as("seed %d", seed)
           .filteredOn(other -> lease.message().key().isPresent())
           .filteredOn(other -> other.message().key().equals(lease.message().key()))
-          .allMatch(other -> other.owner().equals(lease.owner()) && other.offset() < lease.offset());
+          .allMatch(
+              other -> other.owner().equals(lease.owner()) && other.offset() < lease.offset());
       held.add(lease);
     }
 

@@ -2,8 +2,8 @@ package io.blipmq.cli.admin;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
-import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Units;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.GroupOptions;
@@ -12,8 +12,8 @@ import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -90,9 +90,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
               + " --create.")
   private @Nullable String preset;
 
-  @Option(
-      names = "--create",
-      description = "Create the group if no consumer has joined it yet.")
+  @Option(names = "--create", description = "Create the group if no consumer has joined it yet.")
   private boolean create;
 
   @Option(
@@ -130,7 +128,9 @@ public final class GroupSettingsCommand implements Callable<Integer> {
     try {
       broker.topics().groupSettings(group.pattern(), group.name());
     } catch (BlipException.SubscriptionNotFound missing) {
-      broker.subscribe(group.pattern(), SubscribeOptions.group(group.name()).withPrefetch(0)).close();
+      broker
+          .subscribe(group.pattern(), SubscribeOptions.group(group.name()).withPrefetch(0))
+          .close();
     }
   }
 

@@ -117,7 +117,8 @@ public final class BrokerAccess {
    *     must not block
    * @throws BlipException.QueueFull if too many requests have unsettled messages
    */
-  public Fetch fetch(Receipts receipts, String pattern, SubscribeOptions options, String worker, Runnable ready) {
+  public Fetch fetch(
+      Receipts receipts, String pattern, SubscribeOptions options, String worker, Runnable ready) {
     caller.checkSubscribe(pattern);
     if (options.group().isPresent()) {
       receipts.refuseIfFull();

@@ -1,7 +1,6 @@
 package io.blipmq.core.registry;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;

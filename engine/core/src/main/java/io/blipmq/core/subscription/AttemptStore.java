@@ -13,9 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the {@link Attempts} of a group's messages in a table of the journal, so that they survive
- * a restart and a change of leader. A message that succeeds at once has no entry, unless its
- * group has {@link KeptLeases}. Guarded by the
- * subscription's lock.
+ * a restart and a change of leader. A message that succeeds at once has no entry, unless its group
+ * has {@link KeptLeases}. Guarded by the subscription's lock.
  *
  * <p>A job that kills a program with an embedded broker kills the broker too, which cannot write
  * down the loss. So the table marks a group while it has embedded consumers. A start that finds the

@@ -671,24 +671,24 @@ public final class Cursor extends PartitionReader {
     return subscription.settings().overflow() == OverflowPolicy.BLOCK;
   }
 
-/** What a cursor has done since the broker started. Guarded by the subscription's lock. */
-static final class Counters {
-  long delivered;
-  long acknowledged;
-  long redelivered;
-  long expired;
-  long dropped;
-  long lost;
-  long deadLettered;
+  /** What a cursor has done since the broker started. Guarded by the subscription's lock. */
+  static final class Counters {
+    long delivered;
+    long acknowledged;
+    long redelivered;
+    long expired;
+    long dropped;
+    long lost;
+    long deadLettered;
 
-  void add(Counters other) {
-    delivered += other.delivered;
-    acknowledged += other.acknowledged;
-    redelivered += other.redelivered;
-    expired += other.expired;
-    dropped += other.dropped;
-    lost += other.lost;
-    deadLettered += other.deadLettered;
+    void add(Counters other) {
+      delivered += other.delivered;
+      acknowledged += other.acknowledged;
+      redelivered += other.redelivered;
+      expired += other.expired;
+      dropped += other.dropped;
+      lost += other.lost;
+      deadLettered += other.deadLettered;
+    }
   }
-}
 }

@@ -59,7 +59,8 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
               return unsent.size() < MAX_ROUND;
             }
             // A message at QoS 0 cannot wait here, and must not overtake those that do.
-            boolean accepted = unsent.isEmpty() && sink.accept(cursor, offset, attempt, qos, message);
+            boolean accepted =
+                unsent.isEmpty() && sink.accept(cursor, offset, attempt, qos, message);
             sent += accepted ? 1 : 0;
             return accepted;
           },

@@ -27,13 +27,13 @@ final class LeaseOwner {
   boolean used = true;
 
   /** Null unless it is a request that counts as a lost worker when a lease expires. */
-  @Nullable Process process;
+  @Nullable WorkerProcess process;
 
   /**
-   * The requests of one worker, which die together. As with a {@link Worker}, a suspect goes only to
-   * a process that holds nothing, and that process then gets nothing else.
+   * The requests of one worker, which die together. As with a {@link Worker}, a suspect goes only
+   * to a process that holds nothing, and that process then gets nothing else.
    */
-  static final class Process {
+  static final class WorkerProcess {
     final String name;
     final Set<LeaseOwner> requests = new LinkedHashSet<>();
     private int held;
@@ -42,7 +42,7 @@ final class LeaseOwner {
     /** Whether one of its requests was refused a message because of what the process holds. */
     private boolean blocked;
 
-    Process(String name) {
+    WorkerProcess(String name) {
       this.name = name;
     }
   }
@@ -69,7 +69,7 @@ final class LeaseOwner {
     return consumer.inFlight.size() == 0 && waiters.isEmpty();
   }
 
-  void join(Process whose) {
+  void join(WorkerProcess whose) {
     process = whose;
     whose.requests.add(this);
     budget().take(MemoryBudget.textBytes(whose.name));

@@ -22,6 +22,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
+// style: the protocols' one handle on leases; the state is in LeaseOwner and UnackedMessages
 /**
  * The deliveries of a group that belong to names instead of connections, for clients that come and
  * go between taking a message and settling it. A group has one instance for each protocol. Any
@@ -74,7 +75,7 @@ public final class Leases {
 
   final Subscription subscription;
   private final Map<String, LeaseOwner> owners = new HashMap<>();
-  private final Map<String, LeaseOwner.Process> processes = new HashMap<>(0);
+  private final Map<String, LeaseOwner.WorkerProcess> processes = new HashMap<>(0);
   private final Sweep sweep = new Sweep();
   private Terms terms;
   private Supplier<SubscriptionSettings> defaults;
@@ -189,7 +190,11 @@ public final class Leases {
    * @param options those that the consumer was attached with
    */
   public LeaseWaiter request(
-      String owner, String worker, ConsumerState consumer, SubscribeOptions options, Runnable ready) {
+      String owner,
+      String worker,
+      ConsumerState consumer,
+      SubscribeOptions options,
+      Runnable ready) {
     return subscription.lock.call(() -> {
       consumer.throwIfEnded();
       consumer.forOneRequest();
@@ -197,8 +202,8 @@ public final class Leases {
       if (areKept()) {
         request.join(
             worker.isEmpty()
-                ? new LeaseOwner.Process("")
-                : processes.computeIfAbsent(worker, LeaseOwner.Process::new));
+                ? new LeaseOwner.WorkerProcess("")
+                : processes.computeIfAbsent(worker, LeaseOwner.WorkerProcess::new));
       }
       return request.waiter(options, ready);
     });

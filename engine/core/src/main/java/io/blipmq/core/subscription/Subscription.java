@@ -1,6 +1,5 @@
 package io.blipmq.core.subscription;
 
-import io.blipmq.core.topic.PublishListener;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.GroupSettings;
@@ -17,6 +16,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.PublishListener;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -243,7 +243,7 @@ public final class Subscription {
     return lock.call(() -> {
       Leases found = leases(terms.peer());
       found.use(terms, wanted);
-      keptLeases.readAll();
+      var ignored = keptLeases.readAll();
       return found;
     });
   }
@@ -843,19 +843,19 @@ public final class Subscription {
     }
   }
 
-/**
- * What tells a subscription from others.
- *
- * @param id the number that the journal knows it by
- * @param pattern the topic or pattern
- * @param group the name, if it has one
- * @param filter what it was made with
- */
-public record Identity(int id, String pattern, Optional<String> group, String filter) {}
+  /**
+   * What tells a subscription from others.
+   *
+   * @param id the number that the journal knows it by
+   * @param pattern the topic or pattern
+   * @param group the name, if it has one
+   * @param filter what it was made with
+   */
+  public record Identity(int id, String pattern, Optional<String> group, String filter) {}
 
-/** Publishes to a dead-letter topic. Called without locks. */
-public interface DeadLetterPublisher {
-  /** Makes the topic if need be; the listener learns how it ended. */
-  void send(String topic, Message letter, PublishListener listener);
-}
+  /** Publishes to a dead-letter topic. Called without locks. */
+  public interface DeadLetterPublisher {
+    /** Makes the topic if need be; the listener learns how it ended. */
+    void send(String topic, Message letter, PublishListener listener);
+  }
 }

@@ -8,7 +8,11 @@
  *      │  settle             │             ├─ KeyLanes      one consumer at a time for each key
  *      ▼                     │             ├─ UnackedMessages: offset ▶ UnackedMessage, in flight or waiting
  *   UnackedMessage states    │             └─ SettledOffsets: what the journal is told
- *                            └─ SettlementRecorder ──▶ MessageLog
+ *                            ├─ SettlementRecorder ──▶ MessageLog
+ *                            └─ KeptLeases ──▶ AttemptStore     who has what, across a restart
+ *
+ *   Leases ──▶ LeaseOwner (a name, with a ConsumerState) ──▶ Lease
+ *                 ▲ polled for by each LeaseWaiter, a blocked client
  *
  *            deliver              accept / reject to dead letters
  *   unread ─────────▶ IN_FLIGHT ────────────────────────────────▶ SETTLED

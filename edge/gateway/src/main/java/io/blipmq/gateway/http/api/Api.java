@@ -6,8 +6,8 @@ import static io.blipmq.gateway.http.Routes.Route.get;
 import static io.blipmq.gateway.http.Routes.Route.with;
 import static io.blipmq.gateway.http.Routes.Route.without;
 
-import io.blipmq.core.access.Receipts;
 import io.blipmq.api.Admin;
+import io.blipmq.core.access.Receipts;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.gateway.connection.MqttAdministration;
 import io.blipmq.gateway.connection.RemoteCaller;
@@ -76,7 +76,8 @@ public final class Api {
             get(TOPIC + "/messages/{id}", JobEndpoint::handle),
             without(HttpMethod.POST, TOPIC + "/receive", reading(messages::receive)),
             with(HttpMethod.POST, TOPIC + "/ack", reading(new SettleEndpoint(receipts, Verb.ACK))),
-            with(HttpMethod.POST, TOPIC + "/nack", reading(new SettleEndpoint(receipts, Verb.NACK))),
+            with(
+                HttpMethod.POST, TOPIC + "/nack", reading(new SettleEndpoint(receipts, Verb.NACK))),
             with(
                 HttpMethod.POST,
                 TOPIC + "/extend",

@@ -1,11 +1,11 @@
 package io.blipmq.gateway.http.api;
 
-import io.blipmq.core.access.Receipts;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.Fetch;
+import io.blipmq.core.access.Receipts;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.gateway.connection.Mailbox;
@@ -39,8 +39,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
 
   private @Nullable Future<?> timer;
 
-  private FetchEndpoint(
-      Exchange exchange, Receipts receipts, SubscribeOptions options, int max) {
+  private FetchEndpoint(Exchange exchange, Receipts receipts, SubscribeOptions options, int max) {
     this.exchange = exchange;
     this.max = max;
     String pattern = exchange.request().path("topic");

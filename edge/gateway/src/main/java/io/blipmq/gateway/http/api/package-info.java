@@ -6,9 +6,8 @@
  * <pre>
  *   PublishEndpoint  POST …/messages    one message, or a batch of lines; answered when confirmed
  *   FetchEndpoint    GET  …/messages    shows what is there
- *               POST …/receive          a consumer of a group for one request; what it got at QoS 1
- *                                       stays with it in LeasedConsumers until it is settled
- *   SettleEndpoint   POST …/ack, …/nack, …/extend find it again by its receipts
+ *               POST …/receive          takes leases of a group, with a receipt for each
+ *   SettleEndpoint   POST …/ack, …/nack, …/extend settle those leases by their receipts
  *   EventStream GET  …/messages         server-sent events, as long as the peer stays
  *   TopicRequests, SubscriptionRequests, ScheduleRequests
  *   BackupRequests ──▶ FileStream       a copy of the journal, file by file
