@@ -3,9 +3,9 @@ package io.blipmq.gateway.http.api;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.Broker;
+import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.wire.JsonWriter;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -18,7 +18,7 @@ final class GroupJson {
   private final JsonWriter json;
 
   /** A group of a pattern is listed for each of its topics, and its progress looks at them all. */
-  private final Map<Subscription, Duration> alone = new HashMap<>();
+  private final Map<Subscription, Progress> progress = new HashMap<>();
 
   GroupJson(Broker broker, JsonWriter json) {
     this.broker = broker;
@@ -44,9 +44,12 @@ final class GroupJson {
         .findGroup(stats.pattern(), stats.name())
         .ifPresent(group -> {
           writeSettings(json, group.settingsInForce());
+          Progress now = progress.computeIfAbsent(group, Subscription::progress);
           if (stats.consumers() == 0) {
-            json.name("without_consumer_ms")
-                .value(alone.computeIfAbsent(group, one -> one.progress().alone()).toMillis());
+            json.name("without_consumer_ms").value(now.alone().toMillis());
+          }
+          if (now.stuck().isPositive()) {
+            json.name("stuck_ms").value(Math.max(1, now.stuck().toMillis()));
           }
         });
   }

@@ -30,6 +30,9 @@ import tools.jackson.core.JsonToken;
 final class TopicJson {
   private static final long MOST = 1L << 53;
 
+  /** A topic with this group is a Redis list. */
+  private static final String LIST_GROUP = "redis";
+
   private TopicJson() {}
 
   /** Writes a topic, with its options where they are known. */
@@ -47,6 +50,9 @@ final class TopicJson {
     json.name("subscriptions").value(subscriptions.size());
     json.name("lag")
         .value(subscriptions.stream().mapToLong(SubscriptionStats::lag).max().orElse(0));
+    subscriptions.stream()
+        .filter(each -> each.name().equals(LIST_GROUP) && each.pattern().equals(topic.name()))
+        .forEach(list -> json.name("list_length").value(list.lag() - list.inFlight()));
     write(json, topic.rates());
     if (options != null) {
       json.name("partition").beginArray();
