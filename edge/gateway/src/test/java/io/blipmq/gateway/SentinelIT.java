@@ -64,21 +64,21 @@ final class SentinelIT {
   }
 
   @Test
-  void aListenerWhoseLeaderDiesStaysUntilTheElectionIsOver() throws IOException {
+  void whenTheLeaderDiesOnlyLettuceStaysUntilTheElectionIsOver() throws IOException {
     try (RunningNode first = new RunningNode("n1").lead();
         NodeGateway node = follower(true);
         RedisPeer listener = connect(node);
         RedisPeer other = connect(node)) {
       leaderNode = Optional.of("127.0.0.1:" + first.nodePort());
-      listener.call("SUBSCRIBE +switch-master");
-      other.call("PING");
+      listener.call("SUBSCRIBE failover-end");
+      other.call("SUBSCRIBE +switch-master");
 
       first.abort();
       other.closed();
       await().until(() -> node.relayedConnections() == 0);
       leader = Optional.of("two:1");
 
-      listener.expect("[message, +switch-master, mymaster one 7878 two 1]").closed();
+      listener.expect("[message, failover-end, master mymaster]").closed();
     }
   }
 

@@ -41,8 +41,15 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
   /** A close waits this many intervals for an election. */
   private static final int ELECTION_CHECKS = 100;
 
+  /** Only Lettuce listens to this channel, and heeds it whatever it calls the master. */
+  private static final String FAILOVER_END = "failover-end";
+
   /** A subscription to a channel or a pattern. */
-  private record Interest(String name, boolean pattern) {}
+  private record Interest(String name, boolean pattern) {
+    boolean matches(String channel) {
+      return pattern ? Glob.matches(name, channel) : name.equals(channel);
+    }
+  }
 
   private final Sentinel sentinel;
   private final ChannelHandler next;
@@ -138,7 +145,7 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
   }
 
   private void watch(ChannelHandlerContext ctx) {
-    if (!ctx.channel().isActive() || ctx.isRemoved()) {
+    if (!watching || !ctx.channel().isActive() || ctx.isRemoved()) {
       closeIfPostponed(ctx);
       return;
     }
@@ -154,6 +161,7 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
     ChannelPromise promise = postponed;
     postponed = null;
     if (promise != null) {
+      watching = false;
       var ignored = ctx.close(promise);
     }
   }
@@ -165,19 +173,26 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
   }
 
   /**
-   * A relayed connection ends with its leader, so the announcement goes first. A leader that dies
-   * closes it before the election, and then the close waits for the result.
+   * A relayed connection ends with its leader. If this node ends it, the announcement goes first.
+   *
+   * <p>If the leader has ended it, clients have lost their data connections too. Most then ask for
+   * the new leader themselves, and ioredis stops for good if an announcement interrupts that. Only
+   * Lettuce keeps waiting for one, so its connection stays open until the election is over.
    */
   @Override
   public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
-    boolean uninformed = watching && ctx.channel().isActive() && !announce(ctx);
+    boolean open = watching && ctx.channel().isActive() && postponed == null;
     boolean byLeader =
         !(next instanceof RedisConnection) && ctx.pipeline().get(LingeringClose.class) != null;
-    if (uninformed && byLeader && postponed == null) {
+    boolean waits = interests.stream().anyMatch(interest -> interest.matches(FAILOVER_END));
+    if (open && !byLeader) {
+      announce(ctx);
+    } else if (open && waits) {
       postponed = promise;
-    } else {
-      var ignored = ctx.close(promise);
+      return;
     }
+    watching = false;
+    var ignored = ctx.close(promise);
   }
 
   /** Returns whether the leader has changed, and the client has been told. */
@@ -202,17 +217,16 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
         out,
         "+switch-master",
         String.join(" ", masterName, from.host(), from.port(), to.host(), to.port()));
-    // Lettuce heeds this one whatever it calls the master.
-    publish(out, "failover-end", "master " + masterName);
+    publish(out, FAILOVER_END, "master " + masterName);
     var ignored = ctx.writeAndFlush(bytes);
     return true;
   }
 
   private void publish(RespWriter out, String channel, String text) {
     for (Interest interest : interests) {
-      if (interest.pattern() && Glob.matches(interest.name(), channel)) {
+      if (interest.pattern() && interest.matches(channel)) {
         out.push(4).bulk("pmessage").latin1(interest.name()).bulk(channel).bulk(text);
-      } else if (!interest.pattern() && interest.name().equals(channel)) {
+      } else if (interest.matches(channel)) {
         out.push(3).bulk("message").bulk(channel).bulk(text);
       }
     }
