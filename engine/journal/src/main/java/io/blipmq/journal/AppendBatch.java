@@ -10,17 +10,17 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that are stored together, with who waits for them. Used again and again, so that a record
- * on its way costs three array slots and no object. Belongs to {@link AppendQueue} while it fills,
- * then to the writer.
+ * Records that are written together, with their listeners. Batches are reused, so a pending record
+ * costs three array slots and no object. The {@link AppendQueue} owns a batch while it fills, and
+ * the writer afterwards.
  */
 final class AppendBatch {
   private static final int INITIAL = 256;
 
-  /** An array that a surge made larger than this is not kept. */
+  /** Arrays that a burst has grown beyond this size are not reused. */
   private static final int LARGEST_KEPT = 1 << 16;
 
-  /** What can be encoded and written within some ten microseconds. */
+  /** The amount that can be encoded and written in some tens of microseconds. */
   private static final long QUICK_BYTES = 128 << 10;
 
   private @Nullable LogRecord[] records = new LogRecord[INITIAL];
@@ -32,7 +32,7 @@ final class AppendBatch {
   private boolean beginsCheckpoint;
   private boolean promised;
 
-  /** How many have been told how it ended. */
+  /** The number of listeners that have been notified. */
   private int told;
 
   void add(LogRecord record, int payload, boolean synced, MessageLog.AppendListener listener) {
@@ -58,7 +58,7 @@ final class AppendBatch {
         && put.table().equals(Tables.RETAINED);
   }
 
-  /** Whether it has a record for which the policy's promise holds. */
+  /** Returns whether the fsync policy's guarantee applies to any of the records. */
   boolean isPromised() {
     return promised;
   }
@@ -67,22 +67,22 @@ final class AppendBatch {
     return size;
   }
 
-  /** The payloads' sum. */
+  /** Returns the total size of the payloads. */
   long bytes() {
     return bytes;
   }
 
-  /** Whether anyone asked for a sync, whatever the policy. */
+  /** Returns whether any append asked for a sync, regardless of the policy. */
   boolean syncWanted() {
     return syncWanted;
   }
 
-  /** What it takes in a segment. */
+  /** Returns the size of the records in a segment, including their headers. */
   long storedBytes() {
     return bytes + (long) size * RecordDescriptor.HEADER_BYTES;
   }
 
-  /** Whether one short write stores it. */
+  /** Returns whether one short write without a sync stores the batch. */
   boolean isQuick() {
     return !syncWanted && !beginsCheckpoint && storedBytes() <= QUICK_BYTES;
   }
@@ -99,7 +99,7 @@ final class AppendBatch {
     return told;
   }
 
-  /** Hands out the next listener that has not been told, and lets go of it and of its record. */
+  /** Returns the next listener to notify, and drops the references to it and its record. */
   MessageLog.AppendListener tellNext() {
     MessageLog.AppendListener listener = there(listeners[told]);
     listeners[told] = null;
@@ -108,7 +108,6 @@ final class AppendBatch {
     return listener;
   }
 
-  /** Empties it for the next use. */
   void clear() {
     if (records.length > LARGEST_KEPT) {
       records = new LogRecord[INITIAL];

@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where appended records wait for the writer: two batches, one that fills while the writer has the
- * other, so that taking all that wait is one swap, and the time under the lock is a few stores.
+ * Holds appended records until the writer takes them. One batch fills while the writer has the
+ * other, so taking all waiting records is one swap, and the lock is held for only a few stores.
  *
- * <p>The memory bound covers everything offered and not yet {@link #release released}. It applies
- * to what carries messages; the small records that keep the broker's own state are always taken, as
- * their number follows the engine's and not the publishers'.
+ * <p>The memory limit counts every record that was offered and not yet {@link #release released},
+ * but refuses only records with messages. The small records of the broker's own state are always
+ * accepted, because publishers do not control their number.
  *
- * <p>{@link #offer} may be called by any thread, the rest by the writer alone.
+ * <p>Any thread may call {@link #offer}; only the writer calls the other methods, unless noted.
  *
- * <p>A queue with an entry object for each record would make garbage, and its atomic operation
+ * <p>A queue with an entry object for each record would create garbage, and its atomic operation
  * would cost as much as the short lock.
  */
 final class AppendQueue {
@@ -27,20 +27,22 @@ final class AppendQueue {
   private AppendBatch filling = new AppendBatch();
   private long outstandingBytes;
 
-  /** Whether the journal's thread has to see to what waits. */
+  /** Whether the journal's thread has been asked to write the waiting records. */
   private boolean threadCalled;
 
   private boolean closed;
 
-  /** Written under the lock, read without: the spinning writer's hint that taking may succeed. */
+  /**
+   * Written under the lock and read without it: tells a spinning writer that records are waiting.
+   */
   private volatile boolean filled;
 
   /**
-   * A queue for at most so many bytes of payload.
+   * Creates a queue for at most {@code limitBytes} of payload.
    *
-   * @param space what it may take on disk
-   * @param spinNanos how long the writer looks for more before it parks: where every append waits
-   *     for a disk, waking a thread costs as much as a tenth of the sync
+   * @param space the limit on disk space
+   * @param spinNanos how long the writer spins before it parks; if every append waits for the disk,
+   *     waking a thread costs as much as a tenth of the sync
    */
   AppendQueue(long limitBytes, SpaceLimit space, long spinNanos) {
     this.space = space;
@@ -49,10 +51,10 @@ final class AppendQueue {
   }
 
   /**
-   * Takes a record, or says why not.
+   * Queues a record, or returns the reason for refusing it.
    *
-   * @param here whether the caller comes back for {@link JournalWriter#writeHere}, so that the
-   *     journal's thread need not wake up for what is stored quickly
+   * @param here whether the caller will call {@link JournalWriter#writeHere}, so that a small batch
+   *     need not wake the journal's thread
    */
   Optional<BlipException> offer(
       LogRecord record,
@@ -90,7 +92,7 @@ final class AppendQueue {
     return Optional.empty();
   }
 
-  /** Takes records as a unit, whatever the limits say; false if the queue is closed. */
+  /** Queues records as a unit, ignoring the limits; returns false if the queue is closed. */
   synchronized boolean offerAgreed(List<LogRecord> records, MessageLog.AppendListener listener) {
     if (closed) {
       return false;
@@ -105,7 +107,7 @@ final class AppendQueue {
     return true;
   }
 
-  /** Waits until there is work for the journal's thread; false if none will come any more. */
+  /** Waits for work for the journal's thread; returns false once the queue is closed and empty. */
   boolean await() {
     spin();
     synchronized (this) {
@@ -113,7 +115,7 @@ final class AppendQueue {
         try {
           wait();
         } catch (InterruptedException e) {
-          // Nobody ends the thread that way: the queue's close does, after what it has taken.
+          // Only close() ends this thread, after the queued records are written.
         }
       }
       boolean work = threadCalled || filling.size() > 0;
@@ -122,7 +124,7 @@ final class AppendQueue {
     }
   }
 
-  /** Has the journal's thread see to what waits. Any thread. */
+  /** Wakes the journal's thread to write the waiting records. Any thread. */
   synchronized void callThread() {
     if (!threadCalled) {
       threadCalled = true;
@@ -130,7 +132,7 @@ final class AppendQueue {
     }
   }
 
-  /** Swaps an empty batch for all that wait, which may be none. */
+  /** Swaps an empty batch for the waiting one, which may be empty too. */
   AppendBatch poll(AppendBatch empty) {
     if (!filled) {
       return empty;
@@ -140,14 +142,14 @@ final class AppendQueue {
     }
   }
 
-  /** The same if what waits is stored quickly and fits into so many bytes. */
+  /** Like {@link #poll}, but only if the batch is quick to write and fits into {@code bytes}. */
   AppendBatch pollQuick(AppendBatch empty, long bytes) {
     synchronized (this) {
       return filling.isQuick() && filling.storedBytes() <= bytes ? swap(empty) : empty;
     }
   }
 
-  /** Whether something waits. Takes no lock. */
+  /** Returns whether records are waiting. Takes no lock. */
   boolean isFilled() {
     return filled;
   }
@@ -169,12 +171,12 @@ final class AppendQueue {
     }
   }
 
-  /** So many bytes are stored or refused, and no longer in memory on the journal's account. */
+  /** Frees the memory of records that have been stored or refused. */
   synchronized void release(long bytes) {
     outstandingBytes -= bytes;
   }
 
-  /** Runs a change that must not lie between an offer and the ones before it. */
+  /** Runs a change atomically if no record is waiting; returns whether it ran. */
   synchronized boolean ifEmpty(Runnable change) {
     if (filling.size() > 0) {
       return false;
@@ -183,7 +185,7 @@ final class AppendQueue {
     return true;
   }
 
-  /** Takes nothing more; what was taken is still handed out. Any thread. */
+  /** Refuses further records. Queued ones are still handed to the writer. Any thread. */
   synchronized void close() {
     closed = true;
     filled = true;

@@ -6,11 +6,11 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Syncs a while after a write, on a thread of its own, so that publishers do not wait for it: they
- * have been answered after the write. Under load it syncs once per interval, when idle not at all.
+ * Syncs some time after a write, on its own thread. Publishers do not wait for it, because they are
+ * confirmed after the write. Under load it syncs once per interval, and when idle not at all.
  *
- * <p>Records that nobody was promised wait longer. Each sync writes at least a whole page, so a
- * trickle of them would wear out flash storage.
+ * <p>Records without a durability guarantee wait longer. Each sync writes at least a whole page, so
+ * a trickle of such records would wear out flash storage.
  */
 final class IntervalSync {
   private static final long UNPROMISED_NANOS = 5_000_000_000L;
@@ -24,13 +24,13 @@ final class IntervalSync {
   /** True while a write waits for its sync; set under the lock, so that the wake-up is not lost. */
   private volatile boolean pending;
 
-  /** The same for a write without a promise, and when its sync is due. */
+  /** True while a write without a durability guarantee waits for its later sync. */
   private volatile boolean lingering;
 
   private volatile long lingerUntilNanos;
   private boolean stopped;
 
-  /** Tells {@code failed} if a sync fails, once, on its own thread. */
+  /** Calls {@code failed} once, on the sync thread, if a sync fails. */
   IntervalSync(Syncer syncer, Duration interval, LongSupplier nanos, Consumer<IOException> failed) {
     this.syncer = syncer;
     this.intervalNanos = interval.toNanos();
@@ -43,7 +43,7 @@ final class IntervalSync {
     thread.start();
   }
 
-  /** Something was written; the writer only. */
+  /** Schedules a sync after a write. Writer only. */
   void wrote(boolean promised) {
     if (promised && !pending) {
       synchronized (this) {
@@ -67,12 +67,12 @@ final class IntervalSync {
     try {
       while (awaitDue() && step()) {}
     } catch (InterruptedException e) {
-      // Nobody has a reason to; the close syncs what is left.
+      // Nothing interrupts this thread; closing the journal syncs the remaining writes.
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Syncs what was written, if anything was and no sync has failed. */
+  /** Syncs if a sync is due and none has failed; returns whether it succeeded. */
   boolean step() {
     if (!isDue() || syncer.hasFailed()) {
       return false;
@@ -88,7 +88,7 @@ final class IntervalSync {
     }
   }
 
-  /** Waits for a write and then for the interval; false if there is nothing more to do. */
+  /** Waits for a write and then for the interval; returns false once stopped. */
   private synchronized boolean awaitDue() throws InterruptedException {
     while (!isDue() && !stopped) {
       wait(lingering ? Math.max(1, (lingerUntilNanos - nanos.getAsLong()) / 1_000_000) : 0);
@@ -102,7 +102,7 @@ final class IntervalSync {
     return !stopped;
   }
 
-  /** Ends the thread, after a sync that is under way. What is not synced stays so. */
+  /** Stops the thread, waiting for a running sync. Does not sync the remaining writes. */
   void stop() {
     synchronized (this) {
       stopped = true;

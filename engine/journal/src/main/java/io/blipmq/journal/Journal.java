@@ -31,19 +31,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The write-ahead log on a local disk. Any thread may append; listeners are called in the order of
- * the appends, by the journal's own thread, {@code blipmq-journal}, or by an event loop that writes
- * what it has appended itself, where no append waits for a sync.
+ * The write-ahead log on a local disk. Any thread may append. Listeners are called in the order of
+ * the appends, by the journal's thread, {@code blipmq-journal}. If appends do not wait for a sync,
+ * an event loop may write its own records and call the listeners itself.
  *
- * <p>An append is refused on the spot, by the calling thread and before {@link #append} returns,
- * where no disk is needed to know it: the journal is closed, the record is larger than {@value
- * RecordDescriptor#MAX_PAYLOAD_BYTES} bytes, more is asked than a single disk can give, or too much
- * waits already.
+ * <p>Some appends are refused on the calling thread, before {@link #append} returns: if the journal
+ * is closed, the record is larger than {@value RecordDescriptor#MAX_PAYLOAD_BYTES} bytes, the
+ * append asks for replication, or too many bytes are already waiting.
  */
 public final class Journal implements MessageLog {
   private static final Logger LOG = Logger.of(Journal.class);
 
-  /** How long the writer looks for more before it parks, where every append waits for a sync. */
+  /** How long the writer spins before it parks, if every append waits for a sync. */
   private static final long SPIN_NANOS = 20_000;
 
   private final JournalConfig config;
@@ -57,7 +56,7 @@ public final class Journal implements MessageLog {
   private final SpaceLimit space;
   private final Runnable writeHere;
 
-  /** The writer's; empty if whoever has the journal steps it. */
+  /** The writer's thread; empty if the caller steps the journal by hand. */
   private final Optional<Thread> thread;
 
   /** Guarded by this. */
@@ -109,10 +108,10 @@ public final class Journal implements MessageLog {
   }
 
   /**
-   * Opens the journal in a folder, which is made if it is missing, and locks it. {@link #replay}
-   * has to follow before the first append.
+   * Opens and locks the journal in a folder, creating the folder if necessary. Call {@link #replay}
+   * before the first append.
    *
-   * @throws BlipException.StorageFailed if that fails, or if another journal has the folder
+   * @throws BlipException.StorageFailed if that fails, or if another journal has locked the folder
    */
   public static Journal open(JournalConfig config) {
     try {
@@ -127,37 +126,37 @@ public final class Journal implements MessageLog {
   }
 
   /**
-   * A journal without threads, for tests that replay: nothing happens but in {@link #stepWriter},
-   * {@link #stepSync}, {@link #stepReading} and {@link #close}, on the thread that calls them, by
-   * the same code. One thread.
+   * Opens a journal without threads, for deterministic tests. The same code runs, but only in
+   * {@link #stepWriter}, {@link #stepSync}, {@link #stepReading} and {@link #close}, on the calling
+   * thread. Not thread-safe.
    */
   static Journal openStepped(JournalConfig config, Disk disk) {
     return new Journal(config, disk, false);
   }
 
-  /** The writer stores one group: all that wait, as a thread would; false if nothing waits. */
+  /** Writes all waiting records as one group; returns false if there were none. */
   boolean stepWriter() {
     return writer.step();
   }
 
-  /** An event loop stores what waits, if that is quick; else it waits for {@link #stepWriter}. */
+  /** Acts as an event loop: writes a small batch, and leaves others to {@link #stepWriter}. */
   void stepEventLoop() {
     if (durability() == Durability.LOG) {
       writeHere.run();
     }
   }
 
-  /** The interval is over: syncs, if that policy is configured and anything was written. */
+  /** Acts as if the sync interval had passed; returns whether a sync ran. */
   boolean stepSync() {
     return context.intervalSync().isPresent() && context.intervalSync().get().step();
   }
 
-  /** What the last complete checkpoint took. */
+  /** Returns the size of the last complete checkpoint. */
   long checkpointBytes() {
     return context.checkpoints().lastBytes();
   }
 
-  /** Reads one page or looks for space once; false if nothing of that waits. */
+  /** Runs one page read or reclaim round; returns false if none is waiting. */
   boolean stepReading() {
     return reading.step();
   }
@@ -213,8 +212,8 @@ public final class Journal implements MessageLog {
       return;
     }
     boolean synced = atLeast == Durability.SYNCED;
-    // A consumer gets new messages for what it settles. If the journal had that only after they are
-    // delivered, a crash would bring back more than the consumer may hold.
+    // Settling frees credit for new deliveries. If a settlement were written only after those, a
+    // crash would redeliver more messages than the consumer may hold.
     boolean here =
         durability() == Durability.LOG
             && !(record instanceof LogRecord.Settle)
@@ -228,10 +227,10 @@ public final class Journal implements MessageLog {
   }
 
   /**
-   * Appends what the nodes of a cluster have agreed on, as a unit. No limit refuses it; if the disk
-   * does, then one of the records and all behind it.
+   * Appends records that a cluster has committed, as a unit and regardless of limits. If the disk
+   * fails, one record and all later ones fail.
    *
-   * @param listener told of each record, in order
+   * @param listener notified of each record, in order
    */
   public void appendAgreed(List<LogRecord> records, AppendListener listener) {
     if (!context.queue().offerAgreed(records, listener)) {
@@ -240,7 +239,7 @@ public final class Journal implements MessageLog {
     }
   }
 
-  /** Why an append would be refused for want of space, if it would. */
+  /** Returns the error with which an append would be refused for lack of space, if any. */
   public Optional<BlipException> refusal(LogRecord record) {
     return space.refuse(record, 0, RecordEncoder.bytes(record));
   }
@@ -256,7 +255,7 @@ public final class Journal implements MessageLog {
   }
 
   /**
-   * {@inheritDoc} Segments that it holds count as the journal's, and are given up if the journal
+   * {@inheritDoc} Its segments count toward the journal's size, and it is cancelled if the journal
    * runs short of space.
    */
   @Override
@@ -284,22 +283,22 @@ public final class Journal implements MessageLog {
     return context.counters().stats(context.log(), space);
   }
 
-  /** How long syncs took. Any thread, does not block. */
+  /** Returns the distribution of sync times. Any thread; does not block. */
   public SyncLatency syncLatency() {
     return context.counters().syncLatency();
   }
 
-  /** What there is on disk, oldest first. */
+  /** Returns the segments on disk, oldest first. */
   public List<StoredSegment> segments() {
     return context.log().stored();
   }
 
-  /** Whether the replay failed because of damage, which {@link RecoveryPolicy#STRICT} refuses. */
+  /** Returns whether the replay failed on damage, under {@link RecoveryPolicy#STRICT}. */
   public boolean refusesDamage() {
     return context.health().refusesDamage();
   }
 
-  /** What was found damaged, in this start or an earlier one, and not yet moved away since. */
+  /** Returns the damage found by this or an earlier start, until its file is moved away. */
   public List<Damage> damages() {
     return context.health().damages();
   }

@@ -10,20 +10,18 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * How a journal is opened. Immutable.
+ * The settings of a journal. Immutable.
  *
- * @param folder where it lives; made if it is missing
- * @param policy when it syncs
- * @param segmentBytes when a segment is full; a larger record gets a segment of its own
- * @param maxBytes what it may take on disk before publishes are refused with storage full; 0 for no
- *     limit
- * @param historyPercent how much of that messages may take that are kept only for groups that come
- *     later; without a limit, of the disk
- * @param recovery what a start does about damage
- * @param outstandingBytes how much appended and not yet stored may take in memory before further
- *     publishes are refused with queue full
- * @param retryInterval how long after the disk was found full an append makes the journal look
- *     again
+ * @param folder the journal's folder, which is created if necessary
+ * @param policy when to sync
+ * @param segmentBytes the size of a full segment; a larger record gets a segment of its own
+ * @param maxBytes the disk space beyond which publishes are refused as storage full; 0 for no limit
+ * @param historyPercent the share of {@code maxBytes}, or of the disk if there is no limit, for
+ *     messages that are kept only for future groups
+ * @param recovery how a start handles damage
+ * @param outstandingBytes the memory for unwritten records beyond which publishes are refused as
+ *     queue full
+ * @param retryInterval how long to wait after the disk was full before an append tries it again
  * @param nanos the monotonic clock
  */
 public record JournalConfig(
@@ -36,16 +34,15 @@ public record JournalConfig(
     long outstandingBytes,
     Duration retryInterval,
     LongSupplier nanos) {
-  /** What history may take unless it is said. */
   public static final int DEFAULT_HISTORY_PERCENT = 10;
 
-  /** What a journal may take unless it is said, on a disk that has twice as much: 10 GiB. */
+  /** The default size limit, 10 GiB, on a disk that is at least twice as large. */
   public static final long DEFAULT_MAX_BYTES = 10L << 30;
 
-  /** With fewer, the last two checkpoints and what is written between them would not fit. */
+  /** With fewer segments, the last two checkpoints and the records between them would not fit. */
   public static final int LEAST_SEGMENTS = 8;
 
-  /** The smallest segment. */
+  /** The minimum segment size. */
   public static final long MIN_SEGMENT_BYTES = 4_096;
 
   public JournalConfig {
@@ -72,8 +69,8 @@ public record JournalConfig(
   }
 
   /**
-   * What a journal may take unless it is said: {@link #DEFAULT_MAX_BYTES}, or half of the disk if
-   * that is less; but room for {@value #LEAST_SEGMENTS} segments.
+   * Returns the default size limit: {@link #DEFAULT_MAX_BYTES}, or half of the disk if that is
+   * less, but at least {@value #LEAST_SEGMENTS} segments.
    */
   public static long defaultMaxBytes(Path folder, long segmentBytes) {
     long most = Math.min(DEFAULT_MAX_BYTES, diskBytes(folder.toAbsolutePath()) / 2);
@@ -93,7 +90,9 @@ public record JournalConfig(
     }
   }
 
-  /** Segments of 64 MiB, salvage, 128 MiB outstanding, one look a second at a full disk. */
+  /**
+   * Returns the defaults: 64 MiB segments, salvage, 128 MiB outstanding, and a retry every second.
+   */
   public static JournalConfig of(Path folder, FsyncPolicy policy) {
     return new JournalConfig(
         folder,

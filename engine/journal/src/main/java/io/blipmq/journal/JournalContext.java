@@ -8,7 +8,7 @@ import io.blipmq.journal.segment.LogSegments;
 import java.util.Optional;
 
 // style: the parts of a journal, each once; to nest them would only add names
-/** What the threads of a journal share. */
+/** The components that a journal's threads share. */
 record JournalContext(
     Disk disk,
     Syncer syncer,

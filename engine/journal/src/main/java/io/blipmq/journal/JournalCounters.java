@@ -11,13 +11,13 @@ final class JournalCounters {
   private final AtomicLong writes = new AtomicLong();
   private final SyncHistogram syncs = new SyncHistogram();
 
-  /** Records were confirmed; the writer only. */
+  /** Counts confirmed records. Writer only. */
   void appended(long records, long recordBytes) {
     appends.setRelease(appends.getPlain() + records);
     bytes.setRelease(bytes.getPlain() + recordBytes);
   }
 
-  /** A write call was made; the writer only. */
+  /** Counts a write call. Writer only. */
   void wrote() {
     writes.setRelease(writes.getPlain() + 1);
   }

@@ -22,16 +22,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes all records that wait, writes them, syncs as the policy says, and tells the listeners, in
- * order. While it is at that, the next ones gather: under load the group grows by itself, and a
- * single append when idle waits for nobody.
+ * Group commit: takes all waiting records, writes them, syncs as the policy requires, and notifies
+ * the listeners in order. The next records accumulate meanwhile, so groups grow under load, and a
+ * single append to an idle journal does not wait.
  *
- * <p>The journal's thread does this. An event loop does it too, with {@link #writeHere}, for what
- * is stored quickly; one of them at a time.
+ * <p>The journal's thread does this. An event loop does it too, with {@link #writeHere}, for small
+ * batches. Only one of them writes at a time.
  *
- * <p>A failure refuses the whole group, takes back what of it was written, and refuses what comes,
- * each by its listener, until the log has recovered. Recovery happens only at an instant when
- * nothing waits, so that no append made before the failures were told slips in after them.
+ * <p>A failure fails the whole group, rolls back its written part, and fails all later appends
+ * until the log has recovered. Recovery happens only while the queue is empty, so that no append
+ * from before the failure was reported is stored after the failed ones.
  *
  * <p>Writing on the event loop saves a lone publish two wake-ups, which take longer than the write.
  * A write can block for milliseconds during a sync, so an event loop never writes then. Threads of
@@ -41,18 +41,18 @@ import org.jspecify.annotations.Nullable;
 final class JournalWriter implements Runnable {
   private static final Logger LOG = Logger.of(JournalWriter.class);
 
-  /** How often, at most, the folder is looked at for the segment that is written to. */
+  /** The minimum time between two checks that the active segment's file still exists. */
   private static final long CHECK_NANOS = 1_000_000_000;
 
   /** A write that takes longer holds up the other connections of an event loop. */
   private static final long SLOW_NANOS = 1_000_000;
 
-  /** An event loop may lose a hundredth of its time to slow writes, and 10 ms at once. */
+  /** An event loop may lose 1% of its time to slow writes, and 10 ms in a burst. */
   private static final long SLOW_SHARE = 100;
 
   private static final long MOST_SLOW_NANOS = 1_000_000_000;
 
-  /** Held by whoever writes, and guards all that follows and is not shared anyway. */
+  /** Held by the thread that writes. Guards the fields below, unless they are thread-safe. */
   private final ReentrantLock writing = new ReentrantLock();
 
   private final JournalConfig config;
@@ -66,19 +66,19 @@ final class JournalWriter implements Runnable {
   private final Reserve reserve;
   private final LogSegments log;
 
-  /** After so many unsynced records a sync; 0 where confirmations do not wait for one. */
+  /** A group takes more records until it has this many; 0 if confirmations wait for no sync. */
   private final int syncRecords;
 
   /** Empty batches for the queue to fill. */
   private final Deque<AppendBatch> spares = new ArrayDeque<>();
 
-  /** What is being stored, in order. */
+  /** The batches that are being written, in order. */
   private final List<AppendBatch> group = new ArrayList<>();
 
-  /** Why an event loop could not store the group, which is left to the journal's thread. */
+  /** The failure of an event loop's write, which the journal's thread must handle. */
   private @Nullable Throwable leftFailure;
 
-  /** Until when event loops would have to write nothing to make up for slow writes. */
+  /** The time by which event loops will have made up for their slow writes. */
   private long slowUntilNanos;
 
   private long retryAtNanos;
@@ -108,7 +108,7 @@ final class JournalWriter implements Runnable {
         step();
       }
     } finally {
-      // On the way out of a failure that nothing here expects, nobody must wait for ever.
+      // Even after an unexpected failure, no listener may be left waiting.
       queue.close();
       writing.lock();
       try {
@@ -124,7 +124,7 @@ final class JournalWriter implements Runnable {
     }
   }
 
-  /** Stores what waits as one group, if anything does. */
+  /** Writes the waiting records as one group; returns false if there were none. */
   boolean step() {
     writing.lock();
     try {
@@ -139,9 +139,9 @@ final class JournalWriter implements Runnable {
   }
 
   /**
-   * The same on an event loop that holds no other lock, if nobody else is writing and it is quick:
-   * a short write to a segment that has room for it, while no sync is under way. The journal's
-   * thread does the rest.
+   * Like {@link #step}, for an event loop that holds no other lock. It writes only a small batch
+   * that fits into the active segment, while no other write or sync is running. Otherwise it wakes
+   * the journal's thread.
    */
   void writeHere() {
     if (queue.isFilled() && !(writing.tryLock() && wroteHere())) {
@@ -175,7 +175,7 @@ final class JournalWriter implements Runnable {
     }
   }
 
-  /** Does something short while nothing is being written, and all that was is confirmed. */
+  /** Runs a short action while no write is running and all written records are confirmed. */
   <T> T betweenWrites(Supplier<T> action) {
     writing.lock();
     try {
@@ -185,7 +185,7 @@ final class JournalWriter implements Runnable {
     }
   }
 
-  /** Whether the caller is a listener that is being told. */
+  /** Returns whether the calling thread is writing, which means that it is inside a listener. */
   boolean isWriting() {
     return writing.isHeldByCurrentThread();
   }
@@ -335,7 +335,7 @@ final class JournalWriter implements Runnable {
     }
   }
 
-  /** After a full disk, now and then. */
+  /** Checks, once per retry interval, whether a full disk has space again. */
   private void lookForSpace() {
     if (!(health.failure().orElse(null) instanceof BlipException.StorageFull)) {
       return;

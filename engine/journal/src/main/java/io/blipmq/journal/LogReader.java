@@ -18,12 +18,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Reads the messages of a partition back, a page at a time: from block to block, as the segments'
- * indexes say. Neither the size of the log nor the number of messages in it matters for what it
- * keeps in memory. The reading thread only.
+ * Reads a partition's messages from the log, one page at a time, using the segments' indexes to
+ * jump from block to block. Its memory does not depend on the size of the log. Reading thread only.
  *
- * <p>A page's place is the segment in which it ended, never one behind a message that the next page
- * has to begin with; the index finds the rest.
+ * <p>A page's place is the segment in which it ended, which is never after the first message of the
+ * next page. The index finds the position within that segment.
  */
 final class LogReader {
   private final Disk disk;
@@ -33,7 +32,7 @@ final class LogReader {
   private final SegmentReader reading = new SegmentReader();
   private final RecordView view = new RecordView();
 
-  /** Whether what was asked for is over: a message was seen that lies at its end or behind it. */
+  /** Whether a message at or after the end of the requested range has been seen. */
   private boolean beyond;
 
   LogReader(Disk disk, LogSegments segments, SegmentIndexes indexes, ReadDamage damage) {
@@ -62,7 +61,7 @@ final class LogReader {
     return page.toPage(page.isFull() ? next : Math.max(request.to(), next), place);
   }
 
-  /** Adds what a segment has; says which offset comes next. */
+  /** Adds a segment's messages to the page; returns the next offset to read. */
   private long readSegment(
       LogSegments.View segment, ReadRequest request, long from, PageBuilder page)
       throws IOException {

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** A {@link LogPage} that is being filled. One thread. */
+/** Builds a {@link LogPage}. Not thread-safe. */
 final class PageBuilder {
   private static final int INITIAL = 64;
 
@@ -22,7 +22,7 @@ final class PageBuilder {
     this.maxBytes = maxBytes;
   }
 
-  /** Adds a message; true if the page is full with it. */
+  /** Adds a message; returns whether the page is now full. */
   boolean add(long offset, Message message, long arrival) {
     if (size == offsets.length) {
       offsets = Arrays.copyOf(offsets, 2 * size);
@@ -37,7 +37,7 @@ final class PageBuilder {
     return isFull();
   }
 
-  /** What lies from an offset (inclusive) to another (exclusive) cannot be read. */
+  /** Marks the offsets from {@code from} (inclusive) to {@code to} (exclusive) as unreadable. */
   void lost(long from, long to) {
     lost.add(from);
     lost.add(to);

@@ -12,7 +12,7 @@ import io.blipmq.journal.recovery.Salvage;
 import io.blipmq.journal.segment.SegmentIndexes;
 import java.io.IOException;
 
-/** Takes requests for pages, and has the reading thread answer them. Any thread. */
+/** Passes page requests to the reading thread. Thread-safe. */
 final class PageReads {
   private static final Logger LOG = Logger.of(PageReads.class);
 
@@ -32,12 +32,12 @@ final class PageReads {
     reader = new LogReader(disk, context.log(), indexes, damage);
   }
 
-  /** The indexes, for the reading thread. */
+  /** Returns the indexes, which only the reading thread may use. */
   SegmentIndexes indexes() {
     return indexes;
   }
 
-  /** Answers later, or at once that it cannot. */
+  /** Queues a read. If the journal is closed, the listener fails at once. */
   void submit(ReadRequest request, MessageLog.PageListener listener) {
     thread.submit(
         new ReadingThread.Task() {
@@ -60,7 +60,7 @@ final class PageReads {
       page = reader.read(request);
       health.readFailed("");
     } catch (IOException | RuntimeException | Error e) {
-      // Whoever asked must not wait for ever, whatever it is.
+      // The listener must be notified of any failure, or it would wait forever.
       LOG.error("event=journal_read_failed folder={}", disk.place(), e);
       BlipException reason = DiskFailures.notRead(disk, e);
       health.readFailed(String.valueOf(reason.getMessage()));

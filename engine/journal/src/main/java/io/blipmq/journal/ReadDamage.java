@@ -13,9 +13,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bad records that come up when messages are read back: passed over, but never in silence. What is
- * bad is kept as a file like damage that a start finds, and said with the offsets that the
- * partition lacks. The reading thread only.
+ * Handles corrupt records that are found while reading messages. They are skipped, saved to a file
+ * like damage found at startup, and reported with the offsets that the partition has lost. Reading
+ * thread only.
  */
 final class ReadDamage {
   private static final Logger LOG = Logger.of(ReadDamage.class);
@@ -37,27 +37,27 @@ final class ReadDamage {
     this.names = names;
   }
 
-  /** A page is read. */
+  /** Starts a page. */
   void begin(ReadRequest by, PageBuilder of) {
     request = by;
     page = of;
     pending = null;
   }
 
-  /** A segment is read for it. */
+  /** Notes the segment that is being read. */
   void in(LogSegments.View of) {
     segment = of;
   }
 
   /**
-   * What is in the segment between two positions is no record.
+   * Notes that the bytes between two positions of the segment are not a valid record.
    *
-   * @param next the offset that would have come next
+   * @param next the offset that was expected next
    */
   void found(SegmentReader records, long from, long to, long next) throws IOException {
     LogSegments.View now = segment == null ? null : segments.view(segment.firstId());
     if (now == null || now.end() <= from) {
-      // It was not damaged but taken back while it was read.
+      // The bytes are not damaged; they were rolled back during the read.
       return;
     }
     long behind = to < records.size() ? records.id(to) : 0;
@@ -73,7 +73,7 @@ final class ReadDamage {
     health.damaged(damage);
   }
 
-  /** Behind what is damaged, the partition goes on at that offset. */
+  /** Notes the offset at which the partition continues after the damage. */
   void goesOn(long offset) {
     Damage damage = pending;
     if (damage != null) {
@@ -82,7 +82,7 @@ final class ReadDamage {
     }
   }
 
-  /** The page is done with; what is damaged may have had everything up to an offset. */
+  /** Ends a page. Unresolved damage may have held all offsets before {@code to}. */
   void end(long to) {
     goesOn(to);
     segment = null;

@@ -5,16 +5,15 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The journal's second thread, {@code blipmq-journal-reader}, for all work that is not writing:
- * does one task after another, in the order in which they came. Started when the first comes.
+ * The journal's second thread, {@code blipmq-journal-reader}, for all work except writing. It runs
+ * tasks in the order of submission, and starts with the first one.
  */
 final class ReadingThread {
-  /** What the thread does. */
   interface Task {
-    /** Does it; must not throw. */
+    /** Runs the task. Must not throw. */
     void run();
 
-    /** The journal is closed, and it will not be done. */
+    /** Called instead of {@link #run} if the journal is closed. */
     void refuse();
   }
 
@@ -23,12 +22,12 @@ final class ReadingThread {
   private @Nullable Thread thread;
   private boolean closed;
 
-  /** With a thread of its own, or for {@link #step}. */
+  /** Without {@code threaded}, tasks run only in {@link #step}. */
   ReadingThread(boolean threaded) {
     this.threaded = threaded;
   }
 
-  /** Has a task done later; any thread. */
+  /** Queues a task. Any thread. */
   void submit(Task task) {
     synchronized (this) {
       if (!closed) {
@@ -55,13 +54,13 @@ final class ReadingThread {
       try {
         wait();
       } catch (InterruptedException e) {
-        // Nobody ends the thread that way: the close does.
+        // Only close() ends this thread.
       }
     }
     return tasks.poll();
   }
 
-  /** Does one task on the calling thread, if one waits. */
+  /** Runs one task on the calling thread; returns false if none is waiting. */
   boolean step() {
     Task task;
     synchronized (this) {
@@ -74,7 +73,7 @@ final class ReadingThread {
     return true;
   }
 
-  /** Refuses what waits, and ends the thread after the task that it is at. */
+  /** Refuses the queued tasks, and stops the thread after its current task. */
   void close() {
     Deque<Task> refused;
     Thread running;

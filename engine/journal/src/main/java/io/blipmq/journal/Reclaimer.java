@@ -20,18 +20,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives back segments that nobody needs: those before the last checkpoint but one whose messages
- * are all settled or gone; and has history leave where it takes too much. For a segment that is
- * kept it remembers for whom, so that it is not looked through again while that holds. The reading
- * thread only.
+ * Deletes segments that are no longer needed: those before the second-to-last checkpoint whose
+ * messages are all settled or removed. It also evicts history that takes too much space. For each
+ * kept segment it remembers the partitions that pin it, and does not scan the segment again while
+ * they do. Reading thread only.
  */
 final class Reclaimer {
   private static final Logger LOG = Logger.of(Reclaimer.class);
 
-  /** How many needs of a segment are told, and remembered. */
+  /** The maximum number of pins that are reported and remembered for a segment. */
   private static final int MOST_PINS = 64;
 
-  /** Beyond so many remembered in all, one for each segment must do. */
+  /** Beyond this many remembered pins in total, each segment remembers only one. */
   private static final int MOST_REMEMBERED = 16_384;
 
   private final JournalContext context;
@@ -41,20 +41,20 @@ final class Reclaimer {
   private final Consumer<IOException> syncFailed;
   private final Reclaimed reclaimed;
 
-  /** For whom each segment was kept when it was looked through last. */
+  /** The pins of each segment, from its last scan. */
   private final Map<Long, Held> kept = new HashMap<>();
 
   private int remembered;
 
-  /** Whose needs count in the round that has been asked for. */
+  /** The needs for the round that is queued; null if none is. */
   private final AtomicReference<@Nullable LogNeeds> waiting = new AtomicReference<>();
 
-  /** The most important need of a segment, and what has it: some of it, if there is much. */
+  /** A segment's strongest need, and some or all of the pins that have it. */
   private record Held(LogNeeds.Need need, List<LogNeeds.Pin> pins) {
     static final Held BY_NOBODY = new Held(LogNeeds.Need.NONE, List.of());
   }
 
-  /** Tells {@code syncFailed} if a sync fails, once, on the reading thread. */
+  /** Calls {@code syncFailed} once, on the reading thread, if a sync fails. */
   Reclaimer(
       JournalContext context,
       SegmentIndexes indexes,
@@ -69,7 +69,7 @@ final class Reclaimer {
     reclaimed = new Reclaimed(context.disk(), context.log());
   }
 
-  /** Has the reading thread look through the segments; once, however often that is asked for. */
+  /** Schedules a round on the reading thread, unless one is already queued. */
   void submit(LogNeeds needs, ReadingThread thread) {
     if (waiting.getAndSet(needs) != null) {
       return;
@@ -86,7 +86,7 @@ final class Reclaimer {
 
           @Override
           public void refuse() {
-            // Nobody waits for it; the next start's journal looks for itself.
+            // No caller waits for a round, and the next start runs its own.
             waiting.set(null);
           }
         });
@@ -139,7 +139,8 @@ final class Reclaimer {
     evict(history, historyBytes - space.mostHistory(context.disk().freeBytes()), needs);
     List<Long> free = snapshots.notHeld(gone, space.isShort());
     if (!free.isEmpty() && sync()) {
-      // Another snapshot may have been taken during the sync; none is during the deletion.
+      // A snapshot may have been taken during the sync. The monitor prevents one during the
+      // deletion.
       synchronized (snapshots) {
         delete(snapshots.notHeld(free, space.isShort()));
       }
@@ -147,8 +148,9 @@ final class Reclaimer {
   }
 
   /**
-   * Has history leave that takes so much too much: first what somebody has read, the oldest first.
-   * The segments go in a later round, when the log has the engine's records of that.
+   * Evicts {@code tooMuch} bytes of history: first messages that were read, and the oldest first.
+   * The segments are deleted in a later round, once the log has the engine's records of the
+   * eviction.
    */
   private void evict(List<Long> history, long tooMuch, LogNeeds needs) throws IOException {
     history.sort(
@@ -173,8 +175,8 @@ final class Reclaimer {
   }
 
   /**
-   * Makes durable what says that nobody needs them: a settlement, the dead letter that a message
-   * became, what a consumer made of it. A power cut must not take that and leave the deletion.
+   * Syncs the records that make segments unneeded: settlements, dead letters, and messages that
+   * consumers published in turn. A power cut must not lose those but keep the deletion.
    */
   private boolean sync() {
     if (context.syncer().hasFailed()) {
@@ -193,7 +195,7 @@ final class Reclaimer {
     if (segments.isEmpty()) {
       return;
     }
-    // On a disk that is full to the last block, a folder may need one for another name.
+    // On a completely full disk, the folder may need a free block to add the note's name.
     IndexWriter.discard(context.disk(), segments.getFirst());
     reclaimed.note(segments);
     long freed = 0;
@@ -213,7 +215,7 @@ final class Reclaimer {
     remember(id, Held.BY_NOBODY);
   }
 
-  /** For whom a segment is kept; looked up anew if what was found last does not hold any more. */
+  /** Returns a segment's pins. Scans it again if the remembered ones no longer hold. */
   private Held held(LogSegments.View segment, LogNeeds needs) throws IOException {
     Held before = kept.getOrDefault(segment.firstId(), Held.BY_NOBODY);
     List<LogNeeds.Pin> still =
@@ -259,7 +261,7 @@ final class Reclaimer {
     remembered += held.pins().size() - (old == null ? 0 : old.pins().size());
   }
 
-  /** A segment that was taken back may come again with other messages. */
+  /** A segment that was rolled back may be created again with other messages. */
   private void forgetOthers(List<Long> segments) {
     Set<Long> there = new HashSet<>(segments);
     for (long id : List.copyOf(kept.keySet())) {

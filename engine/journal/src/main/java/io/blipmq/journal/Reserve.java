@@ -8,16 +8,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A file that holds some of the disk's space. When the disk is full it is given up, and what it
- * held is for the broker's own records alone: what consumers settle, and checkpoints, which give
- * space back. Messages are refused until the disk has room for the reserve again. Any thread.
+ * A file that reserves disk space. When the disk is full, the file is deleted, and its space is
+ * used only for settlements and checkpoints, which free more space. Messages are refused until the
+ * disk has room for the reserve again. Thread-safe.
  *
- * <p>It is a file of its own, not spare blocks in a segment, because a checkpoint begins a new
- * segment. It is made again only when the disk has twice its size, or it would take the space that
+ * <p>It is a separate file, not spare blocks in a segment, because a checkpoint begins a new
+ * segment. It is created again only when twice its size is free, or it would take the space that
  * the checkpoint needs.
  */
 final class Reserve {
-  /** Its file. */
   static final String NAME = "reserve";
 
   private static final Logger LOG = Logger.of(Reserve.class);
@@ -29,12 +28,12 @@ final class Reserve {
   private final Checkpoints checkpoints;
   private final long usualBytes;
 
-  /** What the file holds. Guarded by this. */
+  /** The size of the file. Guarded by this. */
   private long bytes = UNKNOWN;
 
   private volatile boolean spent;
 
-  /** Whether the writer has seen to it once. */
+  /** Whether the writer has made its first attempt to create the file. */
   private boolean begun;
 
   Reserve(Disk disk, Checkpoints checkpoints, long segmentBytes) {
@@ -43,15 +42,14 @@ final class Reserve {
     this.usualBytes = Math.min(segmentBytes, MOST_USUAL_BYTES);
   }
 
-  /** Whether the disk was full, and has had no room for it since. */
+  /** Returns whether the disk was full, and has had no room for the reserve since. */
   boolean isSpent() {
     return spent;
   }
 
   /**
-   * The log is about to take more than so many bytes: makes sure that the reserve is there before
-   * messages can have filled the disk. A small log, which may never grow, does not pay for one. The
-   * writer only.
+   * Creates the reserve before a write, once the log has reached a certain size and before messages
+   * can fill the disk. A small log, which may never grow, has none. Writer only.
    */
   void before(long usedBytes) {
     if (isDue(usedBytes)) {
@@ -60,14 +58,14 @@ final class Reserve {
     }
   }
 
-  /** Whether {@link #before} has something to do, which takes long. The writer only. */
+  /** Returns whether {@link #before} would create the file, which is slow. Writer only. */
   boolean isDue(long usedBytes) {
     return !begun && usedBytes >= usualBytes;
   }
 
   /**
-   * Sees to it that it is there, with room for two checkpoints, if the disk has twice what it
-   * takes. On a smaller disk the first one is half of what is free.
+   * Creates or grows the file to hold two checkpoints, if twice that much space is free. On a
+   * smaller disk, the first reserve takes half of the free space.
    */
   synchronized void keep() {
     long wanted = Math.max(usualBytes, 2 * checkpoints.lastBytes());
@@ -89,15 +87,15 @@ final class Reserve {
   }
 
   /**
-   * The disk was full and takes something again: that is for the broker's own records until there
-   * is room for the reserve too.
+   * Notes that a full disk accepts writes again. Messages stay refused until there is also room for
+   * the reserve.
    */
   synchronized void afterFullDisk() {
     spent = true;
     keep();
   }
 
-  /** Gives it up; false if there is nothing to give up. */
+  /** Deletes the file; returns false if that frees nothing. */
   synchronized boolean spend() {
     try {
       if (held() == 0) {

@@ -23,11 +23,11 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of the log: gives records their ids, encodes them into one buffer, writes it when it is
- * full or asked to, and goes on to the next segment when one is full. The writer only.
+ * Appends to the log: assigns record ids, encodes records into one buffer, writes the buffer when
+ * it is full or flushed, and begins a new segment when one is full. Writer only.
  *
- * <p>{@link #mark} says that everything so far has been confirmed; {@link #rollBack} takes back
- * what came after, so that a record that was refused is not there after a restart.
+ * <p>{@link #mark} declares all records so far confirmed. {@link #rollBack} removes the later ones,
+ * so that a refused record is not there after a restart.
  */
 final class SegmentWriter {
   private static final int BUFFER_BYTES = 256 << 10;
@@ -49,18 +49,18 @@ final class SegmentWriter {
   private ByteBuffer buffer = usualBuffer;
   private @Nullable Segment active;
 
-  /** What is in the active segment. */
+  /** The index of the active segment. */
   private IndexBuilder index = new IndexBuilder();
 
   private long nextId;
 
-  /** The segments that hold something since the mark, oldest first. */
+  /** The segments that were active at or after the mark, oldest first. */
   private final List<Segment> sinceMark = new ArrayList<>();
 
   private long markedId;
   private long markedEnd;
 
-  /** The last record that says through which one the log was synced, and what it says. */
+  /** The id of the last sync mark, and the id through which it declares the log synced. */
   private long syncMark;
 
   private long syncMarkSays;
@@ -77,7 +77,7 @@ final class SegmentWriter {
     this.preallocate = preallocate;
   }
 
-  /** Begins where a replay ended. */
+  /** Continues at the end of a replay. */
   void resume(LogEnd end) {
     nextId = end.nextId();
     log.resume(end);
@@ -91,18 +91,18 @@ final class SegmentWriter {
     mark();
   }
 
-  /** What the active segment still takes, beside what is added by itself. */
+  /** Returns the free bytes in the active segment, leaving room for a sync mark. */
   long room() {
     return active == null ? 0 : segmentBytes - active.end() - RecordDescriptor.SYNC_MARK_BYTES;
   }
 
-  /** Whether the next record of that size makes a write necessary before it. */
+  /** Returns whether the buffer must be flushed before this record is added. */
   boolean mustFlushBefore(LogRecord record, int payload) {
     int bytes = RecordDescriptor.HEADER_BYTES + payload;
     return buffer.position() > 0 && (buffer.remaining() < bytes || isFullFor(record, bytes));
   }
 
-  /** Adds a record to what will be written next. */
+  /** Adds a record to the buffer. */
   void add(LogRecord record, int payload) throws IOException {
     int bytes = RecordDescriptor.HEADER_BYTES + payload;
     Segment segment = active;
@@ -136,7 +136,7 @@ final class SegmentWriter {
     nextId++;
   }
 
-  /** Begins a record of the journal's own. */
+  /** Begins one of the journal's internal records. */
   private void putOwn(byte type) {
     buffer
         .position(buffer.position() + RecordDescriptor.HEADER_BYTES)
@@ -165,9 +165,9 @@ final class SegmentWriter {
   }
 
   /**
-   * Adds a record that says through which one the log is synced, if more is than the last such
-   * record says: what is missing beyond it at a start has been lost by a power cut, what is missing
-   * before it is damage. Nothing else may be waiting to be written.
+   * Adds a sync mark, a record with the id through which the log is synced, if that id has
+   * advanced. At startup, missing records after that id were lost in a power cut, and missing
+   * records before it are damage. The buffer must be empty.
    */
   void addSyncMark() {
     long synced = syncer.syncedId();
@@ -189,7 +189,7 @@ final class SegmentWriter {
             || record instanceof LogRecord.CheckpointBegin);
   }
 
-  /** Seals the active segment and makes the next; its header waits in the empty buffer. */
+  /** Seals the active segment and creates the next. Its header goes into the empty buffer. */
   private Segment begin() throws IOException {
     if (active != null) {
       active.seal();
@@ -207,7 +207,7 @@ final class SegmentWriter {
     return next;
   }
 
-  /** Writes what has been added. */
+  /** Writes the buffer to the active segment. */
   void flush() throws IOException {
     if (buffer.position() > 0 && active != null) {
       buffer.flip();
@@ -226,17 +226,17 @@ final class SegmentWriter {
     }
   }
 
-  /** Up to where it makes sense to allocate: not beyond what the log may take in all. */
+  /** Returns how far to preallocate a segment without exceeding the log's size limit. */
   private long allocationLimit(Segment segment) {
     long left = Math.max(0, maxBytes - log.usedBytes());
     return maxBytes == 0 ? segmentBytes : Math.min(segmentBytes, segment.end() + left);
   }
 
   /**
-   * Finds out whether the active segment has been taken away: the system lets an open file be
-   * written and synced that nobody will find again.
+   * Checks that the active segment's file still exists. The operating system allows writing and
+   * syncing a deleted file, whose data would then be lost.
    *
-   * @throws IOException if so
+   * @throws IOException if the file is gone
    */
   void checkThere() throws IOException {
     if (active != null && !disk.holds(SegmentDescriptor.name(active.firstId()))) {
@@ -246,7 +246,7 @@ final class SegmentWriter {
     }
   }
 
-  /** All that has been flushed is confirmed, or about to be; nothing else has been added. */
+  /** Declares all records so far confirmed. They must all have been flushed. */
   void mark() {
     sinceMark.clear();
     if (active != null) {
@@ -259,10 +259,10 @@ final class SegmentWriter {
   }
 
   /**
-   * Takes back everything since the mark, and leaves the log without an active segment: the next
-   * record begins one. What was confirmed before is synced on the way.
+   * Removes all records since the mark, and syncs the confirmed ones. The next record begins a new
+   * segment.
    *
-   * @throws IOException if the disk does not even do that; then nothing can follow
+   * @throws IOException if the rollback fails; the log can then take no more records
    */
   void rollBack() throws IOException {
     buffer = usualBuffer;
@@ -277,8 +277,8 @@ final class SegmentWriter {
     syncMark = 0;
     syncMarkSays = 0;
     syncer.closeAll();
-    // The newest first, and durably, unless what comes before is not: what is left must never have
-    // a hole in the middle.
+    // Remove the newest first, and durably unless the earlier data is unsynced: the remaining log
+    // must never have a hole in the middle.
     for (int i = sinceMark.size() - 1; i >= 0; i--) {
       IndexWriter.discard(disk, sinceMark.get(i).firstId());
       String name = SegmentDescriptor.name(sinceMark.get(i).firstId());
@@ -296,7 +296,7 @@ final class SegmentWriter {
     }
   }
 
-  /** Nobody reads any more what will be gone in a moment. */
+  /** Hides the records from readers before they are removed. */
   private void takeBackSegments() {
     if (!sinceMark.isEmpty()) {
       boolean left = markedEnd > SegmentDescriptor.HEADER_BYTES;
@@ -322,16 +322,13 @@ final class SegmentWriter {
     }
   }
 
-  /**
-   * After a {@link #rollBack}: begins a segment and takes its first blocks, to see if there is
-   * space.
-   */
+  /** Tests for free space after a {@link #rollBack}, by allocating the start of a new segment. */
   void probe() throws IOException {
     begin().allocate(1, segmentBytes, zeros);
     syncer.sync();
   }
 
-  /** Ends the log cleanly: what is there is durable, and nothing is allocated beyond it. */
+  /** Closes the log cleanly: syncs it, and truncates the preallocated space. */
   void close() throws IOException {
     syncer.sync();
     if (active != null) {

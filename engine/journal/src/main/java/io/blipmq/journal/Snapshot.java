@@ -17,9 +17,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * The journal's files as they were at one moment. Nothing is copied: what was confirmed does not
- * change any more, so the length of each file is enough, and the {@link Reclaimer} spares what a
- * snapshot holds.
+ * The journal's files as they were at one moment. Nothing is copied: confirmed records never
+ * change, so the length of each file is enough, and the {@link Reclaimer} keeps a snapshot's
+ * segments.
  *
  * <p>It has the segments, their indexes and the notes of reclaimed segments, but not the reserve,
  * the locks or bytes that were set aside as damaged. Holding the files open instead would take a
@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  * backup, updates an old one, and detects the files of another broker.
  */
 final class Snapshot implements LogSnapshot {
-  /** Whoever has not read for so long does not come back. */
+  /** A snapshot that is not read for this long is considered abandoned. */
   private static final long IDLE_NANOS = 300_000_000_000L;
 
   private static final int BLOCK_BYTES = 256 << 10;
@@ -39,7 +39,7 @@ final class Snapshot implements LogSnapshot {
   private final List<StoredFile> files;
   private final Set<Long> segments;
 
-  /** Those of segments, which the next snapshot has too. */
+  /** The cached checksums of segments, shared with later snapshots. */
   private final Map<StoredFile, byte[]> digests;
 
   private volatile long readAtNanos;
@@ -115,7 +115,7 @@ final class Snapshot implements LogSnapshot {
     }
   }
 
-  /** Whether the segment has to stay. */
+  /** Returns whether this snapshot still needs the segment. */
   boolean holds(long segment) {
     return !closed && segments.contains(segment);
   }

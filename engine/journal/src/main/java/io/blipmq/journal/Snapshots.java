@@ -17,9 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * The snapshots that are being read, and what the {@link Reclaimer} has to spare for them. Any
- * thread that may wait. Whoever deletes segments holds the monitor, so that none is taken
- * meanwhile.
+ * The open snapshots, whose segments the {@link Reclaimer} must keep. Any thread that may block.
+ * Segments are deleted under this object's monitor, so that no snapshot is taken meanwhile.
  */
 final class Snapshots {
   private static final Logger LOG = Logger.of(Snapshots.class);
@@ -41,7 +40,7 @@ final class Snapshots {
     this.nanos = nanos;
   }
 
-  /** Everything that has been confirmed. */
+  /** Takes a snapshot of all confirmed records. */
   synchronized LogSnapshot take() {
     forgetClosed();
     if (open.size() == MOST) {
@@ -52,7 +51,7 @@ final class Snapshots {
     }
     List<StoredFile> files = new ArrayList<>(writer.betweenWrites(log::confirmedFiles));
     try {
-      // A start would take segments that were reclaimed for lost without their notes.
+      // Without these notes, a start would report reclaimed segments as lost.
       disk.names().stream()
           .filter(Reclaimed::isNote)
           .forEach(name -> files.add(new StoredFile(name, 0)));
@@ -66,7 +65,8 @@ final class Snapshots {
   }
 
   /**
-   * Those of the segments that no snapshot needs; all of them where the journal needs the space.
+   * Returns the segments that no snapshot needs. If space is short, cancels the snapshots and
+   * returns all segments.
    */
   synchronized List<Long> notHeld(List<Long> segments, boolean spaceIsShort) {
     forgetClosed();
@@ -90,7 +90,7 @@ final class Snapshots {
     open.removeIf(snapshot -> !snapshot.isOpen());
   }
 
-  /** Ends them all. */
+  /** Cancels all snapshots. */
   synchronized void close() {
     open.forEach(Snapshot::close);
     open.clear();

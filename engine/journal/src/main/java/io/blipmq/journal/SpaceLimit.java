@@ -9,14 +9,14 @@ import io.blipmq.journal.segment.LogSegments;
 import java.util.Optional;
 
 /**
- * What the log may take on disk, and when a checkpoint would help. Any thread; the check of an
- * append costs two reads and a comparison.
+ * Enforces the log's disk space limit, and decides when a checkpoint is due. Thread-safe; checking
+ * an append costs two reads and a comparison.
  */
 final class SpaceLimit {
   private static final long USUAL_CHECKPOINT_BYTES = 256L << 20;
   private static final int LEAST_CHECKPOINT_SEGMENTS = 4;
 
-  /** History leaves where the log would take more than this of its space with it. */
+  /** History is evicted if the log would otherwise use more than this share of its space. */
   private static final double MOST_WITH_HISTORY = 0.75;
 
   private final long maxBytes;
@@ -42,7 +42,7 @@ final class SpaceLimit {
     this.reserve = reserve;
   }
 
-  /** Why a record cannot be taken, if it cannot; only those with messages are refused. */
+  /** Returns the reason to refuse a record, if any. Only records with messages are refused. */
   Optional<BlipException> refuse(LogRecord record, long waitingBytes, long payload) {
     boolean stored = record instanceof LogRecord.Release;
     if (!stored && !carriesMessages(record)) {
@@ -64,7 +64,7 @@ final class SpaceLimit {
     return maxBytes + Math.min(margin, Long.MAX_VALUE - maxBytes);
   }
 
-  /** Whether a record brings messages that the log does not have yet. */
+  /** Returns whether a record has messages that are new to the log. */
   static boolean carriesMessages(LogRecord record) {
     return record instanceof LogRecord.Publish
         || (record instanceof LogRecord.Delay delay && !delay.isAgain());
@@ -100,7 +100,7 @@ final class SpaceLimit {
     return holder.isEmpty() ? "" : "; " + holder;
   }
 
-  /** That health, or what the limit makes of it. */
+  /** Returns the given health, adjusted for a log that is full or nearly full. */
   Health health(Health otherwise) {
     long used = log.usedBytes();
     if (otherwise.healthy() && reserve.isSpent()) {
@@ -125,17 +125,17 @@ final class SpaceLimit {
         true, otherwise.reason().isEmpty() ? near : otherwise.reason() + "; and " + near);
   }
 
-  /** Whether what was refused last would be refused again. */
+  /** Returns whether the last refused append would be refused again. */
   private boolean refuses() {
     return maxBytes > 0 && refusedBytes > 0 && log.usedBytes() + refusedBytes > maxBytes;
   }
 
-  /** Whether publishers are refused, or soon will be. */
+  /** Returns whether publishes are refused, or soon will be. */
   boolean isShort() {
     return reserve.isSpent() || (maxBytes > 0 && isNearLimit(log.usedBytes()));
   }
 
-  /** Who holds most of what is taken, in words; empty if that is not known. */
+  /** Sets a description of the group that pins the most space; empty if unknown. */
   void heldBy(String holder) {
     heldBy = holder;
   }
@@ -156,16 +156,16 @@ final class SpaceLimit {
     return historyBytes;
   }
 
-  /** A look through the segments has found that so much is needed by nobody, and by late groups. */
+  /** Sets the bytes that the last reclaim round found unneeded, and kept only as history. */
   void found(long unneeded, long history) {
     unneededBytes = unneeded;
     historyBytes = history;
   }
 
   /**
-   * What history may take now.
+   * Returns how many bytes history may take now.
    *
-   * @param freeBytes what the disk has left
+   * @param freeBytes the disk's free space
    */
   long mostHistory(long freeBytes) {
     long used = log.usedBytes();
@@ -180,8 +180,8 @@ final class SpaceLimit {
   }
 
   /**
-   * Whether a start would read too much, or a checkpoint would free space that is short: more than
-   * the last two checkpoints themselves, which are always there.
+   * Returns whether a start would have to replay too much, or a checkpoint would free scarce space.
+   * It must free more than the last two checkpoints take, because those are always kept.
    */
   boolean checkpointDue() {
     long last = checkpoints.lastBytes();

@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** How long syncs took, in fixed buckets. Any thread. */
+/** A histogram of sync times, with fixed buckets. Thread-safe. */
 public final class SyncHistogram {
   private static final long[] BOUNDS_NANOS = {
     micros(25), micros(50), micros(100), micros(250), micros(500),
@@ -16,7 +16,7 @@ public final class SyncHistogram {
   private final AtomicLong sumNanos = new AtomicLong();
   private final AtomicLong maxNanos = new AtomicLong();
 
-  /** One more took so long. */
+  /** Records the duration of one sync. */
   public void add(long nanos) {
     int bucket = 0;
     while (nanos > BOUNDS_NANOS[bucket]) {
@@ -27,7 +27,7 @@ public final class SyncHistogram {
     maxNanos.accumulateAndGet(nanos, Math::max);
   }
 
-  /** All so far. */
+  /** Returns the counts so far. */
   public SyncLatency snapshot() {
     long[] copy = new long[BOUNDS_NANOS.length];
     for (int i = 0; i < copy.length; i++) {

@@ -3,19 +3,19 @@ package io.blipmq.journal;
 import java.util.Arrays;
 
 /**
- * How long syncs took since the journal was opened. Not one instant of it: a sync that ends while
- * this is read may be in a part of the numbers.
+ * The sync times since the journal was opened. The snapshot is not atomic: a concurrent sync may be
+ * included in only some of the values.
  *
- * @param boundsNanos the upper bounds of the buckets, inclusive, rising; the last is {@link
+ * @param boundsNanos the inclusive upper bounds of the buckets, ascending; the last is {@link
  *     Long#MAX_VALUE}
- * @param counts the syncs in each bucket, not cumulated
- * @param sumNanos the time of all together
- * @param maxNanos the longest
+ * @param counts the number of syncs in each bucket, not cumulative
+ * @param sumNanos the total time
+ * @param maxNanos the longest sync
  */
-// Arrays, because this goes straight into a metrics snapshot; compared by nobody.
+// The arrays go straight into a metrics snapshot, and instances are never compared.
 @SuppressWarnings("ArrayRecordComponent")
 public record SyncLatency(long[] boundsNanos, long[] counts, long sumNanos, long maxNanos) {
-  /** A bound that so large a part of the syncs did not exceed; 0 if there were none. */
+  /** Returns an upper bound for the given quantile, from 0 to 1; 0 if there were no syncs. */
   public long quantileNanos(double part) {
     long rest = (long) Math.ceil(part * count());
     for (int i = 0; i < counts.length; i++) {
@@ -27,7 +27,7 @@ public record SyncLatency(long[] boundsNanos, long[] counts, long sumNanos, long
     return 0;
   }
 
-  /** The number of syncs. */
+  /** Returns the number of syncs. */
   public long count() {
     return Arrays.stream(counts).sum();
   }

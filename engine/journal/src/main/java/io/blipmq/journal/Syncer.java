@@ -11,13 +11,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes segments durable: the active one and those sealed since the last sync, oldest first. The
- * writer calls it where a confirmation waits for the disk, the {@link IntervalSync} where none
- * does; one sync runs at a time.
+ * Syncs the active segment and those sealed since the last sync, oldest first. The writer calls it
+ * if confirmations wait for the disk, and the {@link IntervalSync} otherwise. One sync runs at a
+ * time.
  *
- * <p>A failed sync is final. The system may have thrown away what it could not write, and says so
- * once; a second sync would succeed without having written anything. So once one has failed, all
- * further ones fail with the same reason, whoever asks.
+ * <p>A failed sync is final. The operating system may discard the pages that it could not write,
+ * and reports that only once; a second sync would succeed without writing them. So all later syncs
+ * fail with the same exception.
  */
 final class Syncer {
   /** Held during a sync. */
@@ -26,7 +26,7 @@ final class Syncer {
   private final Disk disk;
   private final JournalCounters counters;
 
-  /** What is open: sealed segments, then the active one. Guarded by itself, never for long. */
+  /** The open segments: sealed ones, then the active one. Guarded by itself, only briefly. */
   private final List<Segment> open = new ArrayList<>();
 
   /** Guarded by {@link #open}. */
@@ -38,10 +38,10 @@ final class Syncer {
   /** Guarded by {@link #running}. */
   private @Nullable IOException failure;
 
-  /** Through which record everything has been written; the writer's. */
+  /** The id of the last written record. Set by the writer. */
   private volatile long writtenId;
 
-  /** Through which record everything is durable; changed under {@link #running}. */
+  /** The id of the last durable record; changed under {@link #running}. */
   private volatile long syncedId;
 
   /** Changed under {@link #running}. */
@@ -52,7 +52,9 @@ final class Syncer {
     this.counters = counters;
   }
 
-  /** Begins where a replay ended: what the log does not call synced is so after the next sync. */
+  /**
+   * Continues at the end of a replay. The next sync covers the records after the last sync mark.
+   */
   void resume(LogEnd end) {
     synchronized (running) {
       syncedId = end.syncedId();
@@ -65,12 +67,12 @@ final class Syncer {
     }
   }
 
-  /** Everything through a record has been written. */
+  /** Notes that all records through this id have been written. */
   void wrote(long id) {
     writtenId = id;
   }
 
-  /** What came after a record is not there any more. */
+  /** Notes that the records after this id have been rolled back. */
   void tookBack(long id) {
     synchronized (running) {
       writtenId = id;
@@ -78,12 +80,12 @@ final class Syncer {
     }
   }
 
-  /** Through which record everything is durable, as far as this journal knows. */
+  /** Returns the id of the last record that is known to be durable. */
   long syncedId() {
     return syncedId;
   }
 
-  /** The writer has a new active segment. */
+  /** Registers a new active segment. */
   void began(Segment segment) {
     synchronized (open) {
       open.add(segment);
@@ -91,7 +93,7 @@ final class Syncer {
     }
   }
 
-  /** Makes durable all that was written before the call, and closes what is sealed. */
+  /** Makes all earlier writes durable, and closes the sealed segments. */
   void sync() throws IOException {
     synchronized (running) {
       if (failure != null) {
@@ -111,7 +113,7 @@ final class Syncer {
     }
   }
 
-  /** Whether a sync is under way: a write may have to wait for it. Any thread, does not block. */
+  /** Returns whether a sync is running, which may block a write. Any thread; does not block. */
   boolean isSyncing() {
     return syncing;
   }
@@ -152,7 +154,7 @@ final class Syncer {
     leftToSystem.clear();
   }
 
-  /** Whether a sync has failed, so that nothing can be trusted before a restart. */
+  /** Returns whether a sync has failed. The journal then needs a restart. */
   boolean hasFailed() {
     synchronized (running) {
       return failure != null;
@@ -160,8 +162,8 @@ final class Syncer {
   }
 
   /**
-   * Closes sealed segments without a sync, for the policy that leaves it to the system. Should a
-   * sync be asked for later, it covers them.
+   * Closes sealed segments without a sync, for the policy that leaves syncing to the operating
+   * system. A later sync still covers them.
    */
   void closeSealed() throws IOException {
     synchronized (open) {
@@ -180,7 +182,7 @@ final class Syncer {
     }
   }
 
-  /** Closes everything as it is. */
+  /** Closes all segments without a sync. */
   void closeAll() throws IOException {
     synchronized (running) {
       for (Segment segment : segments()) {

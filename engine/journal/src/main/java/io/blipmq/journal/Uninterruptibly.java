@@ -1,10 +1,9 @@
 package io.blipmq.journal;
 
-/** Waiting that a close must not give up; the caller's interrupt is kept for it. */
+/** Waits that an interrupt must not cut short. They preserve the interrupt status. */
 final class Uninterruptibly {
   private Uninterruptibly() {}
 
-  /** Waits for a thread's end. */
   static void join(Thread thread) {
     boolean interrupted = false;
     while (thread.isAlive()) {

@@ -1,6 +1,6 @@
 /**
  * The write-ahead log on a local disk. {@link io.blipmq.journal.Journal} assembles it; this package
- * has what runs while it is open: writing, syncing, reading back and reclaiming space.
+ * does the work of an open journal: writing, syncing, reading back and reclaiming space.
  *
  * <pre>
  *   any thread                     blipmq-journal, or an event loop (one at a time)
@@ -19,10 +19,10 @@
  *                  tool ─┘                        └─▶ disk
  * </pre>
  *
- * <p>A record is appended by the thread that publishes, waits in the queue, is written with
- * whatever else waits, synced as the policy says, and its listener told by the writer. That is the
- * journal's thread; an {@link io.blipmq.core.port.EventLoopThread} spares it what is stored
- * quickly. Tests can open a journal without threads and step each of them: {@code
+ * <p>The publishing thread appends a record to the queue. The writer writes it with all other
+ * waiting records, syncs as the policy requires, and notifies its listener. The writer is the
+ * journal's thread, except that an {@link io.blipmq.core.port.EventLoopThread} writes small batches
+ * itself. Tests can open a journal without threads and step each thread's work by hand: {@code
  * Journal.openStepped}.
  */
 @NullMarked

@@ -8,9 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/** A file of the real disk. */
+/** A segment file on the real disk. */
 final class ChannelFile implements SegmentFile {
-  /** The English texts of Unix and Windows; most translations keep the word quota. */
+  /** The English error messages of Unix and Windows; most translations keep the word quota. */
   private static final Pattern FULL =
       Pattern.compile(
           "no space left|not enough space|disk is full|[qck]uota", Pattern.CASE_INSENSITIVE);
@@ -64,10 +64,10 @@ final class ChannelFile implements SegmentFile {
   }
 
   /**
-   * Tells a full disk from other failures. Java has only the system's text for it, which may be in
-   * any language, so the free space counts too.
+   * Distinguishes a full disk from other failures. Java offers only the system's message, which may
+   * be in any language, so the free space is checked too.
    *
-   * @param bytes what was still to be written
+   * @param bytes the number of bytes that remained to be written
    */
   static IOException told(IOException e, Path folder, long bytes) {
     boolean explained =

@@ -4,40 +4,39 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The journal's port to a disk: one folder that nobody else uses. What is not synced may be gone
- * after a power cut; names are not durable before {@link #syncFolder}. Calls may come from several
- * threads.
+ * The journal's port to a disk: one folder for its exclusive use. Unsynced data may be lost in a
+ * power cut, and file names are not durable before {@link #syncFolder}. Thread-safe.
  */
 public interface Disk extends AutoCloseable {
-  /** The names of all files, in any order. */
+  /** Returns the names of all files, in any order. */
   List<String> names() throws IOException;
 
   /** Opens a file that exists. */
   SegmentFile open(String name) throws IOException;
 
-  /** A hint: the file will be read from its beginning to its end soon. Does not wait. */
+  /** Hints that the whole file will soon be read sequentially. Does not wait. */
   default void willRead(String name) {}
 
-  /** Makes an empty file; what had that name is gone. */
+  /** Creates an empty file, replacing any file of that name. */
   SegmentFile create(String name) throws IOException;
 
   void delete(String name) throws IOException;
 
-  /** How many bytes can still be added to files, as far as the system knows. */
+  /** Returns the free space, as reported by the operating system. */
   long freeBytes() throws IOException;
 
   /** Makes created and deleted names durable. */
   void syncFolder() throws IOException;
 
-  /** Whether a file is there under its name; an open one can go on without. */
+  /** Returns whether a file of that name exists. An open file may outlive its name. */
   default boolean holds(String name) throws IOException {
     return names().contains(name);
   }
 
-  /** The folder, for messages. */
+  /** Returns the folder's name, for messages. */
   String place();
 
-  /** Lets go of the folder. */
+  /** Unlocks the folder. */
   @Override
   void close() throws IOException;
 }

@@ -8,11 +8,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.ReadOnlyFileSystemException;
 
-/** What the journal says when its disk fails. */
+/** Turns disk failures into exceptions that say what to do. */
 public final class DiskFailures {
   private DiskFailures() {}
 
-  /** A failure in words; Java says of some only the file's name. */
+  /** Describes a failure. For some exceptions, Java's own message is only the file's name. */
   static String said(Throwable cause) {
     return switch (cause) {
       case NoSuchFileException e -> "no such file or folder: " + e.getFile();

@@ -2,7 +2,7 @@ package io.blipmq.journal.disk;
 
 import java.io.IOException;
 
-/** The disk or a quota is full: the one failure that may pass by itself. */
+/** The disk or a quota is full. This is the only failure from which the journal can recover. */
 public final class DiskFullException extends IOException {
   private static final long serialVersionUID = 1;
 

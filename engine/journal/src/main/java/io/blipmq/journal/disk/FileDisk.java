@@ -22,7 +22,7 @@ public final class FileDisk implements Disk {
   }
 
   /**
-   * Makes the folder if it is missing, and locks it.
+   * Creates the folder if necessary, and locks it.
    *
    * @throws IOException with a message for the operator, if that is not possible
    */

@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Brings files into the system's cache while the caller still works on others: reading a disk and
- * decoding what was read then take the time of one of them. A hint, so it gives up on any error and
- * leaves it to be found by who really reads. One thread for each file, which ends with it.
+ * Loads files into the page cache while the caller decodes earlier ones, so that disk reads and
+ * decoding overlap. It is only a hint, and ignores errors. Each file gets its own short-lived
+ * thread.
  */
 final class ReadAhead {
   private static final int STEP_BYTES = 256 << 10;
@@ -24,10 +24,10 @@ final class ReadAhead {
     ByteBuffer buffer = ByteBuffer.allocate(STEP_BYTES);
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       while (channel.read(buffer.clear()) > 0) {
-        // Only the reading counts.
+        // The bytes are not needed; reading them fills the cache.
       }
     } catch (IOException e) {
-      // Whoever needs the file will see it too, and can say what it means.
+      // The real reader will meet the same error and report it.
     }
   }
 }

@@ -11,11 +11,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** A folder of the real disk that nothing is changed in, with or without a lock on it. */
+/** A read-only view of a folder on the real disk. It takes no lock. */
 public final class ReadOnlyDisk implements Disk {
   private final Path folder;
 
-  /** The files that have other names on the disk. */
+  /** Files whose names have non-ASCII digits, by their correct names. */
   private final Map<String, Path> misnamed;
 
   private ReadOnlyDisk(Path folder, Map<String, Path> misnamed) {

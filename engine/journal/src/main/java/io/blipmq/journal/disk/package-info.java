@@ -1,6 +1,6 @@
 /**
- * The journal's port to a disk, and the real one. It knows files and their failures, and nothing of
- * what is in them. Tests put a disk of their own behind the port. Any thread.
+ * The journal's port to a disk, and its real implementation. It handles files and their failures,
+ * but not their contents. Tests substitute a simulated disk. Any thread.
  *
  * <pre>
  *   Disk ◀── FileDisk, ReadOnlyDisk        one folder

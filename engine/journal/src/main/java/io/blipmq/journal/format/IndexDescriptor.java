@@ -6,8 +6,8 @@ import java.util.Locale;
 
 /**
  * Byte layout of a segment's index: a header, the partitions sorted by topic and partition, and
- * each one's entries, sorted by offset. Little-endian. A file beside the segment, of the same name,
- * that ends in {@code .idx}.
+ * each one's entries, sorted by offset. Little-endian. The file has the segment's name, but ends in
+ * {@code .idx}.
  *
  * <pre>
  *   0                   8         12        16                  24           28          32
@@ -18,9 +18,9 @@ import java.util.Locale;
  *   entry       | offset, u64 | position of its record in the segment, u64 |
  * </pre>
  *
- * <p>The CRC covers everything behind it. An entry for the first record of a partition in each
- * block of the segment, and none where a block has no record of it. Gap records are there as the
- * messages of topic {@value #GAPS}, with their ids for offsets.
+ * <p>The CRC covers everything after it. A partition has one entry for its first record in each
+ * block that holds any of its records. Gap records are indexed as messages of topic {@value #GAPS},
+ * with their ids as offsets.
  */
 public final class IndexDescriptor {
   public static final int HEADER_BYTES = 32;
@@ -30,10 +30,10 @@ public final class IndexDescriptor {
   public static final int PARTITION_BYTES = 24;
   public static final int ENTRY_BYTES = 16;
 
-  /** No topic has this number. */
+  /** The pseudo-topic of gap records. No real topic has this number. */
   public static final int GAPS = 0;
 
-  /** A record belongs to the block in which it begins. */
+  /** The block size, as a power of two. A record belongs to the block in which it begins. */
   public static final int BLOCK_BITS = 14;
 
   /** "BLIPIDX\0" as a little-endian number. */
@@ -46,27 +46,27 @@ public final class IndexDescriptor {
 
   private IndexDescriptor() {}
 
-  /** The name of a segment's index. */
+  /** Returns the file name of a segment's index. */
   public static String name(long firstId) {
     return String.format(Locale.ROOT, "%020d", firstId) + SUFFIX;
   }
 
-  /** Whether a file's name is an index's. */
+  /** Returns whether a file name is that of an index. */
   public static boolean isName(String name) {
     return name.endsWith(SUFFIX);
   }
 
-  /** The name of the segment that an index of that name belongs to. */
+  /** Returns the file name of the segment that an index belongs to. */
   public static String segment(String name) {
     return name.substring(0, name.length() - SUFFIX.length()) + ".wal";
   }
 
-  /** A partition of a topic as one number, in the order of the index. */
+  /** Packs a topic and a partition into one number that sorts as the index does. */
   public static long key(int topic, int partition) {
     return ((long) topic << 32) | (partition & 0xFFFF_FFFFL);
   }
 
-  /** Where the block behind the one of a position begins. */
+  /** Returns the end of the block that contains a position. */
   public static long blockEnd(long position) {
     return ((position >> BLOCK_BITS) + 1) << BLOCK_BITS;
   }

@@ -1,6 +1,6 @@
 package io.blipmq.journal.format;
 
-/** What was stored or sent as it is makes no sense. */
+/** A record's bytes do not follow the format. */
 public final class MalformedRecordException extends Exception {
   private static final long serialVersionUID = 1;
 

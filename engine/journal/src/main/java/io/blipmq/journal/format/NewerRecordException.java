@@ -1,10 +1,10 @@
 package io.blipmq.journal.format;
 
-/** A record, or what it came in, is one that only a newer BlipMQ knows. */
+/** A record, or its container, was written by a newer version of BlipMQ. */
 public final class NewerRecordException extends Exception {
   private static final long serialVersionUID = 1;
 
-  /** Of something that is no single record. */
+  /** Creates the exception with a description of the unknown feature. */
   public NewerRecordException(String what) {
     super(what);
   }

@@ -5,7 +5,7 @@ import io.blipmq.api.WhenFull;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import java.util.Optional;
 
-/** The numbers that records have for the choices of a topic's options. */
+/** Maps the enum options of a topic to their stored codes, and back. */
 final class OptionCodes {
   private OptionCodes() {}
 

@@ -5,13 +5,14 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Records one behind the other in a little-endian buffer, each as the journal stores it, behind its
- * length as u32: for a log that passes them on. {@link #encode} by one thread, the rest by any.
+ * Encodes records for replication: a sequence in a little-endian buffer, each record as a u32
+ * length and the payload that the journal stores. {@link #encode} is not thread-safe; the static
+ * methods are.
  */
 public final class RecordCodec {
   private final RecordEncoder encoder = new RecordEncoder();
 
-  /** What a record takes in the buffer, in bytes. */
+  /** Returns the encoded size of a record. */
   public static long bytes(LogRecord record) {
     return Integer.BYTES + RecordEncoder.bytes(record);
   }
@@ -25,10 +26,10 @@ public final class RecordCodec {
   }
 
   /**
-   * Reads the next record; the buffer's position is behind it then.
+   * Reads the next record, and advances the buffer's position past it.
    *
-   * @throws MalformedRecordException if the bytes are no record
-   * @throws NewerRecordException if it is one that only a newer BlipMQ knows
+   * @throws MalformedRecordException if the bytes are not a record
+   * @throws NewerRecordException if only a newer BlipMQ knows the record
    */
   public static LogRecord decode(ByteBuffer source)
       throws MalformedRecordException, NewerRecordException {

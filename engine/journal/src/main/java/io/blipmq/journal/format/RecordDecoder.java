@@ -14,14 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Payloads back to records; the mirror of {@link RecordEncoder}. Keeps nothing, any thread. */
+/** Decodes payloads to records; the inverse of {@link RecordEncoder}. Stateless. */
 public final class RecordDecoder {
   private RecordDecoder() {}
 
   /**
-   * The record whose payload is what remains in a little-endian buffer.
+   * Decodes the remaining bytes of a little-endian buffer.
    *
-   * @throws MalformedRecordException whatever is wrong with the bytes
+   * @throws MalformedRecordException for any invalid bytes
    * @throws NewerRecordException if the type or its version is unknown
    */
   public static LogRecord decode(ByteBuffer payload)
@@ -207,7 +207,7 @@ public final class RecordDecoder {
     return Duration.ofSeconds(payload.getLong(), payload.getInt());
   }
 
-  /** A count of things that take at least so many bytes each. */
+  /** Reads an element count, and checks that enough bytes remain for that many elements. */
   private static int count(ByteBuffer payload, int leastBytes) throws MalformedRecordException {
     int count = payload.getInt();
     if (count < 0 || (long) count * leastBytes > payload.remaining()) {

@@ -14,18 +14,17 @@ import java.util.zip.CRC32;
  *                                               |◀────────── payload, length bytes ──────▶|
  * </pre>
  *
- * <p>The CRC covers id, length and payload. Id 0 does not exist: where one would be, nothing has
- * been written.
+ * <p>The CRC covers id, length and payload. No record has id 0, so a zero id marks unwritten space.
  */
 public final class RecordDescriptor {
   public static final int HEADER_BYTES = 16;
   public static final int LENGTH_OFFSET = 8;
   public static final int CRC_OFFSET = 12;
 
-  /** The bytes of type and version, with which every payload begins. */
+  /** The size of the type and version, with which every payload begins. */
   public static final int PREFIX_BYTES = 2;
 
-  /** The smallest record. */
+  /** The size of the smallest record. */
   public static final int MIN_BYTES = HEADER_BYTES + PREFIX_BYTES;
 
   /** The largest payload that can be appended. */
@@ -41,10 +40,10 @@ public final class RecordDescriptor {
   static final byte SUBSCRIPTION_OPENED = 8;
   static final byte SUBSCRIPTION_CLOSED = 9;
 
-  /** Says through which record the log was synced when it was appended. */
+  /** A sync mark: holds the id through which the log was synced when the mark was appended. */
   public static final byte SYNCED = 13;
 
-  /** Stands where damage was: the records from its id to the one before the next are lost. */
+  /** Replaces damaged bytes. The ids from its own up to the next record's are lost. */
   public static final byte GAP = 14;
 
   public static final byte CHECKPOINT_BEGIN = 15;
@@ -56,7 +55,7 @@ public final class RecordDescriptor {
   static final byte TABLE_PUT = 21;
   static final byte TABLE_REMOVED = 22;
 
-  /** A {@link #SETTLE} that says only what has been settled since the last one. */
+  /** A {@link #SETTLE} that holds only the changes since the previous one. */
   static final byte SETTLE_MORE = 23;
 
   /** Follows the beginning of a checkpoint: the list of the segments before it. */
@@ -71,29 +70,27 @@ public final class RecordDescriptor {
   static final byte SUBSCRIPTION_ALTERED = 31;
   static final byte STAMPED = 32;
 
-  /** The largest number of a type. */
+  /** The highest type number. */
   public static final byte NEWEST_TYPE = STAMPED;
 
-  /** The newest version that any type's body has. */
+  /** The highest version of any type's body. */
   public static final byte NEWEST_BODY = 4;
 
-  /** A record of type {@link #SYNCED}, with its header. */
+  /** The size of a {@link #SYNCED} record, including its header. */
   public static final int SYNC_MARK_BYTES = MIN_BYTES + Long.BYTES;
 
-  /** Where in a record the type is. */
   public static final int TYPE_OFFSET = HEADER_BYTES;
 
-  /** Where in a record the body begins. */
   public static final int BODY_OFFSET = MIN_BYTES;
 
   private RecordDescriptor() {}
 
-  /** Whether the record at the buffer's position stands where damage was. */
+  /** Returns whether the record at the buffer's position is a {@link #GAP}. */
   public static boolean isGap(ByteBuffer record) {
     return record.get(record.position() + TYPE_OFFSET) == GAP;
   }
 
-  /** The newest version of a type's body; those before it are read too. */
+  /** Returns the newest version of a type's body. Earlier versions are read too. */
   public static byte version(byte type) {
     return switch (type) {
       case PUBLISH -> 4;
@@ -103,7 +100,10 @@ public final class RecordDescriptor {
     };
   }
 
-  /** The version of a publish: 1, plus 1 if it has a deduplication time, plus 2 for an arrival. */
+  /**
+   * Returns the version of a publish: 1, plus 1 with a deduplication time, plus 2 with an arrival
+   * number.
+   */
   static byte publishVersion(boolean timed, boolean numbered) {
     return (byte) (1 + (timed ? 1 : 0) + (numbered ? 2 : 0));
   }
@@ -117,11 +117,11 @@ public final class RecordDescriptor {
   }
 
   /**
-   * Completes a record: its payload is in the buffer from {@code start + HEADER_BYTES} to the
-   * position. The position stays.
+   * Writes the header of a record whose payload runs from {@code start + HEADER_BYTES} to the
+   * buffer's position. The position is unchanged.
    *
-   * <p>Id and length stand side by side with the payload for a moment, in the place of the CRC, so
-   * that one call sees all three: half of what a checksum of a small record costs is the call.
+   * <p>The id and length are first placed directly before the payload, so that one CRC call covers
+   * all three. For a small record, the call itself is half the cost of the checksum.
    */
   public static void finish(ByteBuffer buffer, int start, long id, CRC32 crc) {
     int end = buffer.position();
@@ -139,7 +139,7 @@ public final class RecordDescriptor {
     buffer.putInt(start + CRC_OFFSET, (int) crc.getValue());
   }
 
-  /** The CRC of the record in the buffer between two indexes; position and limit stay. */
+  /** Returns the CRC of the record between two indexes. Preserves the position and limit. */
   public static int checksum(ByteBuffer buffer, int start, int end, CRC32 crc) {
     int position = buffer.position();
     int limit = buffer.limit();

@@ -5,15 +5,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The named values that can follow the body of any record: the way to add an option without a new
- * version of the record. Stateless.
+ * The named values that can follow the body of any record. They add options without a new version
+ * of the record. Stateless.
  *
  * <pre>
  *   until the end of the payload:  text name, text value
  * </pre>
  *
  * <p>A broker skips a name that it does not know, unless the name begins with {@code !}: then it
- * does not start, and says which name it lacks.
+ * refuses to start, and reports the name.
  */
 public final class RecordTail {
   private RecordTail() {}

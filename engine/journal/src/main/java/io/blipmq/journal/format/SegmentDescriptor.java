@@ -40,7 +40,7 @@ public final class SegmentDescriptor {
     target.putLong(MAGIC).putInt(VERSION).putInt(0).putLong(0).putLong(0);
   }
 
-  /** Whether a header of this version, with nothing in what is reserved, is at the position. */
+  /** Returns whether the position holds a header of this version, with zero reserved bytes. */
   public static boolean isHeader(ByteBuffer source) {
     int at = source.position();
     return source.getLong(at) == MAGIC
@@ -50,18 +50,18 @@ public final class SegmentDescriptor {
         && source.getLong(at + 24) == 0;
   }
 
-  /** The version of the header at the position, 0 if there is none. */
+  /** Returns the version of the header at the position; 0 if there is no header. */
   public static int version(ByteBuffer source) {
     int at = source.position();
     return source.getLong(at) == MAGIC ? source.getInt(at + VERSION_OFFSET) : 0;
   }
 
-  /** The name of the segment whose first record has that id. */
+  /** Returns the file name of the segment with the given first id. */
   public static String name(long firstId) {
     return String.format(Locale.ROOT, "%020d", firstId) + SUFFIX;
   }
 
-  /** The id that a file's name says, if it is a segment's name. */
+  /** Returns the first id from a segment's file name; empty for any other name. */
   public static OptionalLong firstId(String name) {
     if (name.length() != DIGITS + SUFFIX.length() || !name.endsWith(SUFFIX)) {
       return OptionalLong.empty();

@@ -6,11 +6,9 @@ import io.blipmq.api.QoS;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/**
- * Messages back from bytes; the mirror of {@link StoredMessageEncoder}. Keeps nothing, any thread.
- */
+/** Decodes stored messages; the inverse of {@link StoredMessageEncoder}. Stateless. */
 public final class StoredMessageDecoder {
-  /** The smallest header: two empty texts. */
+  /** The size of a header with an empty name and value. */
   private static final int LEAST_HEADER_BYTES = 2 * Integer.BYTES;
 
   private StoredMessageDecoder() {}
@@ -37,7 +35,7 @@ public final class StoredMessageDecoder {
         .build();
   }
 
-  /** Moves behind a message. */
+  /** Advances the buffer's position past one message. */
   public static void skip(ByteBuffer source) throws MalformedRecordException {
     int flags = source.get();
     int size = source.getInt();

@@ -1,8 +1,8 @@
 package io.blipmq.journal.format;
 
 /**
- * Byte layout of a message in a record. Little-endian; a text is u32 length and UTF-8; what is in
- * brackets is there if its flag is set.
+ * Byte layout of a message in a record. Little-endian; a text is u32 length and UTF-8; a field in
+ * brackets is present if its flag is set.
  *
  * <pre>
  *   0       1                5

@@ -5,11 +5,14 @@ import io.blipmq.api.Message;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** Messages to bytes as {@link StoredMessageDescriptor} says, without garbage. One thread. */
+/**
+ * Encodes messages as {@link StoredMessageDescriptor} describes, without allocating. Not
+ * thread-safe.
+ */
 final class StoredMessageEncoder implements Message.PayloadReader {
   private ByteBuffer target = ByteBuffer.allocate(0).order(ByteOrder.LITTLE_ENDIAN);
 
-  /** What {@link #encode} writes, in bytes; any thread. */
+  /** Returns the encoded size of a message. Any thread. */
   static long bytes(Message message) {
     long bytes = (long) StoredMessageDescriptor.FIXED_BYTES + message.size();
     String key = message.keyOrNull();

@@ -3,13 +3,14 @@ package io.blipmq.journal.format;
 import java.nio.ByteBuffer;
 
 /**
- * Texts as bytes: u32 length, then UTF-8. Written out by hand because the JDK's ways make an object
- * per text. A lone surrogate becomes a question mark, as {@link String#getBytes} does it.
+ * Encodes a string as a u32 length and UTF-8. It is hand-written because the JDK's encoders
+ * allocate for each string. A lone surrogate becomes a question mark, as in {@link
+ * String#getBytes}.
  */
 final class TextEncoder {
   private TextEncoder() {}
 
-  /** What {@link #encode} writes, in bytes. */
+  /** Returns the encoded size of a string. */
   static int bytes(String text) {
     return Integer.BYTES + utf8Bytes(text);
   }

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Finds where a start begins to read: the newest segment that begins with a checkpoint of which
- * everything up to its end is there, each record with the next id and a right checksum.
+ * Finds the segment at which a replay starts: the newest one that begins with a complete
+ * checkpoint, whose records all have consecutive ids and valid checksums.
  */
 public final class CheckpointFinder {
   private static final byte CHECKPOINT_BEGIN = RecordDescriptor.CHECKPOINT_BEGIN;
@@ -29,7 +29,7 @@ public final class CheckpointFinder {
     this.reading = reading;
   }
 
-  /** The index of the segment; −1 if no checkpoint is complete. */
+  /** Returns that segment's index in the list; −1 if no checkpoint is complete. */
   public int find(List<Long> segments) throws IOException {
     for (int i = segments.size() - 1; i >= 0; i--) {
       OptionalLong number = checkpointAt(segments.get(i));
@@ -40,7 +40,7 @@ public final class CheckpointFinder {
     return -1;
   }
 
-  /** The last complete checkpoint before the segment of that index. */
+  /** Returns the last complete checkpoint before the segment at the given index. */
   Optional<Checkpoints.Complete> findBefore(List<Long> segments, int index) throws IOException {
     for (int i = index - 1; i >= 0; i--) {
       OptionalLong number = checkpointAt(segments.get(i));
@@ -52,7 +52,7 @@ public final class CheckpointFinder {
     return Optional.empty();
   }
 
-  /** The number of the checkpoint that begins a segment. */
+  /** Returns the number of the checkpoint that begins a segment, if one does. */
   private OptionalLong checkpointAt(long id) throws IOException {
     try (SegmentFile file = disk.open(SegmentDescriptor.name(id))) {
       SegmentReader segment = reading.on(file);
@@ -63,7 +63,9 @@ public final class CheckpointFinder {
     }
   }
 
-  /** The record that ends the checkpoint which begins the first of these segments; 0 if none. */
+  /**
+   * Returns the id of the end record of the checkpoint that begins the first segment; 0 if none.
+   */
   private long end(List<Long> segments, OptionalLong number) throws IOException {
     long nextId = segments.getFirst();
     for (long id : segments) {

@@ -6,19 +6,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A stretch of a segment that could not be read and was set aside, as a file that stays until an
- * operator moves it away; its name says everything here but the bytes.
+ * An unreadable range of a segment. Its bytes are saved in a file that stays until an operator
+ * moves it away, and whose name holds all of these values.
  *
  * @param segment the segment's first id
- * @param offset where in the segment it began, in bytes
- * @param firstLostId the first record that is lost
- * @param lostRecords how many are lost; 0 if the damage was between records
+ * @param offset the start of the range in the segment, in bytes
+ * @param firstLostId the id of the first lost record
+ * @param lostRecords the number of lost records; 0 if the damage was between records
  */
 public record Damage(long segment, long offset, long firstLostId, long lostRecords) {
   private static final Pattern NAME =
       Pattern.compile("damaged-(\\d{1,18})-at-(\\d{1,18})-lost-(\\d{1,18})-(\\d{1,18})\\.bytes");
 
-  /** The name of the file that has the bytes; empty if a whole segment was missing. */
+  /**
+   * Returns the name of the file with the saved bytes. That file is empty for a missing segment.
+   */
   public String file() {
     return String.format(
         Locale.ROOT,
@@ -29,7 +31,7 @@ public record Damage(long segment, long offset, long firstLostId, long lostRecor
         lostRecords);
   }
 
-  /** The damage that a file's name tells of. */
+  /** Parses a name made by {@link #file}; empty for any other name. */
   public static Optional<Damage> ofFile(String name) {
     Matcher matcher = NAME.matcher(name);
     if (!matcher.matches()) {
@@ -43,7 +45,7 @@ public record Damage(long segment, long offset, long firstLostId, long lostRecor
             Long.parseLong(matcher.group(4))));
   }
 
-  /** Which records are lost, in words. */
+  /** Describes the lost records. */
   public String lost() {
     return lostRecords == 0
         ? "no record is lost"

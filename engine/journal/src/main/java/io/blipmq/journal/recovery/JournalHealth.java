@@ -13,7 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** How a journal is: what it refuses appends with, and what was damaged. Any thread. */
+/** A journal's health: the failure that refuses appends, and the known damage. Thread-safe. */
 public final class JournalHealth {
   private static final Logger LOG = Logger.of(JournalHealth.class);
   private static final int MOST_DESCRIBED = 1_000;
@@ -25,26 +25,26 @@ public final class JournalHealth {
   private volatile String readFailure = "";
   private volatile boolean refusesDamage;
 
-  /** What is lost, by the file that has the damaged bytes; guarded by itself. */
+  /** Descriptions of lost messages, by the name of the damage file. Guarded by itself. */
   private final Map<String, Set<String>> lostMessages = new LinkedHashMap<>();
 
   public JournalHealth(String place) {
     this.place = place;
   }
 
-  /** The reason why appends are refused now; the same for all of them. */
+  /** Returns the reason why all appends are refused now, if they are. */
   public Optional<BlipException> failure() {
     return Optional.ofNullable(failure);
   }
 
-  /** Appends are refused from now on. The first reason that nothing but a restart mends stays. */
+  /** Refuses appends from now on. A failure that needs a restart is never replaced. */
   public synchronized void fail(BlipException reason) {
     if (!(failure instanceof BlipException.StorageFailed)) {
       failure = reason;
     }
   }
 
-  /** Appends are taken again; only after a full disk. */
+  /** Accepts appends again, if the failure was a full disk. */
   public synchronized void recover() {
     if (failure instanceof BlipException.StorageFull) {
       failure = null;
@@ -57,7 +57,7 @@ public final class JournalHealth {
     }
   }
 
-  /** The journal does not open, because it is damaged. */
+  /** Notes that the journal refuses to open because of damage. */
   void refuseDamage() {
     refusesDamage = true;
   }
@@ -66,18 +66,18 @@ public final class JournalHealth {
     return refusesDamage;
   }
 
-  /** Whether something before a segment is known to be damaged. */
+  /** Returns whether any earlier segment is known to be damaged. */
   boolean isDamagedBefore(long segment) {
     return damages.stream().anyMatch(one -> one.segment() < segment);
   }
 
-  /** Whether that place is known to be damaged. */
+  /** Returns whether damage at that position is already known. */
   public boolean knows(Damage damage) {
     return damages.stream()
         .anyMatch(one -> one.segment() == damage.segment() && one.offset() == damage.offset());
   }
 
-  /** Says what is lost by damage; false if that has been said already. */
+  /** Records which messages were lost to damage; returns false if that needs no new log line. */
   public boolean describe(Damage damage, String lost) {
     synchronized (lostMessages) {
       return lostMessages.size() < MOST_DESCRIBED
@@ -85,7 +85,7 @@ public final class JournalHealth {
     }
   }
 
-  /** What a start has found missing where damage is. */
+  /** Records and logs the offsets that a replay found missing at each damaged range. */
   void lost(LostOffsets offsets, TopicNames names) {
     for (Damage damage : damages) {
       List<LostOffsets.Lost> here = offsets.found(gap -> gap == damage.firstLostId());
@@ -107,7 +107,7 @@ public final class JournalHealth {
     }
   }
 
-  /** Messages could not be read back, for the time being; or empty if they could again. */
+  /** Sets the reason why the last read failed; an empty string after a successful read. */
   public void readFailed(String reason) {
     readFailure = reason;
   }

@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Compares the segments that a checkpoint lists with those that are there. Looks at the beginning
- * and the size of each; into one only if something is not as it was. Changes nothing. One thread.
+ * Compares the segments that a checkpoint lists with those on disk. It checks the first record and
+ * the size of each, and scans a segment only if those differ. It changes nothing. Not thread-safe.
  */
 public final class ListedSegments {
   private final Disk disk;
@@ -28,7 +28,9 @@ public final class ListedSegments {
     this.disk = disk;
   }
 
-  /** What the checkpoint lists that begins a segment; nothing if an older BlipMQ wrote it. */
+  /**
+   * Returns the list in the checkpoint that begins a segment; empty if an older BlipMQ wrote it.
+   */
   public SegmentList of(long checkpoint) throws IOException {
     try (SegmentFile file = disk.open(SegmentDescriptor.name(checkpoint))) {
       SegmentReader segment = reading.on(file);
@@ -48,7 +50,7 @@ public final class ListedSegments {
     }
   }
 
-  /** What is lost of them, in order. */
+  /** Returns the losses among the listed segments, in order. */
   List<SegmentLoss> losses(SegmentList list) throws IOException {
     Set<String> names = new HashSet<>(disk.names());
     List<SegmentLoss> losses = new ArrayList<>();
@@ -62,7 +64,7 @@ public final class ListedSegments {
     return losses;
   }
 
-  /** Each of them that nobody gave back, as far as it was synced through an id. */
+  /** Returns the state of each listed segment that was synced and has not been reclaimed. */
   public List<ListedSegment> states(SegmentList list, long syncedId) throws IOException {
     List<ListedSegment> states = new ArrayList<>();
     for (SegmentList.Entry listed : list.segments()) {
@@ -101,7 +103,7 @@ public final class ListedSegments {
     }
   }
 
-  /** Whether the segment's records go on to the one before the next segment's first. */
+  /** Returns a loss if the segment's records end before the next segment's first id. */
   private static Optional<SegmentLoss> lossBehindRecords(
       SegmentList.Entry listed, SegmentReader segment) throws IOException {
     long nextId = listed.firstId();

@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.function.LongPredicate;
 
 /**
- * Which offsets are missing where records are: what a partition skips behind a gap in the log.
- * Messages that were never in the log, those of QoS 0, are among them if they lie there. A start
- * and the offline tool show it the log in order. One thread.
+ * Works out which offsets were lost with missing records: those that a partition skips after a gap
+ * in the log. They may include QoS 0 messages, which were never in the log. The replay and the
+ * offline tool feed it the log in order. Not thread-safe.
  */
 public final class LostOffsets {
   private static final int LEAST = 64;
   private static final int MOST = 1_000;
 
-  /** Added to an offset in {@code next}, where 0 says that there is no such partition. */
+  /** Added to an offset in {@code next}, because 0 marks a free slot. */
   private static final int KNOWN = 2;
 
   private static final int UNKNOWN = 1;
@@ -26,7 +26,7 @@ public final class LostOffsets {
   /** The offset that comes next in each partition. */
   private long[] next = new long[LEAST];
 
-  /** How many gaps there had been when the partition was seen last. */
+  /** The number of gaps when each partition was last seen. */
   private int[] gapsSeen = new int[LEAST];
 
   private int partitions;
@@ -34,7 +34,7 @@ public final class LostOffsets {
   /** The first missing record of each gap. */
   private final List<Long> gaps = new ArrayList<>();
 
-  /** What is expected of a partition that has not been seen yet: everything, or nothing known. */
+  /** The initial {@code next} of a new partition: offset 0, or unknown. */
   private int unseen = KNOWN;
 
   private final List<Skipped> skipped = new ArrayList<>();
@@ -43,27 +43,27 @@ public final class LostOffsets {
   /**
    * Offsets of a partition that may be lost.
    *
-   * @param from the first
-   * @param to the last
-   * @param gap the first missing record of the gap that may have held them; of the last one, if
-   *     several may
+   * @param from the first offset
+   * @param to the last offset, inclusive
+   * @param gap the first missing id of the gap that may have held them; of the last such gap, if
+   *     there are several
    */
   public record Lost(int topic, int partition, long from, long to, long gap) {}
 
-  /** Offsets that were skipped somewhere behind these gaps. */
+  /** Offsets that were skipped across a range of gaps. */
   private record Skipped(Lost lost, int fromGap, int toGap) {}
 
-  /** Records from an id on are missing here. */
+  /** Notes a gap that starts at the given record id. */
   public void gap(long id) {
     gaps.add(id);
   }
 
-  /** What came before is not all known: a partition that is seen first may begin anywhere. */
+  /** Notes that earlier records were not read, so a new partition may begin at any offset. */
   public void incomplete() {
     unseen = UNKNOWN;
   }
 
-  /** The next record of the log. */
+  /** Takes the next record of the log. */
   public void see(LogRecord record) {
     switch (record) {
       case LogRecord.Publish publish ->
@@ -81,7 +81,7 @@ public final class LostOffsets {
     }
   }
 
-  /** The offsets before a topic's first one never were. */
+  /** Offsets before a topic's first offset never existed, so they are not lost. */
   private void begin(LogRecord.TopicCreated created) {
     for (int i = 0; created.firstOffset() > 0 && i < created.options().partitions(); i++) {
       int at = place(IndexDescriptor.key(created.topic(), i));
@@ -91,7 +91,7 @@ public final class LostOffsets {
     }
   }
 
-  /** Messages of a partition, from an offset to before another. */
+  /** Notes a partition's messages from {@code first} (inclusive) to {@code end} (exclusive). */
   public void see(int topic, int partition, long first, long end) {
     int at = place(IndexDescriptor.key(topic, partition));
     long expected = next[at] - KNOWN;
@@ -107,7 +107,7 @@ public final class LostOffsets {
     next[at] = Math.max(next[at], end + KNOWN);
   }
 
-  /** What was found, behind gaps that are losses; by their first missing record. */
+  /** Returns the offsets lost in those gaps whose first missing id the predicate accepts. */
   public List<Lost> found(LongPredicate isLoss) {
     return skipped.stream()
         .filter(one ->
@@ -116,14 +116,14 @@ public final class LostOffsets {
         .toList();
   }
 
-  /** Tells whoever reads the log. */
+  /** Reports all lost offsets to the log's reader. */
   void tell(MessageLog.Reader reader) {
     for (Lost one : found(lost -> true)) {
       reader.lost(one.topic(), one.partition(), one.from(), one.to() + 1);
     }
   }
 
-  /** How many more there were than are told. */
+  /** Returns the number of lost ranges that were left out because of the limit. */
   public long more() {
     return more;
   }

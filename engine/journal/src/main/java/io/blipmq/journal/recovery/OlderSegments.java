@@ -15,11 +15,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a start does about the segments before the checkpoint that it reads from. It does not read
- * them, but sets aside what is lost of them like other damage, and finds out which offsets that
- * were. One thread.
+ * Checks, at startup, the segments before the checkpoint where the replay starts. It does not read
+ * them, but handles missing parts like other damage, and works out which offsets were lost. Not
+ * thread-safe.
  *
- * <p>Checkpoints of early format versions have no list of segments; such a journal is not compared
+ * <p>Checkpoints of early format versions have no list of segments; such a journal is not checked
  * until its next checkpoint.
  */
 final class OlderSegments {
@@ -29,7 +29,7 @@ final class OlderSegments {
   private final Salvage salvage;
   private final LostOffsets lost;
 
-  /** What each segment takes; kept right. */
+  /** The size of each segment, updated by this class. */
   private final SortedMap<Long, Long> sizes;
 
   OlderSegments(Disk disk, Salvage salvage, LostOffsets lost, SortedMap<Long, Long> sizes) {
@@ -39,7 +39,7 @@ final class OlderSegments {
     this.sizes = sizes;
   }
 
-  /** Looks at them; says which ones the checkpoint lists. */
+  /** Checks and repairs the segments; returns the checkpoint's list of them. */
   SegmentList check(long checkpoint, JournalHealth health) throws IOException {
     var segments = new ListedSegments(disk);
     SegmentList listed = segments.of(checkpoint);
@@ -60,7 +60,7 @@ final class OlderSegments {
     return listed;
   }
 
-  /** Sets aside what is lost, and leaves a gap in its place. */
+  /** Sets the damaged bytes aside, and writes gap records in their place. */
   private void mend(List<SegmentLoss> losses) throws IOException {
     for (SegmentLoss loss : losses) {
       String name = SegmentDescriptor.name(loss.segment());
@@ -70,7 +70,7 @@ final class OlderSegments {
     }
   }
 
-  /** What had not been synced may be missing after a power cut, though the checkpoint is there. */
+  /** Handles unsynced records that a power cut lost, although the later checkpoint survived. */
   private void cutUnsynced(SegmentLoss loss) throws IOException {
     String name = SegmentDescriptor.name(loss.segment());
     long size = sizes.getOrDefault(loss.segment(), 0L);
@@ -96,10 +96,9 @@ final class OlderSegments {
   }
 
   /**
-   * Shows which offsets the segments before a checkpoint have, and where between them something is
-   * missing.
+   * Feeds {@link LostOffsets} with the offsets and gaps of the segments before a checkpoint.
    *
-   * @param losses what has not been mended yet
+   * @param losses the losses that have not been repaired yet
    */
   private void showOffsets(long checkpoint, List<SegmentLoss> losses) throws IOException {
     lost.incomplete();
@@ -136,11 +135,11 @@ final class OlderSegments {
           .partitions((topic, partition, first, last, entries) ->
               visitor.partition(topic, partition, first, last));
     }
-    // What a segment lacks is mostly its end.
+    // The index does not order gaps among messages. They are usually at the segment's end.
     gaps.forEach(lost::gap);
   }
 
-  /** The index says what was in a segment that is gone. */
+  /** Uses the surviving index to learn which offsets a lost segment held. */
   private void showLoss(SegmentLoss loss) throws IOException {
     if (loss.end() > 0) {
       showSegment(loss.segment(), loss.end());

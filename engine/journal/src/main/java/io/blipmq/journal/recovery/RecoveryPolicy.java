@@ -1,9 +1,9 @@
 package io.blipmq.journal.recovery;
 
-/** What a start does about damage that is no torn tail. */
+/** How a start handles damage other than a torn tail. */
 public enum RecoveryPolicy {
-  /** Sets the damaged stretch aside as a file, starts without it, and says what is lost. */
+  /** Saves the damaged range to a file, starts without it, and reports the loss. */
   SALVAGE,
-  /** Does not start. */
+  /** Refuses to start. */
   STRICT
 }

@@ -29,8 +29,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * One reading of the whole log at a start: shows every record, in order, and finds out where
- * appends go on.
+ * Replays the log at startup: passes every record to the reader, in order, and finds where appends
+ * continue.
  *
  * <pre>
  *   segments   ▐██████████▌▐█████▒▒███▌▐████████████▌▐███████▒▒░░░░▌▐░░░░░░▌
@@ -41,9 +41,9 @@ import java.util.TreeMap;
  * </pre>
  *
  * <p>A record is valid if it has the next id and its checksum is right. The tail of the log is
- * where no valid record follows in this segment or a later one. What a crash leaves there was never
- * confirmed, and is cut off; anything else that cannot be read is damage. Salvaged damage becomes a
- * gap record in its place, so that the next start finds a log without holes.
+ * where no valid record follows in this segment or a later one. Bytes that a crash leaves there
+ * were never confirmed, and are truncated. Any other unreadable bytes are damage. Salvaged damage
+ * becomes a gap record in its place, so that the next start finds a log without holes.
  */
 public final class Replay {
   private static final Logger LOG = Logger.of(Replay.class);
@@ -62,22 +62,22 @@ public final class Replay {
   /** The id that comes next; 0 before the first segment. */
   private long nextId;
 
-  /** Whether the record read last was a gap, behind which any larger id may come. */
+  /** Whether the last record was a gap, after which any higher id is valid. */
   private boolean afterGap;
 
-  /** The segment read last, where its records end, and its size. */
+  /** The name of the segment read last, the end of its records, and its size. */
   private String previousName = "";
 
   private long previousEnd;
   private long previousSize;
 
-  /** What the segments take. */
+  /** The size of each segment, by its first id. */
   private final SortedMap<Long, Long> sizes = new TreeMap<>();
 
   private final SyncMarks marks = new SyncMarks();
   private final RecordView view = new RecordView();
 
-  /** What is in the segment that is read, and in the last one. */
+  /** The indexes of the current segment and of the previous one. */
   private IndexBuilder messages = new IndexBuilder();
 
   private IndexBuilder previousIndex = messages;
@@ -154,7 +154,7 @@ public final class Replay {
         marks.lastMark());
   }
 
-  /** Whether the log begins where logs begin, or its missing beginning is damage. */
+  /** Handles a missing start of the log as damage; returns false if it is an unsynced tail. */
   private boolean hasBeginning(List<Long> ids) throws IOException {
     long first = ids.getFirst();
     if (first == 1) {
@@ -171,13 +171,13 @@ public final class Replay {
     return true;
   }
 
-  /** Whether what is missing next may be what a power cut took. */
+  /** Returns whether the next missing record was unsynced, so that a power cut may have lost it. */
   private boolean isUnsynced(int index, long at, List<Long> ids) throws IOException {
     List<Long> rest = ids.subList(index, ids.size());
     return nextId > marks.syncedId() && nextId > SyncMarks.behind(disk, rest, at, nextId);
   }
 
-  /** Ends the log; the files are cut when they are closed, because Windows deletes no open file. */
+  /** Ends the log here. The files are cut after they are closed, as Windows requires. */
   private void cutFrom(int index, long at, List<Long> ids) {
     unsynced = ids.subList(index, ids.size());
     unsyncedAt = at;
@@ -193,7 +193,7 @@ public final class Replay {
     return ids;
   }
 
-  /** How many segments there are up to the last that has a valid record. */
+  /** Returns the number of segments up to the last one that has a valid record. */
   private int liveCount(List<Long> ids) throws IOException {
     for (int i = ids.size(); i > 0; i--) {
       try (SegmentFile file = disk.open(SegmentDescriptor.name(ids.get(i - 1)))) {
@@ -234,12 +234,12 @@ public final class Replay {
     }
   }
 
-  /** Reads a segment; false if the log ends in it, whatever follows. */
+  /** Replays a segment; returns false if the log ends in it and later segments must be cut off. */
   private boolean readSegment(int index, List<Long> ids) throws IOException {
     long firstId = ids.get(index);
     String name = SegmentDescriptor.name(firstId);
     if (nextId > firstId) {
-      // Its ids have been seen already, which no journal of ours ever wrote.
+      // Its ids have been seen already. BlipMQ never writes such a segment.
       salvage.setAside(name, 0, sizeOf(name), new Damage(firstId, 0, firstId, 0));
       disk.delete(name);
       sizes.remove(firstId);
@@ -270,7 +270,7 @@ public final class Replay {
       begun(name, end, segment.size());
       boolean goesOn = finishSegment(index, segment, ids);
       if (!goesOn && end <= SegmentDescriptor.HEADER_BYTES) {
-        // It held nothing, and was cut off with what follows.
+        // The segment had no records, and is cut off with the later ones.
         begun(before, beforeEnd, beforeSize);
         previousIndex = indexBefore;
       }
@@ -292,8 +292,8 @@ public final class Replay {
   }
 
   /**
-   * Shows the records up to where no more valid one follows in the segment; says where that is, or
-   * −1 if the log was cut there.
+   * Replays a segment's valid records; returns the position after the last, or −1 if the log was
+   * cut within the segment.
    */
   private long readRecords(int index, SegmentReader segment, List<Long> ids) throws IOException {
     String name = SegmentDescriptor.name(ids.get(index));
@@ -327,8 +327,8 @@ public final class Replay {
   }
 
   /**
-   * Cuts off or salvages what is behind a segment's last record, and what is missing behind it;
-   * false if the log ends here.
+   * Truncates or salvages the bytes after a segment's last record, and handles records that are
+   * missing before the next segment. Returns false if the log was cut here.
    */
   private boolean finishSegment(int index, SegmentReader segment, List<Long> ids)
       throws IOException {

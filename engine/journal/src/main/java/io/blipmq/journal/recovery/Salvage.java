@@ -14,7 +14,7 @@ import java.nio.ByteOrder;
 import java.util.Locale;
 import java.util.zip.CRC32;
 
-/** Sets damaged stretches aside and mends the segments they were in; or refuses to start. */
+/** Saves damaged ranges to files and repairs their segments, or refuses to start. */
 public final class Salvage {
   private static final Logger LOG = Logger.of(Salvage.class);
   private static final int COPY_BYTES = 1 << 20;
@@ -30,7 +30,7 @@ public final class Salvage {
   }
 
   /**
-   * Copies a stretch of a segment to a file of its own, durably, and makes it known.
+   * Durably copies a damaged range to a file of its own, and reports the damage.
    *
    * @throws BlipException.StorageFailed if the recovery policy is to stop instead
    */
@@ -63,7 +63,7 @@ public final class Salvage {
     return from == 0 ? "is missing" : "ends at offset %d, which is too early".formatted(from);
   }
 
-  /** Copies a stretch of a segment that is in use to a file of its own, if the disk takes it. */
+  /** Copies a damaged range of a segment that is in use to a file. Only logs a failure. */
   public void keep(String segment, long from, long to, Damage damage) {
     try {
       copy(segment, from, to, damage.file());
@@ -75,8 +75,8 @@ public final class Salvage {
   }
 
   /**
-   * Copies to a file of its own what a power cut left behind a hole, and cuts it off; the whole
-   * segment goes if nothing is left of it.
+   * Saves the unsynced bytes that a power cut left after a hole, and truncates the segment. Deletes
+   * the segment if it has no records left.
    */
   void cutUnsynced(String segment, long from, long to) throws IOException {
     long id = SegmentDescriptor.firstId(segment).orElseThrow();
@@ -119,7 +119,9 @@ public final class Salvage {
     }
   }
 
-  /** Writes a gap over so many bytes: here were that record and perhaps some after it. */
+  /**
+   * Overwrites a range with a gap record, which stands for the given id and possibly later ones.
+   */
   public void writeGap(String segment, long at, long bytes, long id) throws IOException {
     IndexWriter.discard(disk, SegmentDescriptor.firstId(segment).orElseThrow());
     ByteBuffer gap = ByteBuffer.allocate(Math.toIntExact(bytes)).order(ByteOrder.LITTLE_ENDIAN);
@@ -131,7 +133,7 @@ public final class Salvage {
     write(segment, gap.flip(), at);
   }
 
-  /** Makes a segment that has only a gap, and says its size. */
+  /** Creates a segment that holds only a gap record; returns its size. */
   public long writeOnlyGap(long segment) throws IOException {
     String name = SegmentDescriptor.name(segment);
     disk.create(name).close();
@@ -141,7 +143,7 @@ public final class Salvage {
     return SegmentDescriptor.HEADER_BYTES + RecordDescriptor.MIN_BYTES;
   }
 
-  /** Ends a segment at a position, with a gap there for that record and those behind it. */
+  /** Truncates a segment and appends a gap record with the given id; returns the new size. */
   public long writeGapAtEnd(long segment, long at, long id) throws IOException {
     String name = SegmentDescriptor.name(segment);
     truncate(name, at);
@@ -149,7 +151,7 @@ public final class Salvage {
     return at + RecordDescriptor.MIN_BYTES;
   }
 
-  /** Writes a segment's header over what is there. */
+  /** Overwrites a segment's header. */
   public void writeHeader(String segment) throws IOException {
     ByteBuffer header =
         ByteBuffer.allocate(SegmentDescriptor.HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
@@ -164,7 +166,7 @@ public final class Salvage {
     }
   }
 
-  /** Cuts a segment, durably. */
+  /** Durably truncates a segment, and discards its index. */
   public void truncate(String segment, long size) throws IOException {
     IndexWriter.discard(disk, SegmentDescriptor.firstId(segment).orElseThrow());
     try (SegmentFile file = disk.open(segment)) {

@@ -1,14 +1,14 @@
 package io.blipmq.journal.recovery;
 
 /**
- * Something that a checkpoint lists and that is not there any more, though nobody gave it back.
+ * Records that a checkpoint lists, and that are gone although they were not reclaimed.
  *
  * @param kind what happened to the segment
  * @param segment the segment's first id
  * @param listedBytes the size that its file had
- * @param end where in it what is lost begins, in bytes
- * @param firstLostId the first record that is lost
- * @param lostRecords how many are lost
+ * @param end the position in the segment where the loss begins
+ * @param firstLostId the id of the first lost record
+ * @param lostRecords the number of lost records
  */
 record SegmentLoss(
     Kind kind, long segment, long listedBytes, long end, long firstLostId, long lostRecords) {
@@ -18,7 +18,7 @@ record SegmentLoss(
     MISSING,
     /** The file ends too early. */
     SHORTENED,
-    /** The file holds something else. */
+    /** The file holds a different segment. */
     REPLACED
   }
 

@@ -11,14 +11,14 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Through which record a log says that it was synced, as far as it has been read. What is missing
- * beyond that, a power cut may have taken: the disk had not been asked to keep it.
+ * Tracks the sync marks read so far, which say through which id the log was synced. Missing records
+ * after that id are no damage: a power cut may have lost them.
  */
 public final class SyncMarks {
   private long lastMark;
   private long syncedId;
 
-  /** Sees the record in the buffer, whatever it is. */
+  /** Takes the record in the buffer into account, if it is a sync mark. */
   void see(long id, ByteBuffer record) {
     int start = record.position();
     if (record.get(start + RecordDescriptor.TYPE_OFFSET) == RecordDescriptor.SYNCED
@@ -28,22 +28,22 @@ public final class SyncMarks {
     }
   }
 
-  /** The last record that said it. */
+  /** Returns the id of the last sync mark. */
   long lastMark() {
     return lastMark;
   }
 
-  /** Through which record. */
+  /** Returns the id through which the log was synced. */
   long syncedId() {
     return syncedId;
   }
 
   /**
-   * Syncs what was not synced yet. What a process had written and not synced when it was killed is
-   * in the system's hands only; it is served from now on, and must be as durable as what is synced
-   * behind it.
+   * Syncs the segments with records after the last sync mark. A killed process may have left them
+   * only in the page cache. They are served from now on, and must be as durable as later synced
+   * records.
    *
-   * @param segments all of them, rising
+   * @param segments all segments, ascending
    */
   void syncRest(Disk disk, Collection<Long> segments, long nextId) throws IOException {
     long following = nextId;
@@ -61,7 +61,7 @@ public final class SyncMarks {
     }
   }
 
-  /** The same for the last of these segments, rising, that says it at all. */
+  /** Returns the synced id from the newest segment that has a sync mark; 0 if none has. */
   public static long newest(Disk disk, Collection<Long> segments) throws IOException {
     for (long id : List.copyOf(segments).reversed()) {
       long synced = behind(disk, List.of(id), SegmentDescriptor.HEADER_BYTES, id);
@@ -73,10 +73,10 @@ public final class SyncMarks {
   }
 
   /**
-   * The same for the rest of a log, where damaged stretches may lie between.
+   * Returns the highest synced id in the rest of a log, skipping damaged ranges.
    *
-   * @param from where in the first segment to begin
-   * @param leastId no record there has a smaller id
+   * @param from the position in the first segment at which to start
+   * @param leastId the lowest possible id of a record there
    */
   static long behind(Disk disk, List<Long> segments, long from, long leastId) throws IOException {
     var marks = new SyncMarks();

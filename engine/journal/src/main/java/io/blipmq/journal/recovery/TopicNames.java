@@ -4,11 +4,11 @@ import io.blipmq.core.port.LogRecord;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The names of topics, for messages to people. Any thread. */
+/** Maps topic numbers to names, for log and error messages. Thread-safe. */
 public final class TopicNames {
   private final Map<Integer, String> names = new HashMap<>();
 
-  /** Sees a record that may say or end a name. */
+  /** Updates the names if the record creates or deletes a topic. */
   public void see(LogRecord record) {
     if (record instanceof LogRecord.TopicCreated created) {
       put(created);
@@ -25,7 +25,7 @@ public final class TopicNames {
     names.remove(deleted.topic());
   }
 
-  /** A topic's name, or its number. */
+  /** Returns a topic's name, or a text with its number if the name is unknown. */
   public synchronized String of(int topic) {
     String name = names.get(topic);
     return name == null ? "topic number " + topic : name;

@@ -9,14 +9,14 @@ import java.io.IOException;
 import java.util.List;
 import java.util.SortedMap;
 
-/** Ends a log before what a power cut took a part of; none of it had been synced. */
+/** Truncates the log before a hole that a power cut left in unsynced data. */
 final class UnsyncedTail {
   private static final Logger LOG = Logger.of(UnsyncedTail.class);
 
   private final Disk disk;
   private final Salvage salvage;
 
-  /** What each segment takes; kept right. */
+  /** The size of each segment, updated by this class. */
   private final SortedMap<Long, Long> sizes;
 
   UnsyncedTail(Disk disk, Salvage salvage, SortedMap<Long, Long> sizes) {
@@ -25,7 +25,7 @@ final class UnsyncedTail {
     this.sizes = sizes;
   }
 
-  /** Cuts the first of these segments at a position, and the others off, the newest first. */
+  /** Truncates the first of these segments at a position, and deletes the others, newest first. */
   void cut(List<Long> ids, long at, long nextId) throws IOException {
     long bytes = 0;
     for (int i = ids.size() - 1; i >= 0; i--) {

@@ -1,6 +1,6 @@
 /**
- * Reads the log at a start, and tells damage from what a crash or a power cut leaves. Runs on the
- * thread that opens the journal.
+ * Replays the log at startup, and distinguishes damage from the remains of a crash or a power cut.
+ * Runs on the thread that opens the journal.
  *
  * <pre>
  *   CheckpointFinder ─▶ Replay ─▶ the engine's reader
@@ -9,7 +9,8 @@
  *                         └─▶ UnsyncedTail: cut off, as far as SyncMarks say that it was not synced
  * </pre>
  *
- * <p>{@link io.blipmq.journal.recovery.JournalHealth} holds what is wrong, for all threads.
+ * <p>{@link io.blipmq.journal.recovery.JournalHealth} makes failures and damage known to all
+ * threads.
  */
 @NullMarked
 package io.blipmq.journal.recovery;

@@ -5,23 +5,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which checkpoints the log has, as they are written or replayed, and how much follows the last.
- * One thread adds, marks and takes back; any may ask what there is.
+ * Tracks the log's checkpoints as they are written or replayed, and the bytes since the last one.
+ * One thread updates it; any thread may query it.
  */
 public final class Checkpoints {
-  /** One more than are ever asked for: the last two, and one whose end is not synced yet. */
+  /** The last two checkpoints, plus one whose end is not synced yet. */
   private static final int KEPT = 3;
 
   /**
-   * A checkpoint that has its end.
+   * A checkpoint whose end record has been written.
    *
-   * @param segment the first record of the segment that it begins
-   * @param end the record that ends it
-   * @param bytes what it took, without what was published meanwhile
+   * @param segment the first id of the segment that it begins
+   * @param end the id of its end record
+   * @param bytes its size, without the messages published meanwhile
    */
   public record Complete(long segment, long end, long bytes) {}
 
-  /** What there is at one time; replaced as a whole. */
+  /** An immutable snapshot, replaced as a whole. */
   private record State(
       boolean open, long number, long segment, List<Complete> complete, SegmentList listed) {}
 
@@ -34,12 +34,12 @@ public final class Checkpoints {
   private volatile long sinceBytes;
   private long markedSinceBytes;
 
-  /** One from before where a start begins to read. */
+  /** Registers a checkpoint from before the start of the replay. */
   public void found(Complete checkpoint) {
     state = new State(false, 0, 0, List.of(checkpoint), SegmentList.NONE);
   }
 
-  /** A record of the log, in a segment. */
+  /** Takes the next record of the log into account. */
   public void note(LogRecord record, long id, long bytes, long segment) {
     if (record instanceof LogRecord.CheckpointBegin begin) {
       begin(begin.number(), segment);
@@ -57,13 +57,13 @@ public final class Checkpoints {
     openBytes = 0;
   }
 
-  /** The segments before the one that has begun. */
+  /** Sets the list of the segments before the checkpoint that has just begun. */
   public void list(SegmentList segments) {
     State now = state;
     state = new State(now.open(), now.number(), now.segment(), now.complete(), segments);
   }
 
-  /** The segments before the last one, complete or not. */
+  /** Returns the list of the segments before the last checkpoint, complete or not. */
   public SegmentList listed() {
     return state.listed();
   }
@@ -81,41 +81,41 @@ public final class Checkpoints {
     }
   }
 
-  /** So many bytes of any records. */
+  /** Counts written bytes of any kind of record. */
   @SuppressWarnings("NonAtomicVolatileUpdate") // one thread changes it
   public void add(long bytes) {
     sinceBytes += bytes;
   }
 
-  /** Everything so far stays. */
+  /** Sets the state to which {@link #rollBack} returns. */
   public void mark() {
     marked = state;
     markedOpenBytes = openBytes;
     markedSinceBytes = sinceBytes;
   }
 
-  /** Takes back what came since the mark. */
+  /** Undoes the changes since the mark. */
   public void rollBack() {
     state = marked;
     openBytes = markedOpenBytes;
     sinceBytes = markedSinceBytes;
   }
 
-  /** What was written since the last one ended, or since the log began. */
+  /** Returns the bytes written since the last checkpoint ended, or since the log began. */
   public long sinceBytes() {
     return sinceBytes;
   }
 
-  /** What the last one took; 0 if there is none. */
+  /** Returns the size of the last complete checkpoint; 0 if there is none. */
   public long lastBytes() {
     List<Complete> complete = state.complete();
     return complete.isEmpty() ? 0 : complete.getLast().bytes();
   }
 
   /**
-   * The segment that the last complete checkpoint but one begins, of those that are synced through
-   * a record; no start will need what comes before it, not even if the last one is damaged. 0 if
-   * there is none.
+   * Returns the first segment of the second-to-last checkpoint that is complete and synced; 0 if
+   * there is none. No start needs to replay earlier segments, even if the last checkpoint is
+   * damaged.
    */
   public long fallback(long syncedId) {
     List<Complete> complete = state.complete();

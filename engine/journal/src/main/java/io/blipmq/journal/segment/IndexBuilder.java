@@ -4,18 +4,18 @@ import io.blipmq.journal.format.IndexDescriptor;
 import java.util.Arrays;
 
 /**
- * Where in a segment the messages of each partition are, while the segment grows. In primitive
- * arrays, so that a message costs a few stores and no object: at most one entry per block and
- * partition, each linked to the one before it.
+ * The index of a growing segment: where each partition's messages are. It uses primitive arrays, so
+ * a message costs a few stores and no object. There is at most one entry per block and partition,
+ * linked to the partition's previous entry.
  *
- * <p>One thread stages what it appends, without a lock, and publishes it with the write that brings
- * it to the file; any thread may look up what is published.
+ * <p>One thread stages entries without a lock, and publishes them once their records are written.
+ * Any thread may look up published entries.
  */
 public final class IndexBuilder {
   private static final int LEAST = 16;
   private static final int NONE = -1;
 
-  /** Sees a partition and from where to where it is in the segment. */
+  /** Receives a partition and its range of offsets in the segment. */
   public interface Visitor {
     void partition(int topic, int partition, long firstOffset, long lastOffset, int entries);
   }
@@ -24,8 +24,8 @@ public final class IndexBuilder {
   private int stagedCount;
 
   /**
-   * Of each partition: its key, first and last offset, newest entry, number of entries. Guarded by
-   * this.
+   * For each partition: its key, first and last offset, newest entry, and number of entries.
+   * Guarded by this.
    */
   private long[] keys;
 
@@ -35,17 +35,17 @@ public final class IndexBuilder {
   private int[] counts;
   private int partitions;
 
-  /** Where in those arrays a key is, plus 1; 0 if nowhere. A power of two long. */
+  /** A hash table from a key to its index in those arrays, plus 1; 0 marks a free slot. */
   private int[] table;
 
-  /** Of each entry: its offset, its position, the entry of the same partition before it. */
+  /** For each entry: its offset, its position, and the previous entry of its partition. */
   private long[] offsets;
 
   private long[] positions;
   private int[] older;
   private int entries;
 
-  /** What waits to be published. */
+  /** The staged entries. */
   private static final class Columns {
     long[] keys;
     long[] first;
@@ -84,12 +84,12 @@ public final class IndexBuilder {
     older = new int[offsets.length];
   }
 
-  /** An empty one with space for as much as this one has. */
+  /** Returns an empty builder with the capacity that this one needed. */
   public synchronized IndexBuilder next() {
     return new IndexBuilder(partitions, entries);
   }
 
-  /** Messages of a partition, in a record at a position. */
+  /** Stages the record at a position, which holds a partition's offsets from first to last. */
   public void stage(int topic, int partition, long first, long last, long position) {
     if (stagedCount == staged.keys.length) {
       staged.grow();
@@ -101,12 +101,12 @@ public final class IndexBuilder {
     stagedCount++;
   }
 
-  /** A gap record with that id, at a position. */
+  /** Stages a gap record. */
   public void stageGap(long id, long position) {
     stage(IndexDescriptor.GAPS, 0, id, id, position);
   }
 
-  /** What has been staged can be looked up. */
+  /** Makes the staged entries visible to lookups. */
   public void publish() {
     if (stagedCount > 0) {
       synchronized (this) {
@@ -190,10 +190,7 @@ public final class IndexBuilder {
     return (int) (mixed >>> 32) & mask;
   }
 
-  /**
-   * Where to look for a partition's messages from an offset on: the entries from the last one that
-   * is not beyond it.
-   */
+  /** Returns a partition's entries, starting with the last one at or before offset {@code from}. */
   synchronized IndexEntries entries(int topic, int partition, long from) {
     int at = find(IndexDescriptor.key(topic, partition));
     if (at == NONE || lastOffsets[at] < from) {
@@ -224,7 +221,7 @@ public final class IndexBuilder {
     return entries;
   }
 
-  /** Shows all partitions, sorted. */
+  /** Visits all partitions in sorted order. */
   public synchronized void partitions(Visitor visitor) {
     for (long key : sortedKeys()) {
       int at = find(key);
@@ -239,7 +236,7 @@ public final class IndexBuilder {
     return sorted;
   }
 
-  /** Shows all entries, in the order of {@link #partitions(Visitor)}. */
+  /** Visits all entries, in the order of {@link #partitions(Visitor)}. */
   synchronized void entries(EntryVisitor visitor) {
     for (long key : sortedKeys()) {
       int at = find(key);
@@ -255,7 +252,6 @@ public final class IndexBuilder {
     }
   }
 
-  /** Sees an entry. */
   interface EntryVisitor {
     void entry(long offset, long position);
   }

@@ -1,9 +1,9 @@
 package io.blipmq.journal.segment;
 
 /**
- * Entries of one partition in a segment's index, rising.
+ * Entries of one partition in a segment's index, ascending.
  *
- * @param more whether more follow
+ * @param more whether the index has further entries for the partition
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record IndexEntries(long[] offsets, long[] positions, boolean more) {

@@ -11,8 +11,8 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32;
 
 /**
- * Writes an {@link IndexBuilder} to a file beside its segment. Not synced, and no failure if the
- * disk does not take it: an index that is missing or bad is made anew from the segment.
+ * Writes an {@link IndexBuilder} to a file next to its segment. The file is not synced, and a
+ * failed write is only logged, because a missing or invalid index is rebuilt from the segment.
  */
 public final class IndexWriter {
   private static final Logger LOG = Logger.of(IndexWriter.class);
@@ -29,7 +29,7 @@ public final class IndexWriter {
     this.file = file;
   }
 
-  /** The bytes of the index that was written; 0 if the disk did not take it. */
+  /** Writes an index; returns its size, or 0 if the write failed. */
   public static long write(Disk disk, long segment, long segmentBytes, IndexBuilder index) {
     String name = IndexDescriptor.name(segment);
     try (SegmentFile file = disk.create(name)) {
@@ -41,7 +41,7 @@ public final class IndexWriter {
     }
   }
 
-  /** Removes a segment's index, if it is there and the disk allows it. */
+  /** Deletes a segment's index, if there is one. Only logs a failure. */
   public static void discard(Disk disk, long segment) {
     try {
       disk.delete(IndexDescriptor.name(segment));

@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where a replay ended and appends go on.
+ * The end of a replayed log, where appends continue.
  *
  * @param nextId the id of the next record
  * @param segment the last segment, open; empty if the next record begins one
- * @param index what is in the last segment
- * @param sealed the others, oldest first
- * @param syncedId through which record the log says that it was synced
- * @param lastMark the record that said something like that last; 0 if none did
+ * @param index the index of the last segment
+ * @param sealed the other segments, oldest first
+ * @param syncedId the id through which the log is synced
+ * @param lastMark the id of the last sync mark; 0 if there is none
  */
 public record LogEnd(
     long nextId,
@@ -20,13 +20,13 @@ public record LogEnd(
     List<SealedSegment> sealed,
     long syncedId,
     long lastMark) {
-  /** What all segments take. */
+  /** Returns the total size of all segments. */
   public long storedBytes() {
     return sealed.stream().mapToLong(SealedSegment::size).sum()
         + segment.map(Segment::size).orElse(0L);
   }
 
-  /** The sealed segments that hold something of which the log does not say that it was synced. */
+  /** Returns the sealed segments that have records after {@code syncedId}. */
   public List<Long> unsynced() {
     long first = 0;
     for (SealedSegment one : sealed) {

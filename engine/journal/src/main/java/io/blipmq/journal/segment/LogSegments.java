@@ -12,16 +12,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which segments there are, as far as they can be read: the sealed ones, and the active one up to
- * what has been confirmed. The writer adds, the reading thread removes; any thread may ask.
+ * The readable segments: the sealed ones, and the confirmed part of the active one. The writer adds
+ * segments and the reading thread removes them. Any thread may query.
  */
 public final class LogSegments {
   /**
-   * What there is to read of a segment.
+   * The readable part of a segment.
    *
-   * @param end where its records end
-   * @param index of the active one; null if the index is in a file
-   * @param verified whether that file's checksum has been found right
+   * @param end the position after its last readable record
+   * @param index the active segment's index; null if the index is in a file
+   * @param verified whether the index file's checksum has been verified
    */
   public record View(long firstId, long end, @Nullable IndexBuilder index, boolean verified) {}
 
@@ -35,19 +35,19 @@ public final class LogSegments {
   private final Set<Long> verified = new HashSet<>();
   private long sealedBytes;
 
-  /** Written under the lock, read without: what all take but for what is only allocated. */
+  /** The total size without preallocated space. Written under the lock, read without it. */
   private volatile long usedBytes;
 
   private @Nullable IndexBuilder index;
   private long activeId;
   private long confirmedEnd;
 
-  /** What the active one takes, with what is allocated beyond its end; and its end. */
+  /** The active segment's size including preallocated space, and the end of its records. */
   private long activeBytes;
 
   private long activeEnd;
 
-  /** Begins where a replay ended. */
+  /** Continues at the end of a replay. */
   public synchronized void resume(LogEnd end) {
     for (SealedSegment one : end.sealed()) {
       put(one.firstId(), new Sealed(one.size(), 0));
@@ -60,7 +60,7 @@ public final class LogSegments {
         });
   }
 
-  /** There is a new active segment. */
+  /** Registers a new active segment. */
   public synchronized void began(long id, IndexBuilder of) {
     activeId = id;
     index = of;
@@ -69,19 +69,19 @@ public final class LogSegments {
     activeBytes = 0;
   }
 
-  /** Records were written to the active segment. */
+  /** Notes a write to the active segment. */
   public synchronized void grew(long end, long bytes) {
     activeEnd = end;
     activeBytes = bytes;
     usedBytes = sealedBytes + activeEnd;
   }
 
-  /** Everything written is confirmed. */
+  /** Makes all written records readable. */
   public synchronized void confirmed() {
     confirmedEnd = activeEnd;
   }
 
-  /** The active segment is sealed. */
+  /** Moves the active segment to the sealed ones. */
   public synchronized void sealed(long size, long indexBytes) {
     put(activeId, new Sealed(size, indexBytes));
     if (indexBytes > 0) {
@@ -90,7 +90,9 @@ public final class LogSegments {
     noActive();
   }
 
-  /** The active segment and those from an id on are taken back; of that one, so much is left. */
+  /**
+   * Removes the segments from an id on after a rollback, but keeps {@code size} bytes of the first.
+   */
   public synchronized void tookBack(long from, long size) {
     noActive();
     for (long id : List.copyOf(sealed.tailMap(from, true).keySet())) {
@@ -117,7 +119,7 @@ public final class LogSegments {
     usedBytes = sealedBytes + activeEnd;
   }
 
-  /** A sealed segment is gone. */
+  /** Removes a sealed segment. */
   public synchronized void remove(long id) {
     Sealed gone = sealed.remove(id);
     verified.remove(id);
@@ -125,7 +127,7 @@ public final class LogSegments {
     usedBytes = sealedBytes + activeEnd;
   }
 
-  /** A sealed segment's index is there and right. */
+  /** Notes that a sealed segment has a valid index file. */
   synchronized void indexed(long id, long indexBytes) {
     Sealed old = sealed.get(id);
     if (old != null) {
@@ -135,8 +137,8 @@ public final class LogSegments {
   }
 
   /**
-   * The segments and their indexes, as far as they are confirmed. Nothing may be written meanwhile:
-   * a sealed segment can have records that are not confirmed yet.
+   * Returns the segment and index files with their confirmed sizes. No write may be running,
+   * because a sealed segment could then have unconfirmed records.
    */
   public synchronized List<LogSnapshot.StoredFile> confirmedFiles() {
     List<LogSnapshot.StoredFile> files = new ArrayList<>();
@@ -152,7 +154,7 @@ public final class LogSegments {
     return files;
   }
 
-  /** What there is to read of a segment; null if there is none of that name. */
+  /** Returns the readable part of a segment; null if there is no such segment. */
   public synchronized @Nullable View view(long id) {
     if (id == activeId && index != null) {
       return new View(id, confirmedEnd, index, true);
@@ -161,23 +163,23 @@ public final class LogSegments {
     return one == null ? null : new View(id, one.size(), null, verified.contains(id));
   }
 
-  /** The oldest segment with a larger name; 0 if there is none. */
+  /** Returns the first segment with a higher id; 0 if there is none. */
   public synchronized long after(long id) {
     Long next = sealed.higherKey(id);
     return next != null ? next : activeId > id ? activeId : 0;
   }
 
-  /** The newest segment; 0 if there is none. */
+  /** Returns the id of the newest segment; 0 if there is none. */
   synchronized long newest() {
     return activeId != 0 || sealed.isEmpty() ? activeId : sealed.lastKey();
   }
 
-  /** The names of the sealed segments, oldest first. */
+  /** Returns the ids of the sealed segments, oldest first. */
   public synchronized List<Long> sealed() {
     return List.copyOf(sealed.keySet());
   }
 
-  /** What there is on disk, oldest first. */
+  /** Returns all segments, oldest first. */
   public synchronized List<StoredSegment> stored() {
     List<StoredSegment> all = new ArrayList<>();
     sealed.forEach((id, one) -> all.add(new StoredSegment(id, one.bytes(), false)));
@@ -187,18 +189,18 @@ public final class LogSegments {
     return all;
   }
 
-  /** What a sealed segment takes, with its index; 0 if it is gone. */
+  /** Returns the size of a sealed segment and its index; 0 if it is gone. */
   public synchronized long bytes(long id) {
     Sealed one = sealed.get(id);
     return one == null ? 0 : one.bytes();
   }
 
-  /** What all take. */
+  /** Returns the total size on disk. */
   public synchronized long storedBytes() {
     return sealedBytes + activeBytes;
   }
 
-  /** The same, without what is only allocated. Does not wait. */
+  /** Returns the total size without preallocated space. Takes no lock. */
   public long usedBytes() {
     return usedBytes;
   }

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Notes of the segments that were given back, each an empty file, so that a start does not take
- * them for lost. A note is made before its segment is deleted, and takes no space, because a full
- * disk is when segments have to go. It stays until no checkpoint that a start may use lists the
- * segment. The reading thread only.
+ * Marks each reclaimed segment with a note, an empty file, so that a start does not report it as
+ * lost. The note is created before its segment is deleted, and needs no data block, because
+ * segments must be deletable on a full disk. It stays until no checkpoint that a start may use
+ * lists the segment. Reading thread only.
  *
  * <p>A record in the log could not replace the note, because a full disk would refuse it.
  */
@@ -21,7 +21,7 @@ public final class Reclaimed {
   private final Disk disk;
   private final LogSegments log;
 
-  /** The newest segment when each note was made: checkpoints behind it do not list the segment. */
+  /** For each note, the newest segment at its deletion. Later checkpoints do not need the note. */
   private final Map<Long, Long> notes = new HashMap<>();
 
   private boolean known;
@@ -31,7 +31,7 @@ public final class Reclaimed {
     this.log = log;
   }
 
-  /** The name of a segment's note. */
+  /** Returns the file name of a segment's note. */
   public static String name(long segment) {
     return SegmentDescriptor.name(segment).replace(SegmentDescriptor.SUFFIX, SUFFIX);
   }
@@ -40,7 +40,7 @@ public final class Reclaimed {
     return name.endsWith(SUFFIX);
   }
 
-  /** Notes that these go; durable when this returns. */
+  /** Durably creates the notes of segments that are about to be deleted. */
   public void note(List<Long> segments) throws IOException {
     for (long id : segments) {
       disk.create(name(id)).close();
@@ -48,13 +48,13 @@ public final class Reclaimed {
     disk.syncFolder();
   }
 
-  /** These are gone: nothing that begins from now on lists them. */
+  /** Records that the segments are deleted, so that no later checkpoint lists them. */
   public void gone(List<Long> segments) {
     long newest = log.newest();
     segments.forEach(id -> notes.put(id, newest));
   }
 
-  /** Removes the notes that no start needs which reads from that checkpoint or a later one. */
+  /** Deletes the notes that a replay from this checkpoint or a later one does not need. */
   public void forgetBefore(long checkpoint) throws IOException {
     if (!known) {
       known = true;

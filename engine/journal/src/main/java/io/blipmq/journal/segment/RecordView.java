@@ -4,8 +4,8 @@ import io.blipmq.journal.format.RecordDescriptor;
 import java.nio.ByteBuffer;
 
 /**
- * Looks into a record that carries messages of a partition, without decoding it. Moves along from
- * record to record; one thread.
+ * A flyweight that reads the topic, partition and offsets of a record without decoding its
+ * messages. Not thread-safe.
  */
 public final class RecordView {
   private static final int TOPIC = RecordDescriptor.BODY_OFFSET;
@@ -22,7 +22,9 @@ public final class RecordView {
   private int messages;
   private long arrival;
 
-  /** Looks at the record in the buffer; false if it carries no messages of a partition. */
+  /**
+   * Points the view at the record in the buffer; returns false if it has no partition's messages.
+   */
   public boolean on(ByteBuffer record) {
     int start = record.position();
     byte type = record.get(start + RecordDescriptor.TYPE_OFFSET);
@@ -49,22 +51,22 @@ public final class RecordView {
     return topic == wantedTopic && partition == wantedPartition;
   }
 
-  /** The first message's offset. */
+  /** Returns the first message's offset. */
   public long first() {
     return first;
   }
 
-  /** The offset behind the last message's. */
+  /** Returns the offset after the last message. */
   public long end() {
     return first + count;
   }
 
-  /** The arrival number of the messages, or 0. The buffer's limit was the end of the record. */
+  /** Returns the messages' arrival number, or 0. Valid if the buffer ended with the record. */
   public long arrival() {
     return arrival;
   }
 
-  /** Where in the record the messages begin. */
+  /** Returns the position of the first message within the record. */
   public int messages() {
     return messages;
   }

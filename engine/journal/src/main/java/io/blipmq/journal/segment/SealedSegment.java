@@ -1,9 +1,9 @@
 package io.blipmq.journal.segment;
 
 /**
- * A segment to which nothing will be added.
+ * A segment that takes no more records.
  *
- * @param firstId its first record
- * @param size its bytes
+ * @param firstId the id of its first record
+ * @param size its size in bytes
  */
 public record SealedSegment(long firstId, long size) {}

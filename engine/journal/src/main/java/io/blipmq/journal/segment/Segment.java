@@ -5,15 +5,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A segment that is open for writing. The writer alone writes and seals; whoever holds the {@code
- * Syncer}'s lock syncs and closes.
+ * A segment that is open for writing. Only the writer writes and seals it; syncing and closing
+ * require the {@code Syncer}'s lock.
  *
- * <p>Preallocated in steps: zeros are written ahead of the records, so that a sync after a record
- * has only the record's own pages to bring to the disk and not the file's size and blocks too.
- * Zeros and not holes, because a hole is filled at the sync.
+ * <p>Space is preallocated in steps by writing zeros ahead of the records. A sync then has to write
+ * only the record's own pages, and not the file's size and block map too. A sparse file would not
+ * help, because its blocks are allocated during the sync.
  *
  * <p>The steps keep starts quick and small journals small. Only the policies that sync before they
- * answer preallocate; the others would write everything twice for nothing. Reusing reclaimed
+ * confirm preallocate; the others would write everything twice for nothing. Reusing reclaimed
  * segments could replace the zeros.
  */
 public final class Segment {
@@ -23,13 +23,13 @@ public final class Segment {
   private final long firstId;
   private final SegmentFile file;
 
-  /** Where the next write goes; the writer's. */
+  /** The position of the next write. Writer only. */
   private long end;
 
-  /** Up to where the file has its blocks; the writer's. */
+  /** The end of the preallocated space. Writer only. */
   private long allocated;
 
-  /** Counts changes to the file, for the syncs. */
+  /** Counts changes to the file, so that a sync can be skipped if there are none. */
   private volatile long changes;
 
   private volatile boolean sealed;
@@ -37,7 +37,7 @@ public final class Segment {
   /** The changes that the last sync covered; guarded by the syncer's lock. */
   private long syncedChanges;
 
-  /** A file whose records end at {@code end} and which is {@code allocated} bytes long. */
+  /** Wraps a file of {@code allocated} bytes whose records end at {@code end}. */
   public Segment(long firstId, SegmentFile file, long end, long allocated) {
     this.firstId = firstId;
     this.file = file;
@@ -53,7 +53,7 @@ public final class Segment {
     return end;
   }
 
-  /** What it takes on disk. */
+  /** Returns the size on disk, including preallocated space. */
   public long size() {
     return Math.max(end, allocated);
   }
@@ -66,7 +66,7 @@ public final class Segment {
   }
 
   /**
-   * Makes sure that the file has its blocks up to a position and some way beyond, to a limit.
+   * Preallocates through {@code upTo}, and one step further if the limit allows.
    *
    * @param zeros a buffer of zeros, of any capacity
    */
@@ -83,7 +83,7 @@ public final class Segment {
     }
   }
 
-  /** No more writes will come; gives back what was allocated and not used. */
+  /** Ends writing, and truncates the unused preallocated space. */
   public void seal() throws IOException {
     if (allocated > end) {
       file.truncate(end);
@@ -97,7 +97,7 @@ public final class Segment {
     return sealed;
   }
 
-  /** Under the syncer's lock; true if there was anything to sync. */
+  /** Syncs the file if it has changed, and returns whether it had. Requires the syncer's lock. */
   public boolean sync() throws IOException {
     long covered = changes;
     if (covered == syncedChanges) {
@@ -108,7 +108,7 @@ public final class Segment {
     return true;
   }
 
-  /** Under the syncer's lock. */
+  /** Requires the syncer's lock. */
   public void close() throws IOException {
     file.close();
   }

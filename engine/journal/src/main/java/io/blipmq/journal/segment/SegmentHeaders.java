@@ -9,12 +9,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** What a start looks at in every segment, whether it reads it or not. */
+/** Reads the start of a segment, which startup checks even for segments that it does not replay. */
 public final class SegmentHeaders {
   private SegmentHeaders() {}
 
   /**
-   * The size of a segment.
+   * Checks a segment's format version, and returns its size.
    *
    * @throws BlipException.StorageFailed if a newer BlipMQ wrote it
    */
@@ -39,7 +39,7 @@ public final class SegmentHeaders {
     }
   }
 
-  /** The checksum that a segment's first record has in its header; 0 if there is no record. */
+  /** Returns the stored checksum of a segment's first record; 0 if there is no record. */
   static int checksum(Disk disk, long id) throws IOException {
     ByteBuffer header =
         ByteBuffer.allocate(RecordDescriptor.HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
@@ -50,7 +50,7 @@ public final class SegmentHeaders {
     }
   }
 
-  /** Whether a segment has its header. */
+  /** Returns whether a segment has a valid header. */
   public static boolean isThere(SegmentReader segment) throws IOException {
     return segment.size() >= SegmentDescriptor.HEADER_BYTES
         && SegmentDescriptor.isHeader(segment.bytes(0, SegmentDescriptor.HEADER_BYTES));

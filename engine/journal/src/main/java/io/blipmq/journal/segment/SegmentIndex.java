@@ -10,13 +10,12 @@ import java.util.Optional;
 import java.util.zip.CRC32;
 
 /**
- * The index of a sealed segment, looked up on the disk: what is needed of it is read, never the
- * whole. One thread.
+ * The index file of a sealed segment. Lookups read only the parts that they need. Not thread-safe.
  */
 public final class SegmentIndex implements AutoCloseable {
   private static final int BUFFER_BYTES = 16 << 10;
 
-  /** How many entries are handed out at once. */
+  /** The maximum number of entries that one lookup returns. */
   private static final int MOST_ENTRIES = BUFFER_BYTES / IndexDescriptor.ENTRY_BYTES;
 
   private final SegmentFile file;
@@ -31,9 +30,9 @@ public final class SegmentIndex implements AutoCloseable {
   }
 
   /**
-   * Opens the index of a segment of that size; empty if there is none that fits.
+   * Opens the index of a segment; empty if it is missing, invalid or for another segment size.
    *
-   * @param verified whether its checksum has been found right before
+   * @param verified whether its checksum has been verified before
    */
   public static Optional<SegmentIndex> open(
       Disk disk, long segment, long segmentBytes, boolean verified) throws IOException {
@@ -88,7 +87,7 @@ public final class SegmentIndex implements AutoCloseable {
     return (int) crc.getValue();
   }
 
-  /** The file's bytes. */
+  /** Returns the size of the file. */
   long bytes() {
     return bytes;
   }
@@ -159,12 +158,12 @@ public final class SegmentIndex implements AutoCloseable {
     return IndexDescriptor.bytes(partitions, entry);
   }
 
-  /** Sees a partition and from where to where it is here; says whether it wants to see more. */
+  /** Receives a partition and its range of offsets; returns whether to continue. */
   public interface Visitor {
     boolean partition(int topic, int partition, long firstOffset, long lastOffset);
   }
 
-  /** Shows all partitions, sorted. */
+  /** Visits the partitions in sorted order. */
   public void partitions(Visitor visitor) throws IOException {
     ByteBuffer entries = newBuffer().limit(0);
     long entriesAt = 0;

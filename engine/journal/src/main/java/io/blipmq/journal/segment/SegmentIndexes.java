@@ -11,8 +11,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The indexes of all segments: the active one's from memory, a sealed one's from its file, which is
- * made anew if it is missing or bad. The reading thread only.
+ * Looks up the index of any segment: in memory for the active one, and in a file for a sealed one.
+ * A missing or invalid file is rebuilt. Reading thread only.
  */
 public final class SegmentIndexes {
   private static final Logger LOG = Logger.of(SegmentIndexes.class);
@@ -21,7 +21,7 @@ public final class SegmentIndexes {
   private final Disk disk;
   private final LogSegments segments;
 
-  /** The one that was made last, in case that the disk did not take it. */
+  /** The last rebuilt index, kept if its file could not be written. */
   private @Nullable IndexBuilder made;
 
   private long madeOf;
@@ -32,7 +32,7 @@ public final class SegmentIndexes {
     this.segments = segments;
   }
 
-  /** Where to look for a partition's messages from an offset on. */
+  /** Returns the entries for reading a partition from an offset on. */
   public IndexEntries entries(LogSegments.View segment, int topic, int partition, long from)
       throws IOException {
     if (segment.index() != null) {
@@ -47,7 +47,7 @@ public final class SegmentIndexes {
     return remade(segment).entries(topic, partition, from);
   }
 
-  /** Shows the partitions of a sealed segment until the visitor has seen enough. */
+  /** Visits the partitions of a sealed segment until the visitor returns false. */
   public void partitions(LogSegments.View segment, SegmentIndex.Visitor visitor)
       throws IOException {
     Optional<SegmentIndex> found = open(segment);
@@ -92,7 +92,7 @@ public final class SegmentIndexes {
     return index;
   }
 
-  /** The index of a segment whose records end there, from the segment itself. */
+  /** Builds an index by scanning a segment up to {@code end}. */
   public static IndexBuilder make(Disk disk, long segment, long end) throws IOException {
     var index = new IndexBuilder();
     var view = new RecordView();
@@ -103,7 +103,7 @@ public final class SegmentIndexes {
       while (at >= 0) {
         int bytes = reading.record(at, segment, Long.MAX_VALUE);
         if (bytes == 0) {
-          // Whoever reads what is damaged says so.
+          // Skip the damage; the reader of these messages will report it.
           at = reading.find(at + 1, segment);
           continue;
         }

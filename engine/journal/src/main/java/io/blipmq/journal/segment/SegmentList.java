@@ -10,15 +10,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The segments before a checkpoint, as they were when it began. A start compares them with those
- * that are there. The second record of the checkpoint:
+ * The segments before a checkpoint, as they were when it began. A start compares them with those on
+ * disk. The list is the checkpoint's second record:
  *
  * <pre>
  *   | count, u32 | count × | first id, u64 | next id, u64 | bytes, u64 | checksum, u32 |
  * </pre>
  *
- * <p>The next id is the one behind the segment's last record, the checksum that of its first.
- * Immutable.
+ * <p>The next id is the id after the segment's last record, and the checksum is that of its first
+ * record. Immutable.
  */
 public record SegmentList(List<Entry> segments) {
   public static final SegmentList NONE = new SegmentList(List.of());
@@ -26,16 +26,16 @@ public record SegmentList(List<Entry> segments) {
   private static final int ENTRY_BYTES = 3 * Long.BYTES + Integer.BYTES;
 
   /**
-   * A segment.
+   * A listed segment.
    *
    * @param firstId the first record's id
-   * @param nextId the id behind the last one's
+   * @param nextId the id after the last record
    * @param bytes the size of the file
-   * @param checksum of the first record, to tell the segment from another one of that name
+   * @param checksum the first record's checksum, to detect another segment with the same name
    */
   public record Entry(long firstId, long nextId, long bytes, int checksum) {}
 
-  /** The list of a checkpoint that begins now; what this one has of a segment is not looked up. */
+  /** Returns the list for a new checkpoint. Reuses this list's entries for unchanged segments. */
   public SegmentList next(Disk disk, LogSegments log, long checkpoint) throws IOException {
     Map<Long, Entry> known = new HashMap<>();
     segments.forEach(one -> known.put(one.firstId(), one));
@@ -57,7 +57,7 @@ public record SegmentList(List<Entry> segments) {
     return new SegmentList(next);
   }
 
-  /** What the record's body takes. */
+  /** Returns the encoded size. */
   public int bytes() {
     return Integer.BYTES + segments.size() * ENTRY_BYTES;
   }

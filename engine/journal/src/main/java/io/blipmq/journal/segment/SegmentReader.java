@@ -10,9 +10,9 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one segment after another through a window that moves forward, larger while it is read in
- * one go than when it is jumped about in, and as large as a record where that is larger still.
- * Knows what a valid record looks like, not what is in it. One thread.
+ * Reads segments through a sliding window. The window grows during sequential reads, shrinks after
+ * a jump, and always holds a whole record. It validates records, but does not decode them. Not
+ * thread-safe.
  */
 public final class SegmentReader {
   private static final int WINDOW_BYTES = 1 << 20;
@@ -24,15 +24,15 @@ public final class SegmentReader {
   private int step = LEAST_BYTES;
   private long size;
 
-  /** Where in the file the window begins. */
+  /** The file position at which the window begins. */
   private long base;
 
-  /** Goes over to a segment, with the same window. */
+  /** Switches to another segment, reusing the window. */
   public SegmentReader on(SegmentFile next) throws IOException {
     return on(next, next.size());
   }
 
-  /** The same, as if the segment ended at a position. */
+  /** Switches to another segment, and ignores its bytes from {@code end} on. */
   public SegmentReader on(SegmentFile next, long end) {
     file = next;
     size = end;
@@ -49,12 +49,12 @@ public final class SegmentReader {
     return size;
   }
 
-  /** The bytes from a position on, as the buffer's remaining ones; valid until the next call. */
+  /** Returns a buffer whose remaining bytes are the given range; valid until the next call. */
   public ByteBuffer bytes(long position, int length) throws IOException {
     if (position < base || position + length > base + window.limit()) {
       refill(position, length);
     }
-    // A view that began at another limit would hide the rest of the window.
+    // Use a duplicate, because changing the window's own limit would hide the rest of it.
     ByteBuffer view = window.duplicate().order(ByteOrder.LITTLE_ENDIAN);
     int start = (int) (position - base);
     return view.limit(start + length).position(start);
@@ -68,7 +68,7 @@ public final class SegmentReader {
       throw new IOException("%d bytes at %d of a file of %d".formatted(length, position, size));
     }
     if (window.capacity() < wanted) {
-      // At least the usual size, so that it does not grow step by step.
+      // Allocate the full window at once, so that it does not grow step by step.
       window =
           ByteBuffer.allocateDirect(Math.max(wanted, WINDOW_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
     }
@@ -83,7 +83,8 @@ public final class SegmentReader {
   }
 
   /**
-   * The size of the valid record at a position with an id of that range, header included; else 0.
+   * Returns the size of the record at a position, including its header; 0 unless it is valid and
+   * its id is in the given range.
    */
   public int record(long position, long leastId, long largestId) throws IOException {
     if (position + RecordDescriptor.MIN_BYTES > size) {
@@ -107,15 +108,15 @@ public final class SegmentReader {
     return RecordDescriptor.checksum(record, at, at + bytes, crc) == expected ? bytes : 0;
   }
 
-  /** The id of the record at a position. */
+  /** Returns the id of the record at a position. */
   public long id(long position) throws IOException {
     ByteBuffer header = bytes(position, Long.BYTES);
     return header.getLong(header.position());
   }
 
   /**
-   * Where the next valid record with at least that id begins, at a position or later; −1 if
-   * nowhere.
+   * Searches from a position for a valid record with at least the given id; returns its position,
+   * or −1.
    */
   public long find(long from, long leastId) throws IOException {
     long largestId = largestId(leastId, from);
@@ -128,7 +129,10 @@ public final class SegmentReader {
     return -1;
   }
 
-  /** Where the record after a damaged one begins, if the damaged one's length can be believed. */
+  /**
+   * Finds the record after a damaged one: by the damaged record's length if that leads to the next
+   * id, and otherwise by searching. Returns −1 if there is none.
+   */
   public long findBehind(long damaged, long damagedId) throws IOException {
     if (damaged + RecordDescriptor.HEADER_BYTES <= size) {
       ByteBuffer header = bytes(damaged, RecordDescriptor.HEADER_BYTES);
@@ -143,12 +147,12 @@ public final class SegmentReader {
     return find(damaged + RecordDescriptor.MIN_BYTES, damagedId + 1);
   }
 
-  /** No record behind a position can have a larger id than that, if one there has this id. */
+  /** Returns the highest id that the rest of the file can hold, given the id at a position. */
   long largestId(long id, long position) {
     return id + Math.max(0, size - position) / RecordDescriptor.MIN_BYTES;
   }
 
-  /** Where the last byte that is not zero ends, at a position or later; the position if none. */
+  /** Returns the position after the last non-zero byte, but at least {@code from}. */
   public long contentEnd(long from) throws IOException {
     long end = from;
     for (long at = from; at < size; ) {

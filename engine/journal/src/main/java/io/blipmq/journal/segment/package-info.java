@@ -1,10 +1,10 @@
 /**
- * Segments and their indexes: which ones there are, and how one is written and read. The writer,
- * the reading thread, a start and the offline tool all use them; each class says which may.
+ * Segments and their indexes: listing, writing and reading them. The writer, the reading thread,
+ * recovery and the offline tool all use this package; each class states its threads.
  *
  * <pre>
- *   LogSegments, Checkpoints, Reclaimed      what there is
- *   Segment                                  the one that is written
+ *   LogSegments, Checkpoints, Reclaimed      what is on disk
+ *   Segment                                  the active segment
  *   SegmentReader ─▶ RecordView              its records
  *   SegmentIndexes ─┬─▶ IndexBuilder ─▶ IndexWriter     where each partition's messages are
  *                   └─▶ SegmentIndex

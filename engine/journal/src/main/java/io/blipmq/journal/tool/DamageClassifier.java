@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tells damage from what a crash leaves, as a start of the broker does: where nothing valid follows
- * is a torn tail, a hole beyond what was synced is what a power cut left, and ids that are missing
- * before the checkpoint that a start could fall back to, in no segment that it lists, were deleted
- * on purpose.
+ * Separates damage from harmless findings, by the same rules as a start of the broker. Unreadable
+ * bytes with no valid record after them are a torn tail. A hole in unsynced data comes from a power
+ * cut. Ids that are missing before the fallback checkpoint, and belong to no segment that it lists,
+ * were deleted on purpose.
  */
 final class DamageClassifier {
   private final List<SegmentSummary> segments;
@@ -37,7 +37,7 @@ final class DamageClassifier {
     return cutWhereNothingWasSynced(judged);
   }
 
-  /** Whether at least the first of the missing records is in bytes that cannot be read. */
+  /** Returns whether the first missing record lies in the unreadable end of a segment. */
   private static boolean isBehindBadEnd(Finding missing, List<Finding> found) {
     return found.stream()
         .anyMatch(other ->
@@ -61,8 +61,8 @@ final class DamageClassifier {
   }
 
   /**
-   * Where the checkpoint begins that a start could fall back to; from there on no id may miss. One
-   * that is damaged now counts if it was needed to delete what is before it.
+   * Returns the segment of the fallback checkpoint, from which on no id may be missing. A damaged
+   * checkpoint counts if it was the basis for deleting earlier segments.
    */
   private long chainBegin() {
     List<SegmentSummary> begun =
@@ -103,11 +103,11 @@ final class DamageClassifier {
         .toList();
   }
 
-  /** Whether records are missing in the middle of the log. */
+  /** Returns whether the finding means that records are missing in the middle of the log. */
   private static boolean isHole(Finding finding, List<Finding> judged) {
     return switch (finding.kind()) {
       case CHECKSUM, HEADER, MISSING -> true;
-      // Bytes behind a segment's last record are no hole if the next segment has the next record.
+      // Bytes after a segment's last record are no hole if the next segment has the next id.
       case END ->
           judged.stream()
               .anyMatch(other ->

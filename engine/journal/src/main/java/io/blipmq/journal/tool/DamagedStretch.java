@@ -4,15 +4,15 @@ import io.blipmq.core.port.LogRecord;
 import java.util.Optional;
 
 /**
- * A stretch of a segment that cannot be read, as the offline tool finds it.
+ * An unreadable range of a segment, as the offline tool finds it.
  *
  * @param segment the segment's first id
- * @param from where it begins, in bytes
- * @param to where it ends
- * @param firstLostId the first record that is not there
- * @param lostRecords how many are not there; 0 where that cannot be told from the segment alone
+ * @param from the start of the range, in bytes
+ * @param to the end of the range, exclusive
+ * @param firstLostId the id of the first missing record
+ * @param lostRecords the number of missing records; 0 if the segment alone does not show it
  * @param kind what is wrong
- * @param apparent what the first record seems to have held, if its bytes still make sense
+ * @param apparent the apparent content of the first record, if it can still be decoded
  */
 public record DamagedStretch(
     long segment,
@@ -26,11 +26,11 @@ public record DamagedStretch(
   public enum Kind {
     /** The segment has no valid header. */
     HEADER,
-    /** The bytes are not what was written, and valid records follow in the segment. */
+    /** A checksum does not match, and valid records follow in the segment. */
     CHECKSUM,
-    /** The checksum is right, and the content makes no sense. */
+    /** The checksum matches, but the record is malformed. */
     CONTENT,
-    /** No valid record follows in the segment. A torn tail, where none follows at all. */
+    /** No valid record follows in the segment. At the end of the log, this is a torn tail. */
     END
   }
 }

@@ -4,7 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
 import java.util.List;
 
-/** Shows the messages in records. One thread. */
+/** Passes the messages of scanned records to a {@link MessageVisitor}. Not thread-safe. */
 final class Export implements ScanVisitor {
   private final LogState state;
   private final boolean unsettledOnly;
@@ -54,7 +54,7 @@ final class Export implements ScanVisitor {
     return !shown || visitor.delayed(name, delay.dueMillis(), delay.message());
   }
 
-  /** The topic's name; empty if its messages are not wanted. */
+  /** Returns the topic's name, or an empty string if its messages are not wanted. */
   private String wanted(int topic) {
     return state.liveTopic(topic).filter(visitor::wants).orElse("");
   }

@@ -1,15 +1,15 @@
 package io.blipmq.journal.tool;
 
 /**
- * Something in a folder that is not as it was written, or not what a reader might expect.
+ * Damage or another irregularity in a journal's folder.
  *
- * @param kind what
- * @param segment the first id of the segment in which it is
- * @param from where in the segment it begins, in bytes
- * @param to where it ends; the same as {@code from} where nothing is in its place
- * @param firstLostId the first record that is not there
- * @param lostRecords how many are not there; 0 for none or if it is not known
- * @param apparent what the bytes seem to say about what is lost; empty if nothing
+ * @param kind the kind of irregularity
+ * @param segment the first id of the affected segment
+ * @param from the start of the affected range, in bytes
+ * @param to the end of the range; equal to {@code from} if the bytes are missing
+ * @param firstLostId the id of the first missing record
+ * @param lostRecords the number of missing records; 0 for none or unknown
+ * @param apparent the apparent content of the lost record; empty if unknown
  */
 public record Finding(
     Kind kind,
@@ -19,31 +19,31 @@ public record Finding(
     long firstLostId,
     long lostRecords,
     String apparent) {
-  /** What a finding is. */
+  /** The kinds of findings. */
   public enum Kind {
     /** The segment has no valid header. */
     HEADER(true, "the segment's header cannot be read"),
-    /** Bytes are not what was written. */
+    /** A record's checksum does not match. */
     CHECKSUM(true, "a checksum is wrong"),
-    /** A record with the right checksum makes no sense. */
+    /** A record has a matching checksum, but is malformed. */
     CONTENT(true, "a record is malformed"),
-    /** The end of a segment that others follow cannot be read. */
+    /** The end of a segment is unreadable, and it is not the last segment. */
     END(true, "the end of the segment cannot be read"),
-    /** Records between two segments are not there. */
+    /** Records between two segments are missing. */
     MISSING(true, "a segment, or the end of one, is missing"),
-    /** A segment is not there, too short, or another one, though the last checkpoint lists it. */
+    /** A segment that the last checkpoint lists is missing, too short, or replaced. */
     LOST(true, "a segment is missing, too short, or not the one that the last checkpoint lists"),
     /** The segment has ids that an earlier one has. */
     REPEATED(true, "an earlier segment has the same record ids"),
-    /** The last write was not complete; it was never confirmed as safe. */
+    /** The last write was incomplete; it was never confirmed as durable. */
     TORN_TAIL(false, "the last write was not complete"),
-    /** A power cut left a hole in what had not been synced; all from there on was never safe. */
+    /** A power cut left a hole in unsynced data. Nothing from there on was durable. */
     UNSYNCED(false, "unsynced data is incomplete after a power cut"),
-    /** Segments were deleted because nobody needed them any more. */
+    /** Segments were reclaimed because they were no longer needed. */
     DELETED(false, "segments that were no longer needed were deleted"),
     /** A sealed segment has no index. */
     NO_INDEX(false, "the segment has no index"),
-    /** The index of a sealed segment is not what was written. */
+    /** The index of a sealed segment is corrupt. */
     BAD_INDEX(false, "the segment's index cannot be read");
 
     private final boolean damage;
@@ -54,18 +54,18 @@ public record Finding(
       this.text = text;
     }
 
-    /** Whether something is lost, or would be at a start, that was safe. */
+    /** Returns whether durable data is lost, or would be lost at the next start. */
     public boolean isDamage() {
       return damage;
     }
 
-    /** A sentence without its end. */
+    /** Returns a description, without a final period. */
     public String text() {
       return text;
     }
   }
 
-  /** Which record ids are lost, in words. */
+  /** Describes the lost records. */
   public String lost() {
     if (lostRecords == 0) {
       return "no record is lost, as far as can be told";

@@ -3,7 +3,7 @@ package io.blipmq.journal.tool;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Findings in their order, as many as fit. One thread. */
+/** Collects findings in order, up to a limit. Not thread-safe. */
 final class FindingList {
   private static final int MOST = 100_000;
 
@@ -22,7 +22,7 @@ final class FindingList {
     return findings;
   }
 
-  /** How many did not fit. */
+  /** Returns the number of findings beyond the limit. */
   long more() {
     return more;
   }

@@ -27,7 +27,7 @@ final class FolderReader {
     return total;
   }
 
-  /** Shows records with these ids, and damage on the way to them, until the visitor has enough. */
+  /** Visits the records in a range of ids, and any damage met, until the visitor returns false. */
   void read(long fromId, long toId, ScanVisitor visitor, Progress progress) throws IOException {
     var range = new Range(fromId, toId, visitor);
     long done = 0;
@@ -48,7 +48,9 @@ final class FolderReader {
     progress.at(total, total);
   }
 
-  /** Learns from the newest complete checkpoint on, as a start of the broker does. */
+  /**
+   * Builds the log's state from the newest complete checkpoint on, as a start of the broker does.
+   */
   LogState state(Optional<String> group, Progress progress) throws IOException {
     for (int i = segments.size() - 1; i > 0; i--) {
       Optional<Long> checkpoint = checkpoint(segments.get(i));
@@ -65,7 +67,7 @@ final class FolderReader {
     return learner.state;
   }
 
-  /** The number of the checkpoint that the segment begins with. */
+  /** Returns the number of the checkpoint that begins the segment, if one does. */
   Optional<Long> checkpoint(long segment) throws IOException {
     var first = new First();
     var ignored = folder.scan(segment, first);
@@ -74,7 +76,7 @@ final class FolderReader {
         : Optional.empty();
   }
 
-  /** Passes on what is in a range. */
+  /** Forwards the records in a range of ids. */
   private static final class Range implements ScanVisitor {
     private final long from;
     private final long to;
@@ -107,7 +109,7 @@ final class FolderReader {
     }
   }
 
-  /** Makes a state of what it sees. */
+  /** Builds a {@link LogState} from the records. */
   private static final class Learner implements ScanVisitor {
     private final LogState state;
     private final long checkpoint;
@@ -129,7 +131,7 @@ final class FolderReader {
 
     @Override
     public void damage(DamagedStretch stretch) {
-      // What can be read is learned; who shows the records tells of the damage.
+      // Damage is reported by the pass that visits the records.
     }
   }
 

@@ -1,13 +1,13 @@
 package io.blipmq.journal.tool;
 
-/** How the index of a segment is, as the offline tool finds it. */
+/** The state of a segment's index, as the offline tool finds it. */
 public enum IndexState {
   /** The index is missing. */
   MISSING,
-  /** It is what was written. */
+  /** The index is valid. */
   GOOD,
-  /** It cannot be read, or belongs to another state of the segment. */
+  /** The index is corrupt, or does not match the segment's size. */
   BAD,
-  /** Records are still appended to the segment, so there is none yet. */
+  /** The segment is still active, so it has no index yet. */
   OPEN
 }

@@ -4,17 +4,16 @@ import io.blipmq.journal.recovery.Damage;
 import java.util.List;
 
 /**
- * What a reading of a whole folder has shown.
+ * The result of reading a whole folder.
  *
  * @param segments every segment, in order
- * @param findings what is not as it should be, in order
- * @param moreFindings how many more there were than are in the list
- * @param lost offsets that damage may have taken
- * @param moreLost how many more there were than are in the list
- * @param setAside what was set aside at earlier starts and not moved away since
+ * @param findings the damage and other irregularities, in order
+ * @param moreFindings the number of findings left out of the list
+ * @param lost offsets that may have been lost to damage
+ * @param moreLost the number of ranges left out of that list
+ * @param setAside damage that earlier starts saved to files which are still there
  * @param nextId the id that the next record gets
- * @param syncedThrough the largest id through which the log says that it was synced; 0 if it does
- *     not say
+ * @param syncedThrough the highest id in any sync mark; 0 if there is none
  */
 public record Inspection(
     List<SegmentSummary> segments,
@@ -26,31 +25,31 @@ public record Inspection(
     long nextId,
     long syncedThrough) {
   /**
-   * Offsets that may be lost: those of them that were published at QoS 0 never were in the log.
+   * Offsets that may be lost. They may include QoS 0 messages, which were never in the log.
    *
-   * @param topic the topic's name, or its number behind {@code #}
+   * @param topic the topic's name, or {@code #} and its number
    * @param partition the partition
-   * @param from the first
-   * @param to the last
+   * @param from the first offset
+   * @param to the last offset, inclusive
    */
   public record LostOffsets(String topic, int partition, long from, long to) {}
 
-  /** Whether something is lost that was safe. */
+  /** Returns whether durable data is lost. */
   public boolean isDamaged() {
     return findings.stream().anyMatch(finding -> finding.kind().isDamage());
   }
 
-  /** What all segments take on disk. */
+  /** Returns the total size of the segments. */
   public long bytes() {
     return segments.stream().mapToLong(SegmentSummary::bytes).sum();
   }
 
-  /** How many valid records there are. */
+  /** Returns the number of valid records. */
   public long records() {
     return segments.stream().mapToLong(SegmentSummary::records).sum();
   }
 
-  /** How many messages are in them. */
+  /** Returns the number of messages in valid records. */
   public long messages() {
     return segments.stream().mapToLong(SegmentSummary::messages).sum();
   }

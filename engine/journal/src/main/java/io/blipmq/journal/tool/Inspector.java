@@ -14,12 +14,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Reads a whole folder once, with all checksums, and says what is in it and what is wrong. Changes
- * nothing. One thread.
+ * Reads a whole folder, verifies all checksums, and reports its contents and problems. It changes
+ * nothing. Not thread-safe.
  *
- * <p>What a stretch is can only be said when all has been read: the same bytes are damage if a sync
- * had covered them, and a torn tail if not. So findings are gathered first and judged at the end,
- * by {@link DamageClassifier}.
+ * <p>An unreadable range can be classified only at the end: the same bytes are damage if a sync
+ * covered them, and otherwise a torn tail. So findings are collected first, and then judged by
+ * {@link DamageClassifier}.
  */
 final class Inspector {
   private final OfflineFolder folder;
@@ -29,12 +29,12 @@ final class Inspector {
   private final LostOffsets lost = new LostOffsets();
   private final FindingList findings = new FindingList();
 
-  /** The segments that there have to be, by their first ids. */
+  /** The segments that must exist, by their first ids. */
   private final SortedMap<Long, ListedSegment> listed = new TreeMap<>();
 
   private final Set<Long> completeCheckpoints = new HashSet<>();
 
-  /** The checkpoint of which everything so far is there; 0 if there is none. */
+  /** The checkpoint that is being read, if it has had no gap so far; otherwise 0. */
   private long openCheckpoint;
 
   private final List<SegmentSummary> summaries = new ArrayList<>();
@@ -42,10 +42,10 @@ final class Inspector {
   private long nextId;
   private boolean afterGap;
 
-  /** How many records have been said to be lost since a segment was read. */
+  /** The number of records reported as lost since the last segment was read. */
   private long toldRecords;
 
-  /** Where the records of the segment read last end. */
+  /** The end of the records in the last segment read. */
   private long recordsEnd;
 
   private long syncedThrough;
@@ -95,7 +95,7 @@ final class Inspector {
         .toList();
   }
 
-  /** Records of a segment are lost, from an id on. */
+  /** Reports a listed segment's records as lost, from an id on. */
   private void lost(ListedSegment of, long from, long to, long firstId) {
     long records = of.nextId() - firstId;
     findings.add(new Finding(Finding.Kind.LOST, of.segment(), from, to, firstId, records, ""));
@@ -126,7 +126,7 @@ final class Inspector {
     }
   }
 
-  /** Ids are missing before a segment; belongs to the end of the one before it. */
+  /** Reports missing ids before a segment, at the end of the previous segment. */
   private void missing(long segment) {
     long first = Math.max(nextId, 1);
     if (toldRecords >= segment - first) {
@@ -194,7 +194,7 @@ final class Inspector {
           checkpoint(record);
         }
         case FoundRecord.Content.Gap() -> gap(found.id());
-        // The others are counted, no more.
+        // These records are only counted.
         case FoundRecord.Content.Synced ignored -> {}
         case FoundRecord.Content.Segments ignored -> {}
       }

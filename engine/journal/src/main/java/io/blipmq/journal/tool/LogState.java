@@ -11,13 +11,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the records of a log add up to, as far as the offline tool needs it: names, and what one
- * group has settled. Its size is that of the topics, not of the messages. One thread.
+ * The part of a log's state that the offline tool needs: names, and the offsets that one group has
+ * settled. Its size depends on the number of topics, not of messages. Not thread-safe.
  */
 final class LogState {
   private final Optional<String> group;
 
-  /** Names by number, also of what is gone again. */
+  /** Names by number, including deleted ones. */
   private final Map<Integer, String> topicNames = new HashMap<>();
 
   private final Map<Integer, String> subscriptionNames = new HashMap<>();
@@ -31,13 +31,13 @@ final class LogState {
   /** The numbers of delayed messages that are not released. */
   private final Set<Long> delayed = new HashSet<>();
 
-  /** The first offset that is left of each partition of topics that were purged. */
+  /** For each purged topic, the first remaining offset of each partition. */
   private final Map<Integer, List<Long>> purged = new HashMap<>();
 
   /** A subscription in a partition. */
   private record Place(int subscription, int topic, int partition) {}
 
-  /** One that remembers what that group has settled. */
+  /** Creates an empty state that tracks the settlements of the given group. */
   LogState(Optional<String> group) {
     this.group = group;
   }
@@ -65,11 +65,11 @@ final class LogState {
       case LogRecord.Release release -> delayed.remove(release.delayed());
       case LogRecord.DelayCancelled cancelled -> delayed.remove(cancelled.delayed());
       case LogRecord.TopicPurged gone -> purged.put(gone.topic(), gone.before());
-      default -> {} // The others say nothing about names.
+      default -> {} // The other records do not affect this state.
     }
   }
 
-  /** The filters of a subscription of the group; of another one, nothing that is kept. */
+  /** Returns the filters of one of the group's subscriptions; a throwaway set for any other. */
   private Set<String> filters(int subscription) {
     return open.getOrDefault(subscription, new HashSet<>());
   }
@@ -79,33 +79,35 @@ final class LogState {
     settled.keySet().removeIf(place -> place.subscription() == subscription);
   }
 
-  /** The topic's name, if a record gave it. */
+  /** Returns the topic's name, if the log has it. */
   Optional<String> topic(int number) {
     return Optional.ofNullable(topicNames.get(number));
   }
 
-  /** The topic's name, if it has one and is there to the end of the log. */
+  /** Returns the topic's name, unless it is unknown or the topic was deleted. */
   Optional<String> liveTopic(int number) {
     return deletedTopics.contains(number) ? Optional.empty() : topic(number);
   }
 
-  /** The subscription's name and pattern, if a record gave them. */
+  /** Returns the subscription's name and pattern, if the log has them. */
   Optional<String> subscription(int number) {
     return Optional.ofNullable(subscriptionNames.get(number));
   }
 
-  /** Whether the group is there. */
+  /** Returns whether the group exists. */
   boolean hasGroup() {
     return !open.isEmpty();
   }
 
-  /** Whether a message was purged. */
   boolean isPurged(int topic, int partition, long offset) {
     List<Long> before = purged.getOrDefault(topic, List.of());
     return partition < before.size() && offset < before.get(partition);
   }
 
-  /** Whether a subscription of the group that reads the topic has not settled the offset. */
+  /**
+   * Returns whether one of the group's subscriptions reads the topic and has not settled the
+   * offset.
+   */
   boolean isUnsettled(int topic, int partition, long offset) {
     String name = topic(topic).orElse("");
     for (var subscription : open.entrySet()) {
@@ -119,7 +121,7 @@ final class LogState {
     return false;
   }
 
-  /** Whether the delayed message of that number is still to come; true only the first time. */
+  /** Returns whether a delayed message is still pending; true only on the first call. */
   boolean takeDelayed(long number) {
     return delayed.remove(number);
   }

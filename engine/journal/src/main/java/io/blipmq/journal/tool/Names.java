@@ -2,7 +2,7 @@ package io.blipmq.journal.tool;
 
 import io.blipmq.core.port.LogRecord;
 
-/** The names behind the numbers in records, and what a record says. */
+/** Resolves the topic and subscription numbers in records to names. */
 public final class Names {
   private final LogState state;
 
@@ -10,17 +10,17 @@ public final class Names {
     this.state = state;
   }
 
-  /** What a record says, in a few words. */
+  /** Returns a short summary of a record. */
   public String describe(LogRecord record) {
     return new RecordDescription(new FoundRecord.Content.Stored(record), this).summary();
   }
 
-  /** The topic's name, or its number behind {@code #} where no record that is left has its name. */
+  /** Returns the topic's name, or {@code #} and its number if no remaining record has the name. */
   public String topic(int number) {
     return state.topic(number).orElse("#" + number);
   }
 
-  /** The subscription's name and pattern, or its number behind {@code #}. */
+  /** Returns the subscription's name and pattern, or {@code #} and its number. */
   public String subscription(int number) {
     return state.subscription(number).orElse("#" + number);
   }

@@ -24,11 +24,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A journal's folder that no broker holds, as the offline tool sees it. Keeps brokers out while it
- * is open; makes no folder and, unless it was opened to mend, changes nothing in one. One thread.
+ * A journal's folder, opened by the offline tool while no broker uses it. It locks brokers out, and
+ * neither creates nor changes the journal. Not thread-safe.
  */
 public final class OfflineFolder implements AutoCloseable {
-  /** The bytes of a segment before its first record. */
+  /** The size of a segment's header. */
   public static final int HEADER_BYTES = SegmentDescriptor.HEADER_BYTES;
 
   private final Disk disk;
@@ -42,8 +42,7 @@ public final class OfflineFolder implements AutoCloseable {
   }
 
   /**
-   * Opens a folder to read it. One that may only be read is not locked: what cannot write the lock
-   * cannot be a broker's either.
+   * Opens a folder for reading. If the lock file cannot be written, it goes on without a lock.
    *
    * @throws IOException with a message for the operator, if there is no journal or a broker holds
    *     it
@@ -65,7 +64,7 @@ public final class OfflineFolder implements AutoCloseable {
     return new OfflineFolder(disk, lock);
   }
 
-  /** A folder that somebody else has locked, and closes. */
+  /** Wraps a disk that the caller has already locked, and will close. */
   static OfflineFolder of(Disk disk) {
     return new OfflineFolder(disk, Optional.empty());
   }
@@ -87,12 +86,12 @@ public final class OfflineFolder implements AutoCloseable {
     }
   }
 
-  /** Whether brokers are kept out by this. */
+  /** Returns whether this instance holds the folder's lock. */
   public boolean isLocked() {
     return lock.isPresent();
   }
 
-  /** The first ids of all segments, rising. */
+  /** Returns the first ids of all segments, ascending. */
   public List<Long> segments() throws IOException {
     return disk.names().stream()
         .flatMap(name -> SegmentDescriptor.firstId(name).stream().boxed())
@@ -100,33 +99,33 @@ public final class OfflineFolder implements AutoCloseable {
         .toList();
   }
 
-  /** The name of the segment's file. */
+  /** Returns a segment's file name. */
   public static String fileName(long segment) {
     return SegmentDescriptor.name(segment);
   }
 
-  /** The size of the segment's file. */
+  /** Returns a segment's size in bytes. */
   public long size(long segment) throws IOException {
     try (SegmentFile file = disk.open(SegmentDescriptor.name(segment))) {
       return file.size();
     }
   }
 
-  /** What was set aside at a start and not moved away since. */
+  /** Returns the damage that earlier starts saved to files which are still there. */
   public List<Damage> setAside() throws IOException {
     return disk.names().stream().flatMap(name -> Damage.ofFile(name).stream()).toList();
   }
 
   /**
-   * Reads a segment from its beginning to its end.
+   * Scans a whole segment.
    *
-   * @throws BlipException.StorageFailed if it is of a newer BlipMQ
+   * @throws BlipException.StorageFailed if a newer BlipMQ wrote it
    */
   public ScanEnd scan(long segment, ScanVisitor visitor) throws IOException {
     return scan.scan(segment, visitor);
   }
 
-  /** The segments that there have to be before the checkpoint that a start would read from. */
+  /** Returns the segments that must exist before the checkpoint from which a start would replay. */
   public List<ListedSegment> listed() throws IOException {
     List<Long> segments = segments();
     int start = new CheckpointFinder(disk, new SegmentReader()).find(segments);
@@ -137,7 +136,7 @@ public final class OfflineFolder implements AutoCloseable {
     return listed.states(listed.of(segments.get(start)), SyncMarks.newest(disk, segments));
   }
 
-  /** How the index is of a segment to which nothing is appended any more. */
+  /** Returns the state of a sealed segment's index. */
   public IndexState index(long segment, long recordsEnd) throws IOException {
     if (!disk.names().contains(IndexDescriptor.name(segment))) {
       return IndexState.MISSING;

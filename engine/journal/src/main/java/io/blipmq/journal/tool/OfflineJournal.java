@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A journal that no broker holds, for people who want to look into it. Keeps brokers out while it
- * is open, and changes nothing. One thread. Takes memory by the number of topics and the largest
- * record, not by the number of messages.
+ * Inspects a journal that no broker is using. It locks brokers out while it is open, and changes
+ * nothing. Not thread-safe. Its memory depends on the number of topics and the largest record, not
+ * on the number of messages.
  */
 public final class OfflineJournal implements AutoCloseable {
   private final OfflineFolder folder;
@@ -27,17 +27,17 @@ public final class OfflineJournal implements AutoCloseable {
     return new OfflineJournal(OfflineFolder.toRead(folder));
   }
 
-  /** Whether brokers are kept out; they cannot be if the folder may only be read. */
+  /** Returns whether brokers are locked out. A read-only folder cannot be locked. */
   public boolean isLocked() {
     return folder.isLocked();
   }
 
-  /** Reads everything. */
+  /** Reads and verifies the whole journal. */
   public Inspection inspect(Progress progress) throws IOException {
     return Inspector.inspect(folder, progress);
   }
 
-  /** Shows records with these ids, both ends included. */
+  /** Visits the records in a range of ids, both ends included. */
   public void dump(long fromId, long toId, RecordVisitor visitor, Progress progress)
       throws IOException {
     var reader = new FolderReader(folder);
@@ -46,10 +46,10 @@ public final class OfflineJournal implements AutoCloseable {
   }
 
   /**
-   * Shows every message that is in the log, of topics that are there to its end.
+   * Visits every message in the log, except those of deleted topics.
    *
-   * @param group shows only what a subscription of that name has not settled
-   * @throws BlipException.SubscriptionNotFound if there is none
+   * @param group if present, only the messages that this group has not settled
+   * @throws BlipException.SubscriptionNotFound if there is no such group
    */
   public void export(Optional<String> group, MessageVisitor visitor, Progress progress)
       throws IOException {
@@ -67,7 +67,7 @@ public final class OfflineJournal implements AutoCloseable {
     folder.close();
   }
 
-  /** Shows records with the names that are known. */
+  /** Passes records to the visitor, with the names known so far. */
   private record Dump(LogState state, RecordVisitor visitor) implements ScanVisitor {
     @Override
     public boolean record(FoundRecord found) {

@@ -1,11 +1,10 @@
 package io.blipmq.journal.tool;
 
-/** Learns how far a reading of a folder has come; called now and then, by the thread that reads. */
+/** Receives the progress of reading a folder, periodically and on the reading thread. */
 @FunctionalInterface
 public interface Progress {
-  /** Nobody wants to know. */
+  /** Ignores the progress. */
   Progress NONE = (done, total) -> {};
 
-  /** So many bytes of so many are done. */
   void at(long doneBytes, long totalBytes);
 }

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a record says, for people and for programs: its type, a summary, its fields and its
- * messages. This is the only place where the tools tell all types of records apart.
+ * Describes a record for people and for programs: its type, a summary, its fields and its messages.
+ * This is the only place where the tools tell all types of records apart.
  */
 public final class RecordDescription {
   /** The types of records; {@code wal dump} has them in lower case. */
@@ -205,7 +205,7 @@ public final class RecordDescription {
     };
   }
 
-  /** Sets the summary, which is formatted when somebody asks for it, and returns the type. */
+  /** Sets the summary, which is formatted lazily, and returns the type. */
   private Type as(Type recordType, String summary, Object... values) {
     format = summary;
     arguments = values;
@@ -233,7 +233,7 @@ public final class RecordDescription {
     fields.putAll(settings.toMap());
   }
 
-  // These add the fields that name something, and return its name for the summary.
+  // This method and those below add an object's fields, and return its name for the summary.
 
   private String topic(int number) {
     with("topic", names.topic(number)).with("topic_number", number);
@@ -267,7 +267,7 @@ public final class RecordDescription {
     return type;
   }
 
-  /** Returns what it says, in a few words. */
+  /** Returns a short summary. */
   public String summary() {
     return String.format(Locale.ROOT, format, arguments);
   }

@@ -1,10 +1,10 @@
 package io.blipmq.journal.tool;
 
-/** Sees records, in order. */
+/** Receives records, in order. */
 public interface RecordVisitor {
-  /** A record; false ends the reading. */
+  /** Receives a record; returns false to stop. */
   boolean record(FoundRecord record, Names names);
 
-  /** Bytes on the way that cannot be read; not those of a torn tail. */
+  /** Receives an unreadable range, unless it is a torn tail. */
   void damage(DamagedStretch stretch);
 }

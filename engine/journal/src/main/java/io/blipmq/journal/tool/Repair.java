@@ -12,9 +12,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Mends a journal that no broker holds, as a start with salvage does, but all of it and not only
- * what a start reads; what is cut off stays beside it as files. Keeps brokers out while it is open.
- * One thread, which must not be interrupted.
+ * Repairs a journal that no broker is using. It works like a start with salvage, but on the whole
+ * journal and not only the replayed part. Removed bytes are saved to files in the folder. It locks
+ * brokers out while it is open. Use one thread, and do not interrupt it.
  */
 public final class Repair implements AutoCloseable {
   private final SegmentRepairer repairer;
@@ -32,12 +32,12 @@ public final class Repair implements AutoCloseable {
     return new Repair(SegmentRepairer.of(folder));
   }
 
-  /** Reads everything. */
+  /** Reads and verifies the whole journal. */
   public Inspection inspect(Progress progress) throws IOException {
     return Inspector.inspect(repairer.reading(), progress);
   }
 
-  /** What would mend it, in this order. */
+  /** Returns the steps that would repair the journal, in order. */
   public static List<RepairStep> steps(Inspection inspection) {
     List<RepairStep> steps = new ArrayList<>();
     Optional<Finding> cut =
@@ -65,7 +65,7 @@ public final class Repair implements AutoCloseable {
     };
   }
 
-  /** Where a segment is changed, its index no longer fits. */
+  /** Adds a step to rebuild the index of each changed segment. */
   private static void addIndexes(long lastSealed, List<RepairStep> steps) {
     Set<Long> made = new HashSet<>();
     Set<Long> changed = new LinkedHashSet<>();
@@ -74,7 +74,7 @@ public final class Repair implements AutoCloseable {
         case INDEX -> made.add(step.finding().segment());
         case GAP, GAP_AT_END, CUT -> changed.add(step.finding().segment());
         case HEADER, DELETE, ONLY_GAP -> {
-          // What there is of records stays as it is.
+          // These steps do not change existing records.
         }
       }
     }
@@ -116,7 +116,7 @@ public final class Repair implements AutoCloseable {
     };
   }
 
-  /** Cuts the log off at a hole that a power cut left: what is behind it was never safe. */
+  /** Truncates the log at a hole that a power cut left. The data after it was never durable. */
   private static void cutFrom(Finding from, Inspection inspection, List<RepairStep> steps) {
     for (SegmentSummary segment : inspection.segments()) {
       if (segment.segment() >= from.segment()) {
@@ -150,7 +150,7 @@ public final class Repair implements AutoCloseable {
     return String.format(Locale.ROOT, "%s-%d-at-%d.bytes", why, finding.segment(), finding.from());
   }
 
-  /** Does a step; durable when this returns. */
+  /** Applies a step durably. */
   public void apply(RepairStep step) throws IOException {
     Finding finding = step.finding();
     long segment = finding.segment();

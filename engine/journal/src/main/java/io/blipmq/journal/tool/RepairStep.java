@@ -1,28 +1,28 @@
 package io.blipmq.journal.tool;
 
 /**
- * One change that mends a journal; each leaves it readable.
+ * One step of a repair. The journal is readable after each step.
  *
- * @param finding what it mends
+ * @param finding the problem that it repairs
  * @param action what it does
- * @param keptAs the file that gets what is cut off or written over; empty if nothing is
+ * @param keptAs the file that receives the removed or overwritten bytes; empty if there are none
  */
 public record RepairStep(Finding finding, Action action, String keptAs) {
   /** What a step does. */
   public enum Action {
-    /** Writes a gap record over what cannot be read. */
+    /** Overwrites an unreadable range with a gap record. */
     GAP("mark the unreadable part as lost"),
-    /** Ends the segment with a gap record, for records that are missing behind it. */
+    /** Ends the segment with a gap record, for the records that are missing after it. */
     GAP_AT_END("mark the missing records as lost"),
     /** Writes the segment's header. */
     HEADER("rewrite the segment's header"),
-    /** Cuts the segment off. */
+    /** Truncates the segment. */
     CUT("truncate the segment there"),
-    /** Takes the segment away. */
+    /** Deletes the segment. */
     DELETE("remove the segment"),
-    /** Makes the segment's index anew. */
+    /** Rebuilds the segment's index. */
     INDEX("rebuild the segment's index"),
-    /** Makes a segment that says that the records up to the next one are lost. */
+    /** Creates a segment that marks all records up to the next segment as lost. */
     ONLY_GAP("create a segment that marks the missing records as lost");
 
     private final String text;
@@ -31,7 +31,7 @@ public record RepairStep(Finding finding, Action action, String keptAs) {
       this.text = text;
     }
 
-    /** What it does, as a part of a sentence. */
+    /** Describes the action, as a phrase. */
     public String text() {
       return text;
     }

@@ -1,11 +1,11 @@
 package io.blipmq.journal.tool;
 
 /**
- * Where a segment's records end.
+ * The end of a segment's records.
  *
- * @param nextId the id that comes behind the last valid record
- * @param afterGap whether that record was a gap, behind which any larger id may come
- * @param end where the last valid record ends, in bytes
- * @param size of the file
+ * @param nextId the id after the last valid record
+ * @param afterGap whether that record was a gap, after which any higher id is valid
+ * @param end the position after the last valid record
+ * @param size the size of the file
  */
 public record ScanEnd(long nextId, boolean afterGap, long end, long size) {}

@@ -1,10 +1,10 @@
 package io.blipmq.journal.tool;
 
-/** Sees what is in a segment, in order. */
+/** Receives the contents of a segment, in order. */
 public interface ScanVisitor {
-  /** A valid record; false ends the scan. */
+  /** Receives a valid record; returns false to stop the scan. */
   boolean record(FoundRecord record);
 
-  /** Bytes that cannot be read. */
+  /** Receives an unreadable range. */
   void damage(DamagedStretch stretch);
 }

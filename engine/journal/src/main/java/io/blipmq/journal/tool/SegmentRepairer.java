@@ -16,12 +16,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Changes segments of a folder that no broker holds, for the offline tool. Everything is durable
- * when a call returns. One thread, which must not be interrupted.
+ * Changes segments for the offline tool, while no broker uses the folder. Each change is durable
+ * when its call returns. Use one thread, and do not interrupt it.
  *
- * <p>What is cut off is copied first, under another name until the copy is complete. So a copy that
- * has its name has all the bytes, and is never written again: when a repair was killed in the
- * middle and is done once more, the segment may have been changed already.
+ * <p>Bytes are saved before they are removed, under a temporary name until the copy is complete. So
+ * a copy with its final name has all the bytes. It is never overwritten, because a repair that was
+ * killed and is run again may find the segment already changed.
  */
 public final class SegmentRepairer implements AutoCloseable {
   private static final String UNFINISHED = ".part";
@@ -37,7 +37,7 @@ public final class SegmentRepairer implements AutoCloseable {
   }
 
   /**
-   * Locks a folder, to change what is in it.
+   * Locks a folder for changes.
    *
    * @throws IOException with a message for the operator, if there is no journal or a broker holds
    *     it
@@ -47,14 +47,12 @@ public final class SegmentRepairer implements AutoCloseable {
     return new SegmentRepairer(folder, FileDisk.open(folder));
   }
 
-  /** The folder, to read it meanwhile. */
+  /** Returns a view for reading the locked folder. */
   public OfflineFolder reading() {
     return OfflineFolder.of(disk);
   }
 
-  /**
-   * Copies a part of a segment, which may be empty, to a file of that name, unless there is one.
-   */
+  /** Copies a range of a segment, possibly empty, to the named file, unless that file exists. */
   public void keep(long segment, long from, long to, String name) throws IOException {
     Path target = folder.resolve(name);
     if (Files.exists(target)) {
@@ -90,40 +88,42 @@ public final class SegmentRepairer implements AutoCloseable {
     }
   }
 
-  /** Writes a gap over a stretch: here were the record of that id and perhaps some after it. */
+  /**
+   * Overwrites a range with a gap record, which stands for the given id and possibly later ones.
+   */
   public void gap(long segment, long from, long to, long id) throws IOException {
     salvage.writeGap(SegmentDescriptor.name(segment), from, to - from, id);
   }
 
-  /** Ends a segment with a gap: the record of that id and those to the next segment are lost. */
+  /** Ends a segment with a gap record for the ids from {@code id} up to the next segment. */
   public void gapAtEnd(long segment, long end, long id) throws IOException {
     var ignored = salvage.writeGapAtEnd(segment, end, id);
   }
 
-  /** Makes a segment of a gap alone: all records up to the next segment are lost. */
+  /** Creates a segment with only a gap record, for all ids up to the next segment. */
   public void onlyGap(long segment) throws IOException {
     var ignored = salvage.writeOnlyGap(segment);
     index(segment);
   }
 
-  /** Writes the header that a segment should have. */
+  /** Rewrites a segment's header. */
   public void header(long segment) throws IOException {
     salvage.writeHeader(SegmentDescriptor.name(segment));
   }
 
-  /** Cuts a segment off. */
+  /** Truncates a segment. */
   public void cut(long segment, long size) throws IOException {
     salvage.truncate(SegmentDescriptor.name(segment), size);
   }
 
-  /** Takes a segment away. */
+  /** Deletes a segment and its index. */
   public void delete(long segment) throws IOException {
     disk.delete(SegmentDescriptor.name(segment));
     IndexWriter.discard(disk, segment);
     disk.syncFolder();
   }
 
-  /** Makes the index of a segment anew. */
+  /** Rebuilds a segment's index. */
   public void index(long segment) throws IOException {
     long end = reading().size(segment);
     if (IndexWriter.write(disk, segment, end, SegmentIndexes.make(disk, segment, end)) == 0) {

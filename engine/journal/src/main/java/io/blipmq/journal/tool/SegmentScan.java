@@ -17,8 +17,8 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Reads whole segments for the offline tool: every record with its checksum, and every stretch that
- * is not a record. Changes nothing. One thread.
+ * Scans whole segments for the offline tool. It verifies every record, and reports every range that
+ * is not a record. It changes nothing. Not thread-safe.
  */
 final class SegmentScan {
   private final Disk disk;
@@ -29,9 +29,9 @@ final class SegmentScan {
   }
 
   /**
-   * Shows what is in a segment.
+   * Passes a segment's contents to the visitor.
    *
-   * @throws BlipException.StorageFailed if the segment or a record is of a newer BlipMQ
+   * @throws BlipException.StorageFailed if a newer BlipMQ wrote the segment or a record
    */
   ScanEnd scan(long firstId, ScanVisitor visitor) throws IOException {
     String name = SegmentDescriptor.name(firstId);
@@ -56,7 +56,7 @@ final class SegmentScan {
     private long nextId;
     private long contentEnd = -1;
 
-    /** Whether the record read last was a gap, behind which any larger id may come. */
+    /** Whether the last record was a gap, after which any higher id is valid. */
     private boolean afterGap;
 
     Pass(long segment, SegmentReader bytes, ScanVisitor visitor) {
@@ -94,7 +94,7 @@ final class SegmentScan {
       return new ScanEnd(nextId, afterGap, at, bytes.size());
     }
 
-    /** Where what has been written ends; looked for only where it is not plain. */
+    /** Returns the end of the written bytes. It is computed lazily, because that scans the file. */
     private long contentEnd() throws IOException {
       if (contentEnd < 0) {
         contentEnd = at >= bytes.size() ? at : bytes.contentEnd(0);
@@ -134,7 +134,7 @@ final class SegmentScan {
       visitor.damage(new DamagedStretch(segment, at, to, nextId, lost, kind, apparent(to)));
     }
 
-    /** What the bytes at the beginning of a stretch seem to say, though their checksum is wrong. */
+    /** Tries to decode the first record of a damaged range, despite its wrong checksum. */
     private Optional<LogRecord> apparent(long to) throws IOException {
       if (to - at < RecordDescriptor.MIN_BYTES) {
         return Optional.empty();

@@ -1,22 +1,21 @@
 package io.blipmq.journal.tool;
 
 /**
- * What is in a segment.
+ * A summary of a segment's contents.
  *
  * @param segment the id of its first record
- * @param file its name
- * @param bytes what it takes on disk
- * @param records how many valid records it has
- * @param messages how many messages are in them
- * @param firstMillis when the earliest of its messages was published, in milliseconds since 1970; 0
- *     if none says
- * @param lastMillis when the latest was
- * @param checkpoint the number of the checkpoint that it begins with; 0 if it begins with none
+ * @param file its file name
+ * @param bytes its size on disk
+ * @param records the number of valid records
+ * @param messages the number of messages in them
+ * @param firstMillis the earliest creation time of its messages, in milliseconds since 1970; 0 if
+ *     none has one
+ * @param lastMillis the latest creation time
+ * @param checkpoint the number of the checkpoint that begins it; 0 if none does
  * @param checkpointComplete whether the log has that checkpoint's end
- * @param index how its index is
- * @param syncedThrough the largest id through which a record in it says that the log was synced; 0
- *     if none does
- * @param damages how many stretches of it cannot be read
+ * @param index the state of its index
+ * @param syncedThrough the highest id in its sync marks; 0 if it has none
+ * @param damages the number of unreadable ranges
  */
 public record SegmentSummary(
     long segment,

@@ -4,7 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
 import java.util.List;
 
-/** Counts what is in one segment. One thread. */
+/** Counts the contents of one segment. Not thread-safe. */
 final class SegmentTally {
   private final long segment;
   private long records;

@@ -1,5 +1,5 @@
 /**
- * Looks into a journal that no broker holds: what the command {@code blipmq wal} is made of.
+ * Inspects and repairs a journal that no broker is using. It implements {@code blipmq wal}.
  *
  * <pre>
  *   blipmq wal ──▶ OfflineJournal ──▶ Inspector ──▶ DamageClassifier  ls, verify
@@ -12,8 +12,8 @@
  *                          OfflineFolder (lock) ──▶ SegmentScan ──▶ FoundRecord, DamagedStretch
  * </pre>
  *
- * <p>One thread, the caller's. Memory is taken by the number of topics, and the size of the largest
- * record, never by the number of messages.
+ * <p>Everything runs on the caller's thread. Memory depends on the number of topics and the size of
+ * the largest record, never on the number of messages.
  */
 @NullMarked
 package io.blipmq.journal.tool;
