@@ -75,7 +75,7 @@ public final class BrowseOptions {
 
   private BrowseOptions at(
       boolean backwards, List<Long> offsets, Optional<StartPosition> position) {
-    offsets.forEach(StartPosition.Offset::new); // refuses a negative one
+    offsets.forEach(StartPosition.Offset::new); // rejects a negative offset
     return new BrowseOptions(
         new Place(backwards, List.copyOf(offsets), position), partition, filter, text, max);
   }

@@ -19,9 +19,9 @@ import java.util.regex.Pattern;
 /**
  * A parsed cron expression. Immutable.
  *
- * <p>When a zone changes its offset, an expression for every hour follows the time that really
- * passes. Any other names times of day, and each of them is due once: a time that the clock skips
- * is due as much later as the clock jumped, and a time that it repeats is due the first time.
+ * <p>When a zone changes its offset, an expression that matches every hour follows elapsed time.
+ * Any other expression names times of day, and each is due once: a skipped time is shifted by the
+ * length of the jump, and a repeated time is due at its first occurrence.
  */
 final class CronExpression {
   private static final int MAX_LENGTH = 1_000;
@@ -147,7 +147,7 @@ final class CronExpression {
     return text;
   }
 
-  /** The first due time that is later than {@code after}. */
+  /** Returns the first due time after the given instant. */
   Instant nextAfter(Instant after, ZoneId zone) {
     ZoneRules rules = zone.getRules();
     Instant from = after.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
@@ -161,7 +161,9 @@ final class CronExpression {
     }
   }
 
-  /** The first due time from an instant on, if the zone kept the offset that it has then. */
+  /**
+   * Returns the first due time at or after an instant, assuming that the offset does not change.
+   */
   private Instant firstAtOneOffset(Instant from, ZoneRules rules) {
     ZoneOffset offset = rules.getOffset(from);
     LocalDateTime local = LocalDateTime.ofInstant(from, offset);
@@ -179,7 +181,7 @@ final class CronExpression {
     return skipped.isBefore(change.getDateTimeAfter()) && moved.isBefore(regular) ? moved : regular;
   }
 
-  /** The first matching local time from {@code from} on. */
+  /** Returns the first matching local time at or after {@code from}. */
   private LocalDateTime first(LocalDateTime from) {
     LocalDateTime time = from;
     while (true) {

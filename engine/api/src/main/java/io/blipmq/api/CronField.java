@@ -97,7 +97,7 @@ enum CronField {
     return (values >>> value & 1) != 0;
   }
 
-  /** The smallest value from {@code least} on; 64 if there is none. */
+  /** Returns the smallest value that is at least {@code least}; 64 if there is none. */
   static int next(long values, int least) {
     return Long.numberOfTrailingZeros(values & (-1L << least));
   }

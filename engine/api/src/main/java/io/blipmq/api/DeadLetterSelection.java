@@ -36,7 +36,7 @@ public final class DeadLetterSelection {
               + MAX_OFFSETS
               + " offsets, or select all");
     }
-    offsets.forEach(StartPosition.Offset::new); // refuses a negative one
+    offsets.forEach(StartPosition.Offset::new); // rejects a negative offset
     return new DeadLetterSelection(Set.copyOf(offsets), "");
   }
 

@@ -6,7 +6,7 @@ import java.util.NoSuchElementException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Iterates over a subscription until its orderly end or an interruption. One thread. */
+/** Iterates over a consumer until it is closed or the thread is interrupted. Not thread-safe. */
 final class DeliveryIterator implements Iterator<Delivery> {
   private static final Duration LONG = Duration.ofDays(1);
 
@@ -35,9 +35,7 @@ final class DeliveryIterator implements Iterator<Delivery> {
     return true;
   }
 
-  /**
-   * Whether somebody wanted it to end; anything else must not look like the end of the messages.
-   */
+  /** Returns whether the end was intended. A failure must not look like the end of the messages. */
   static boolean isOrderly(Throwable reason) {
     return reason instanceof BlipException.Closed || reason instanceof BlipException.ShuttingDown;
   }

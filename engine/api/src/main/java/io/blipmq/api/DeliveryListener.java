@@ -8,6 +8,6 @@ public interface DeliveryListener {
    * has already been settled. If it throws, the delivery is retried after the subscription's retry
    * backoff.
    */
-  // Whatever an application's work may throw means the same here: it has failed.
+  // Any exception from the application counts as a failed attempt.
   void handle(Delivery delivery) throws Exception;
 }

@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subscription as a {@link Flow.Publisher}. Its subscribers are receivers like any other: each
- * delivery goes to one of them.
+ * Adapts a consumer to a {@link Flow.Publisher}. Each delivery goes to one of its subscribers. The
+ * § numbers refer to the Reactive Streams specification.
  */
 final class DeliveryPublisher implements Flow.Publisher<Delivery> {
   private final Consumer consumer;
@@ -24,12 +24,12 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
     new Flowing(consumer, executor, Objects.requireNonNull(subscriber, "subscriber")).pull();
   }
 
-  /** One subscriber; its signals are sent by the puller's loop, so one at a time [§1.3]. */
+  /** Serves one subscriber. The puller's loop sends its signals, one at a time [§1.3]. */
   private static final class Flowing extends Puller implements Flow.Subscription {
     private final AtomicLong demand = new AtomicLong();
     private volatile @Nullable IllegalArgumentException illegal;
 
-    /** Let go of at the end [§3.13]. */
+    /** Cleared at the end, so that it can be garbage collected [§3.13]. */
     private Flow.@Nullable Subscriber<? super Delivery> subscriber;
 
     private boolean greeted;
@@ -42,7 +42,7 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
     @Override
     public void request(long count) {
       if (isStopped()) {
-        return; // [§3.6], even if the loop has looked just before
+        return; // a request after cancellation does nothing [§3.6]
       }
       if (count <= 0) {
         illegal =

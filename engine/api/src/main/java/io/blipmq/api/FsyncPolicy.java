@@ -66,7 +66,7 @@ public sealed interface FsyncPolicy {
             Duration.ofMillis(Integer.parseInt(text.substring("interval_ms:".length()))));
       }
     } catch (NumberFormatException e) {
-      // falls through to the one message that lists what is allowed
+      // handled by the error below, which lists the valid forms
     }
     throw new BlipException.InvalidRequest(
         "fsync policy \"" + text + "\"; use always, every_n:N, interval_ms:T or none");

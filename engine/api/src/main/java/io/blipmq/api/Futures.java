@@ -4,11 +4,11 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** Waiting for a future in the way this package's blocking methods promise. */
+/** Waits for futures on behalf of this package's blocking methods. */
 final class Futures {
   private Futures() {}
 
-  /** Waits and unwraps: a {@link BlipException} comes out as itself. */
+  /** Waits for a future, and rethrows its {@link BlipException} without a wrapper. */
   static <T> T join(CompletableFuture<T> future) throws InterruptedException {
     try {
       return future.get();

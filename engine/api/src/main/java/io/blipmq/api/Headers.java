@@ -22,13 +22,13 @@ public final class Headers implements Iterable<Headers.Header> {
 
   private static final Headers EMPTY = new Headers(new String[0]);
 
-  /** What a text takes beside its characters, in bytes. */
+  /** The memory overhead of a string, in bytes. */
   private static final int TEXT_BYTES = 48;
 
-  /** Name, value, name, value … */
+  /** Names and values, alternating. */
   private final String[] pairs;
 
-  /** 0 until somebody asks; every thread that counts comes to the same. */
+  /** Computed lazily; 0 until then. A race is harmless, because the result is always the same. */
   private int memoryBytes;
 
   private Headers(String[] pairs) {
@@ -144,7 +144,7 @@ public final class Headers implements Iterable<Headers.Header> {
 
   int memoryBytes() {
     int bytes = memoryBytes;
-    // Many threads share those that are empty: nobody writes to them.
+    // Empty headers are shared by many threads, so avoid writing to them.
     if (bytes == 0 && pairs.length > 0) {
       for (String text : pairs) {
         bytes += textBytes(text);
@@ -154,7 +154,7 @@ public final class Headers implements Iterable<Headers.Header> {
     return bytes;
   }
 
-  /** What a text takes: two bytes for each character as soon as one of them needs them. */
+  /** Returns a string's memory size. One character beyond Latin-1 makes all take two bytes. */
   static int textBytes(String text) {
     int length = text.length();
     for (int i = 0; i < length; i++) {

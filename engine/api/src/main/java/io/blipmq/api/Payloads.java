@@ -5,7 +5,7 @@ import io.blipmq.api.codec.Format;
 import io.blipmq.api.codec.ReferenceCodec;
 import org.jspecify.annotations.Nullable;
 
-/** Between formats, which know bytes, and messages, which have headers too. */
+/** Converts values to messages and back, and maps a format's description to headers. */
 final class Payloads {
   static final String CONTENT_TYPE = "content-type";
   static final String CONTENT_ENCODING = "content-encoding";

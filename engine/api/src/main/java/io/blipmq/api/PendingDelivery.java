@@ -6,9 +6,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The future of a typed delivery. It asks again, in a loop and not by recursion, while the policy
- * takes what comes. Ending it from outside (cancel, a timeout) cancels what it waits for; a message
- * that came at that very moment is given back at once.
+ * The future of a typed delivery. While the bad-payload policy consumes the messages that arrive,
+ * it receives again, in a loop and not by recursion. Cancelling it, or a timeout, cancels the
+ * pending receive; a message that arrives at that moment is returned to the subscription.
  */
 final class PendingDelivery<T> extends CompletableFuture<TypedDelivery<T>> {
   private final TypedConsumer<T> consumer;

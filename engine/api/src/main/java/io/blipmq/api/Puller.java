@@ -9,13 +9,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes deliveries out of a subscription, one after the other and only while somebody {@link
- * #wants} one, so that nothing is taken which nobody asked for.
+ * Receives deliveries from a consumer one at a time, and only while the subclass {@link #wants}
+ * one.
  *
- * <p>{@code work} counts the calls of {@link #pull} since the loop was last idle. Whoever brings it
- * from 0 to 1 has the executor run the loop, and the loop goes on until it has brought it back to
- * 0: so the loop runs once at a time, each round sees what the one before wrote, and no call gets
- * lost or recurses. Everything but {@link #pull} and {@link #stop} belongs to the loop.
+ * <p>{@code work} counts the calls of {@link #pull} since the loop was last idle. The caller that
+ * raises it from 0 to 1 submits the loop to the executor, and the loop runs until it has brought
+ * the count back to 0. So only one loop runs at a time, each round sees the writes of the previous
+ * one, and no call is lost or recurses. Everything except {@link #pull} and {@link #stop} runs in
+ * the loop.
  */
 abstract class Puller {
   private final Consumer consumer;
@@ -30,19 +31,19 @@ abstract class Puller {
     this.executor = executor;
   }
 
-  /** Whether another delivery is wanted now; {@link #pull} is called when that changes. */
+  /** Returns whether another delivery is wanted now. Call {@link #pull} when that changes. */
   abstract boolean wants();
 
-  /** A delivery that was wanted; once more at most after {@link #stop}. */
+  /** Handles a requested delivery. Called at most once more after {@link #stop}. */
   abstract void got(Delivery delivery);
 
-  /** The subscription has ended, and why; nothing follows. */
+  /** Called when the consumer has ended. No other call follows. */
   abstract void ended(Throwable reason);
 
-  /** Nothing follows any more, after {@link #stop}. */
+  /** Called when {@link #stop} has taken effect. No other call follows. */
   abstract void idle();
 
-  /** Something has changed. Any thread. */
+  /** Runs the loop, or makes the running loop check again. Any thread. */
   final void pull() {
     if (work.getAndIncrement() != 0) {
       return;
@@ -50,19 +51,19 @@ abstract class Puller {
     try {
       executor.execute(this::loop);
     } catch (RejectedExecutionException e) {
-      // Nobody is left to give anything to; what was delivered goes back with its consumer.
+      // The executor has shut down. Unsettled deliveries return when the consumer closes.
       stopped = true;
       loop();
     }
   }
 
-  /** Takes nothing more. Any thread. */
+  /** Stops receiving. Any thread. */
   final void stop() {
     stopped = true;
     pull();
   }
 
-  /** Whether nothing more is to be taken. Any thread. */
+  /** Returns whether {@link #stop} was called, or the executor rejected the loop. Any thread. */
   final boolean isStopped() {
     return stopped;
   }
@@ -75,7 +76,7 @@ abstract class Puller {
     } while (seen != 0);
   }
 
-  /** Does one thing; false if there is nothing to do until the next call. */
+  /** Takes one step; returns false if there is nothing to do until the next {@link #pull}. */
   private boolean step() {
     if (over) {
       return false;

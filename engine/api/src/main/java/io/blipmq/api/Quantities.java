@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The grammar of durations and sizes behind {@link Units}. Stateless. */
+/** Parses durations and sizes for {@link Units}. Stateless. */
 final class Quantities {
   /** The longest duration that can also be counted in nanoseconds: 292 years. */
   static final long MAX_MILLIS = Long.MAX_VALUE / 1_000_000;
@@ -29,7 +29,7 @@ final class Quantities {
           Pattern.CASE_INSENSITIVE);
   private static final String[] ISO_UNITS = {"y", "months", "w", "d", "h", "m", "s"};
 
-  /** As .NET and Python print it; the days of Python are parts before it. */
+  /** The clock format of .NET and Python. Python puts the days before it, as a separate part. */
   private static final Pattern CLOCK =
       Pattern.compile("(?:(\\d+)\\.|(.+ ))?(\\d+):([0-5]\\d):([0-5]\\d(?:\\.\\d+)?)");
 
@@ -66,15 +66,15 @@ final class Quantities {
     return Map.copyOf(units);
   }
 
-  /** Removes white space around a text, and makes one space of any within it. */
+  /** Trims a text, and collapses each run of white space to one space. */
   static String tidy(String text) {
     return text.replaceAll("[\\s\\h]+", " ").strip();
   }
 
   /**
-   * Reads a duration.
+   * Parses a duration to milliseconds.
    *
-   * @param bare whether a number without a unit is one of milliseconds
+   * @param bare whether a number without a unit is accepted, as milliseconds
    */
   static long millis(String text, boolean bare) {
     String tidy = text.length() > MAX_CHARS ? "" : tidy(text);
@@ -87,7 +87,7 @@ final class Quantities {
         : whole(text, millis, MAX_MILLIS, "1ms", "292 years");
   }
 
-  /** Rewrites the forms of programs as numbers with units. */
+  /** Rewrites the ISO 8601 and clock formats as numbers with units. */
   private static String parts(String text, String tidy) {
     Matcher iso = ISO.matcher(tidy);
     if (iso.matches()) {
@@ -111,7 +111,7 @@ final class Quantities {
     return tidy;
   }
 
-  /** Adds parts whose units get smaller. */
+  /** Adds up the parts, whose units must be in descending order. */
   private static BigDecimal sum(String text, String parts) {
     BigDecimal sum = BigDecimal.ZERO;
     BigDecimal larger = BigDecimal.valueOf(Long.MAX_VALUE);
@@ -145,9 +145,9 @@ final class Quantities {
   }
 
   /**
-   * Reads a size.
+   * Parses a size to bytes.
    *
-   * @param bare whether a number without a unit is one of bytes
+   * @param bare whether a number without a unit is accepted, as bytes
    */
   static long bytes(String text, boolean bare) {
     String tidy = text.length() > MAX_CHARS ? "" : tidy(text);
@@ -210,7 +210,7 @@ final class Quantities {
     return value.setScale(0, RoundingMode.DOWN).longValue();
   }
 
-  /** The error for a text, which is cut if it is long. */
+  /** Returns the error for a text, which it truncates if it is long. */
   static BlipException.InvalidRequest refused(String text, String why) {
     String shown = text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) + "..." : text;
     return new BlipException.InvalidRequest("'" + shown + "' " + why);

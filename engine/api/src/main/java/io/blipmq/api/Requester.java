@@ -36,7 +36,7 @@ public final class Requester implements AutoCloseable {
   /** The maximum number of requests that can wait for a reply at the same time. */
   public static final int MAX_WAITING = 10_000;
 
-  /** A multiple of three, so that their base64 is the beginning of that of all the bytes. */
+  /** A multiple of three, so that the id's Base64 is a prefix of the correlation data's. */
   private static final int ID_BYTES = 9;
 
   private final BlipMQ broker;
@@ -48,7 +48,7 @@ public final class Requester implements AutoCloseable {
   private final Semaphore space = new Semaphore(MAX_WAITING);
   private final AtomicLong sent = new AtomicLong();
 
-  /** Why no more answers come; null while they do. */
+  /** The reason why the reply subscription has ended; null while it is active. */
   private volatile @Nullable BlipException end;
 
   private Requester(BlipMQ broker, String inbox, byte[] id, Consumer answers) {
@@ -132,7 +132,9 @@ public final class Requester implements AutoCloseable {
     return answer;
   }
 
-  /** A future that is known by its correlation data until it completes, at the latest in time. */
+  /**
+   * Registers the future of a reply under its correlation data, until it completes or times out.
+   */
   private CompletableFuture<Delivery> await(String correlation, String topic, Duration timeout) {
     CompletableFuture<Delivery> answer = new CompletableFuture<>();
     CompletableFuture<Void> timer = new CompletableFuture<>();
@@ -152,7 +154,7 @@ public final class Requester implements AutoCloseable {
     return answer;
   }
 
-  /** On a thread of the broker, which what the program does with the answer must not hold up. */
+  /** Runs on a broker thread, so it completes the future on another: callbacks may block. */
   private void answered(Delivery delivery) {
     String correlation = delivery.headers().getOrNull(CORRELATION_DATA);
     CompletableFuture<Delivery> answer = correlation == null ? null : waiting.get(correlation);
@@ -186,7 +188,7 @@ public final class Requester implements AutoCloseable {
     answers.close();
   }
 
-  /** The message that answers a request, see {@link BlipMQ#reply}. */
+  /** Builds the reply to a request; see {@link BlipMQ#reply}. */
   static Message answer(Message request, Message answer) {
     Message.Builder message = answer.toBuilder();
     String correlation = request.headers().getOrNull(CORRELATION_DATA);

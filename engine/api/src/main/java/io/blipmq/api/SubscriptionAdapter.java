@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/** A program's own implementation of {@link Subscription} as a consumer. */
+/** Adapts an application's own implementation of {@link Subscription} to a {@link Consumer}. */
 @SuppressWarnings("deprecation") // serves programs that use the former names
 record SubscriptionAdapter(Subscription own) implements Consumer {
   static Consumer of(Subscription any) {

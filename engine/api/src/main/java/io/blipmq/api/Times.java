@@ -20,7 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The grammar of points in time behind {@link Units}. Stateless. */
+/** Parses points in time for {@link Units}. Stateless. */
 final class Times {
   static final String EXAMPLES = "2030-01-31T09:00:00Z or 2030-01-31T10:00+01:00";
 
@@ -39,7 +39,7 @@ final class Times {
               WEEKDAY + "(?<y>\\d{4}|[-+]\\d{4,9})[-/.](?<mo>\\d\\d?)[-/.](?<d>\\d\\d?)",
               "(?:(?:[t_]|,? )" + CLOCK + ")?" + ZONE),
           form("(?<y>\\d{4})(?<mo>\\d\\d)(?<d>\\d\\d)t", BASIC_CLOCK + ZONE),
-          // HTTP and mail, date in most locales, access logs
+          // HTTP and mail, the date command in most locales, access logs
           form(
               WEEKDAY + "(?<d>\\d\\d?)[-/ ](?<mo>[a-z]{3,9})[-/ ](?<y>\\d{4})",
               "(?:(?::|,? )" + CLOCK + ")?" + ZONE),
@@ -47,7 +47,7 @@ final class Times {
           form(
               WEEKDAY + "(?<mo>[a-z]{3,9}) (?<d>\\d\\d?),? (?<y>\\d{4})",
               "(?:,? " + CLOCK + ")?" + ZONE),
-          // date in the C locale, java.util.Date
+          // the date command in the C locale, java.util.Date
           form(
               WEEKDAY + "(?<mo>[a-z]{3,9}) (?<d>\\d\\d?) ",
               CLOCK + "(?<zone> \\S+)? (?<y>\\d{4})"));
@@ -70,9 +70,9 @@ final class Times {
   }
 
   /**
-   * Reads a time.
+   * Parses a time.
    *
-   * @param local the zone of a time that names none; null to refuse such a time
+   * @param local the zone for a time without one; null to refuse such a time
    * @return empty if the text has none of the known forms
    * @throws BlipException.InvalidRequest if it is ambiguous, or names a time that does not exist
    */

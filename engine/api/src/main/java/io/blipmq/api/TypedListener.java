@@ -10,6 +10,6 @@ public interface TypedListener<T> {
    * has already been settled. If it throws, the delivery is retried after the subscription's retry
    * backoff. Note that {@link TypedDelivery#value} throws if the payload cannot be decoded.
    */
-  // Whatever an application's work may throw means the same here: it has failed.
+  // Any exception from the application counts as a failed attempt.
   void handle(TypedDelivery<T> delivery) throws Exception;
 }

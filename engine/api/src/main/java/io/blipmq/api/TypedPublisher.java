@@ -5,7 +5,10 @@ import java.util.Optional;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
-/** A typed subscription as a {@link Flow.Publisher}: what its policy takes is requested anew. */
+/**
+ * Adapts a typed consumer to a {@link Flow.Publisher}. It requests a replacement for each delivery
+ * that the bad-payload policy settles.
+ */
 record TypedPublisher<T>(Flow.Publisher<Delivery> deliveries, TypedConsumer<T> typed)
     implements Flow.Publisher<TypedDelivery<T>> {
   @Override

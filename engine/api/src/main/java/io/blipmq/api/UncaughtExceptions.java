@@ -1,10 +1,10 @@
 package io.blipmq.api;
 
-/** What an application's callback threw, and nobody is there to catch. */
+/** Reports exceptions from application callbacks that have no caller to catch them. */
 final class UncaughtExceptions {
   private UncaughtExceptions() {}
 
-  /** Shows it where the thread's uncaught exceptions go; the thread lives on. */
+  /** Passes an exception to the thread's uncaught-exception handler, without ending the thread. */
   static void report(Throwable thrown) {
     Thread thread = Thread.currentThread();
     thread.getUncaughtExceptionHandler().uncaughtException(thread, thrown);

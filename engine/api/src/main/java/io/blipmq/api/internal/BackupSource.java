@@ -2,7 +2,7 @@ package io.blipmq.api.internal;
 
 import java.util.Map;
 
-/** The backups of a broker's journal, near or far. A backup ends by itself if nobody reads it. */
+/** Serves backups of a local or remote broker's journal. A backup expires if it is not read. */
 public interface BackupSource {
   /** Begins a backup. */
   Snapshot begin();
@@ -16,6 +16,6 @@ public interface BackupSource {
   /** Ends a backup. Does nothing if it has ended. */
   void end(String backup);
 
-  /** A backup that has begun, with the size of each file by its name. */
+  /** A backup in progress, with the size of each file by its name. */
   record Snapshot(String id, Map<String, Long> files) {}
 }

@@ -11,7 +11,7 @@ public interface BrokerTables<M> {
   /** The table of MQTT's retained messages, by topic. Only the broker writes to it. */
   String RETAINED = "mqtt/retained";
 
-  /** The table in which bridges note what they must know after a restart. */
+  /** The table in which bridges keep their state across restarts. */
   String BRIDGES = "connectors/bridges";
 
   /** The header that asks the broker to retain a message. It becomes {@link #WAS_RETAINED}. */

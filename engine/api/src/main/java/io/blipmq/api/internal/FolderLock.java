@@ -12,21 +12,21 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps every other process, and every other journal of this process, out of a folder: a system
- * lock on {@value #NAME}, which ends with the process however that ends, and in which the holder's
- * process id can be read. A second lock, on a hidden file, is there for people who delete the first
- * one because it was in their way.
+ * Locks a folder against other processes, and against other journals of this process. It holds a
+ * file lock on {@value #NAME}, which the operating system releases when the process ends. That file
+ * contains the holder's process id. A second lock, on a hidden file, still protects the folder if
+ * someone deletes the first file.
  */
 public final class FolderLock implements AutoCloseable {
   public static final String NAME = "journal.lock";
   public static final String HIDDEN_NAME = ".journal.lock";
 
-  /** The most bytes of a process id. */
+  /** The maximum length of a process id. */
   private static final int PID_BYTES = 32;
 
-  // Static and mutable because what it guards is: the system's lock belongs to the process, and is
-  // gone as soon as the process closes any channel on the file. So a second journal of this process
-  // must not even open it.
+  // The folders that this process has locked. It is static because a file lock belongs to the
+  // process, and is released as soon as the process closes any channel on that file. So a second
+  // journal in this process must not even open the file.
   private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
   private final Path folder;
@@ -65,7 +65,7 @@ public final class FolderLock implements AutoCloseable {
             StandardOpenOption.READ,
             StandardOpenOption.WRITE);
     channels.add(channel);
-    // Behind the process id: on Windows, nobody else can read what is locked.
+    // Lock a byte after the process id, because Windows lets no other process read a locked range.
     if (channel.tryLock(PID_BYTES, 1, false) == null) {
       throw new IOException(
           "the journal "

@@ -18,26 +18,26 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A journal that arrives file by file, in a backup or a restore, and takes the place of what is in
- * the folder once it is whole. Keeps brokers out while it is open. One thread.
+ * A journal that arrives file by file, in a backup or a restore, and replaces the folder's journal
+ * once it is complete. It locks brokers out while it is open. Not thread-safe.
  *
  * <pre>
- *   folder/ *.wal, …      the journal until then, which a broker can start with
- *           incoming/     what has arrived
+ *   folder/ *.wal, …      the current journal, which a broker can start with
+ *           incoming/     the files that have arrived
  *           replaced/     where the files go that the new journal does not have
  *           incomplete    an empty file: no broker may start here
  *           SHA256SUMS    of a backup: its files, as sha256sum -c reads them
  * </pre>
  *
- * <p>The switch begins when {@code incoming/SHA256SUMS} is there, moves one file after the other,
- * and can be repeated from any point: whoever opens the folder next finishes it.
+ * <p>The switch begins when {@code incoming/SHA256SUMS} exists, and moves one file after the other.
+ * If it is interrupted, the next {@link #open} finishes it.
  */
 public final class IncomingJournal implements AutoCloseable {
   private static final String SUMS = "SHA256SUMS";
   private static final String INCOMPLETE = "incomplete";
   private static final Pattern NAME = JournalFiles.NAME;
 
-  /** What was set aside of the old journal says nothing about the new one, and goes with it. */
+  /** Includes the old journal's damage files, which do not apply to the new one. */
   private static final Pattern OLD = JournalFiles.ANY_NAME;
 
   private static final Pattern SUM = Pattern.compile("([0-9a-f]{64}) [ *](\\S+)");
@@ -55,7 +55,7 @@ public final class IncomingJournal implements AutoCloseable {
   }
 
   /**
-   * Opens a folder, which is made if it is missing.
+   * Opens a folder, creating it if necessary.
    *
    * @throws IOException with a message for the operator, if a broker holds it
    */
@@ -72,12 +72,12 @@ public final class IncomingJournal implements AutoCloseable {
     }
   }
 
-  /** Whether there is only a part of a journal; to open it may help. */
+  /** Returns whether the folder holds an incomplete journal. {@link #open} may complete it. */
   public static boolean isIncomplete(Path folder) {
     return Files.exists(folder.resolve(INCOMPLETE));
   }
 
-  /** Keeps a broker from starting with a part of a journal. */
+  /** Throws if the folder holds an incomplete journal. */
   public static void refuseIncomplete(Path folder) throws IOException {
     if (isIncomplete(folder)) {
       throw new IOException(
@@ -86,7 +86,7 @@ public final class IncomingJournal implements AutoCloseable {
     }
   }
 
-  /** The checksums of a backup by the names of its files; empty if the folder is none. */
+  /** Returns a backup's checksums by file name; empty if the folder is not a backup. */
   public static Optional<Map<String, String>> sums(Path folder) throws IOException {
     Map<String, String> sums = new TreeMap<>();
     try {
@@ -104,7 +104,7 @@ public final class IncomingJournal implements AutoCloseable {
     }
   }
 
-  /** The SHA-256 of a file. */
+  /** Returns the SHA-256 of a file, in hexadecimal. */
   public static String sha256(Path file) throws IOException {
     MessageDigest digest = newDigest();
     byte[] block = new byte[256 << 10];
@@ -125,12 +125,12 @@ public final class IncomingJournal implements AutoCloseable {
     }
   }
 
-  /** Whether a journal can have a file of that name. */
+  /** Returns whether the name is valid for a journal file. */
   public static boolean isName(String name) {
     return NAME.matcher(name).matches();
   }
 
-  /** The names of the journal's files that are there now. */
+  /** Returns the file names of the current journal. */
   public List<String> names() throws IOException {
     return names(folder, NAME);
   }
@@ -145,14 +145,14 @@ public final class IncomingJournal implements AutoCloseable {
     }
   }
 
-  /** Where a file of the journal is that is there now. */
+  /** Returns the path of a file of the current journal. */
   public Path current(String name) {
     return folder.resolve(name);
   }
 
   /**
-   * Where to put a file that arrives; earlier ones may be there. From now on no broker starts here,
-   * unless with the journal that is there.
+   * Returns the path for an arriving file, which an earlier attempt may have begun. If the folder
+   * has no current journal, marks it as incomplete.
    */
   public Path incoming(String name) throws IOException {
     if (!isName(name)) {
@@ -167,16 +167,16 @@ public final class IncomingJournal implements AutoCloseable {
     return incoming.resolve(name);
   }
 
-  /** Where the files are that an earlier journal had and this one does not. */
+  /** Returns the folder that receives the replaced files of the old journal. */
   public Path replaced() {
     return replaced;
   }
 
   /**
-   * The new journal takes the place of the old one. It has these files: those that have arrived,
-   * and those of the old one that are the same.
+   * Replaces the current journal with the new one, which consists of the files that have arrived
+   * and the unchanged files of the current one.
    *
-   * @param sums their checksums
+   * @param sums the checksums of all its files, by name
    */
   public void complete(Map<String, String> sums) throws IOException {
     Files.createDirectories(incoming);
@@ -201,17 +201,17 @@ public final class IncomingJournal implements AutoCloseable {
     finishSwitch();
   }
 
-  /** Lets a broker start without the journal that has only partly arrived; its files stay. */
+  /** Lets a broker start without the partly arrived journal, whose files stay. */
   public void postpone() throws IOException {
     JournalFiles.delete(folder.resolve(INCOMPLETE));
   }
 
-  /** The folder is no backup, but the journal of a broker, which will change it. */
+  /** Deletes the checksums, because the folder becomes a broker's journal and will change. */
   public void forgetSums() throws IOException {
     JournalFiles.delete(folder.resolve(SUMS));
   }
 
-  /** Deletes what was replaced. */
+  /** Deletes the replaced files. */
   public void deleteReplaced() throws IOException {
     if (Files.exists(replaced)) {
       for (String name : names(replaced, OLD)) {

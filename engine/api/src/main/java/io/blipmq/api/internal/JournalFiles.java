@@ -24,7 +24,7 @@ public final class JournalFiles {
   /** The names of segments, indexes and the notes of deleted segments. */
   static final Pattern NAME = Pattern.compile("\\d{20}\\.(wal|idx|reclaimed)");
 
-  /** Those, and the names of what was set aside. */
+  /** Those names, and the names of the files that save damaged or unsynced bytes. */
   static final Pattern ANY_NAME = Pattern.compile(NAME + "|(damaged|unsynced)-.*\\.bytes");
 
   private static final int MAX_ATTEMPTS = 500;
@@ -56,7 +56,7 @@ public final class JournalFiles {
     whenClosed(file, () -> Files.deleteIfExists(file));
   }
 
-  /** Moves a file atomically, over one that is there; waits as {@link #delete} does. */
+  /** Moves a file atomically, replacing any existing one; waits as {@link #delete} does. */
   public static void move(Path from, Path to) throws IOException {
     whenClosed(from, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
   }
@@ -85,8 +85,8 @@ public final class JournalFiles {
   /**
    * Finds the files that earlier releases named in the digits of a locale, such as Arabic.
    *
-   * @return each of them under the name that it should have
-   * @throws IOException if there is a file of that name too
+   * @return each file by its correct name
+   * @throws IOException if a file with the correct name exists too
    */
   public static Map<String, Path> withLocalDigits(Path folder) throws IOException {
     Map<String, Path> found = new TreeMap<>();
@@ -119,7 +119,7 @@ public final class JournalFiles {
     return ascii.toString();
   }
 
-  /** Gives the files of {@link #withLocalDigits} their names. The caller has locked the folder. */
+  /** Renames the files of {@link #withLocalDigits}. The caller has locked the folder. */
   public static void renameLocalDigits(Path folder) throws IOException {
     Map<String, Path> files = withLocalDigits(folder);
     for (Map.Entry<String, Path> file : files.entrySet()) {

@@ -32,12 +32,12 @@ final class KeyEncodings {
   /** A DER element whose content is from {@code start} to {@code end}. */
   private record Element(int tag, int start, int end) {}
 
-  /** Whether the bytes begin as a certificate or a key does. */
+  /** Returns whether the bytes start like a DER certificate or key. */
   static boolean isDer(byte[] bytes) {
     return bytes.length > 0 && bytes[0] == SEQUENCE;
   }
 
-  /** The first element, without the trust settings that OpenSSL may put behind a certificate. */
+  /** Returns the first element, without the trust settings that OpenSSL may append. */
   static byte[] first(byte[] der) {
     try {
       return Arrays.copyOf(der, element(der, 0).end());

@@ -2,8 +2,8 @@ package io.blipmq.api.internal;
 
 /**
  * Thrown by a listener that is about to close its consumer. The delivery is neither acknowledged
- * nor retried, and returns with the consumer, which is no failed attempt. To keep the order of
- * keys, the listener must throw this for all later deliveries too.
+ * nor retried, and returns to the group when the consumer closes, without counting as a failed
+ * attempt. To keep the order of keys, the listener must throw this for all later deliveries too.
  */
 public final class LeftUnsettledException extends RuntimeException {
   private static final long serialVersionUID = 1;

@@ -11,8 +11,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A value made from files, such as certificates, and made again when they have changed. While they
- * can't be used, as when only one of a pair has been replaced, the last value stays. Any thread.
+ * A value that is loaded from files, such as certificates, and reloaded when they change. While the
+ * files are unusable, as when only one of a pair has been replaced, the last value stays.
+ * Thread-safe.
  */
 public final class Renewing<T> implements Supplier<T> {
   private final List<Path> files;
@@ -21,7 +22,7 @@ public final class Renewing<T> implements Supplier<T> {
   private volatile Loaded<T> last;
   private volatile boolean reported;
 
-  /** Makes the value from the files. */
+  /** Loads the value from the files. */
   public interface Loader<T> {
     T load() throws IOException;
   }
@@ -37,9 +38,9 @@ public final class Renewing<T> implements Supplier<T> {
   }
 
   /**
-   * Makes the first value.
+   * Loads the first value.
    *
-   * @param unusable is told once when changed files can't be used
+   * @param unusable called once when changed files cannot be used
    */
   public static <T> Renewing<T> load(
       List<Path> files, Loader<T> loader, Consumer<IOException> unusable) throws IOException {
@@ -71,7 +72,7 @@ public final class Renewing<T> implements Supplier<T> {
         BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
         stamps.add(Arrays.<Object>asList(now.lastModifiedTime(), now.size(), now.fileKey()));
       } catch (IOException e) {
-        // The loader says what is wrong.
+        // The loader reports the error.
         stamps.add(file);
       }
     }

@@ -83,7 +83,7 @@ public final class ShellCommand {
         : "\"$(printf -- '" + escaped(text).replace("%", "%%") + "')\"";
   }
 
-  /** The text with octal escapes, which printf and $'...' read alike. */
+  /** Returns the text with octal escapes, which printf and $'...' read alike. */
   private static String escaped(String text) {
     StringBuilder escaped = new StringBuilder();
     text.codePoints()

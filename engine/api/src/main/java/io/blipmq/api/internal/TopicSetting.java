@@ -13,7 +13,7 @@ import java.util.Optional;
  *
  * @param name in snake case; a number whose name ends in {@code _ms} or {@code _bytes} is a
  *     duration or a size on the command line
- * @param choices the words that it takes, the default first; empty for a number, whose default is 0
+ * @param choices the valid words, the default first; empty for a number, whose default is 0
  * @param max the largest number
  * @param help what it does, for the command line
  */

@@ -10,14 +10,14 @@ import java.util.List;
  */
 public interface WorkTracker<D> {
   /**
-   * Keeps the deliveries that the program has taken from expiring, each for at most this long, as
-   * long as the program is alive. Zero ends that.
+   * Extends the deadline of each delivery that the application has taken, for at most this long and
+   * only while the application is alive. Zero turns that off.
    */
   void extendUpTo(Duration limit);
 
-  /** Starts the ack deadline of these deliveries again: they have only waited so far. */
+  /** Restarts the ack deadline of deliveries that have only been waiting so far. */
   void restart(List<D> deliveries);
 
-  /** Returns whether this very attempt is still in flight with this consumer. */
+  /** Returns whether this particular attempt is still in flight with this consumer. */
   boolean isInFlight(D delivery);
 }

@@ -1,11 +1,12 @@
 /**
- * Text handling that BlipMQ's own modules share. This package is not part of the API and may change
- * in any release.
+ * Utilities and interfaces that BlipMQ's own modules share. This package is not part of the API and
+ * may change in any release.
  *
  * <pre>
- *   a user's name ──▶ Printable    ──▶ a terminal, a line of the log
- *   a user's name ──▶ ShellCommand ──▶ a command to copy
- *   a saved file  ──▶ SavedText    ──▶ text
+ *   text       Printable, ShellCommand, SavedText, Plural
+ *   TLS        PemFiles ──▶ KeyEncodings, Renewing
+ *   journals   BackupSource ──▶ BackupDownload ──▶ IncomingJournal ──▶ JournalFiles, FolderLock
+ *   brokers    Providers, WorkTracker, BrokerTables, RetainedSource
  * </pre>
  *
  * <p>It depends on the JDK alone, so that every package may use it, {@code io.blipmq.api} included.
