@@ -18,7 +18,7 @@ final class AppendBatch {
   private static final int INITIAL = 256;
 
   /** Arrays that a burst has grown beyond this size are not reused. */
-  private static final int LARGEST_KEPT = 1 << 16;
+  private static final int MAX_REUSED_SLOTS = 1 << 16;
 
   /** The amount that can be encoded and written in some tens of microseconds. */
   private static final long QUICK_BYTES = 128 << 10;
@@ -100,7 +100,7 @@ final class AppendBatch {
   }
 
   /** Returns the next listener to notify, and drops the references to it and its record. */
-  MessageLog.AppendListener tellNext() {
+  MessageLog.AppendListener nextListener() {
     MessageLog.AppendListener listener = there(listeners[told]);
     listeners[told] = null;
     records[told] = null;
@@ -109,7 +109,7 @@ final class AppendBatch {
   }
 
   void clear() {
-    if (records.length > LARGEST_KEPT) {
+    if (records.length > MAX_REUSED_SLOTS) {
       records = new LogRecord[INITIAL];
       listeners = new MessageLog.AppendListener[INITIAL];
       payloadBytes = new int[INITIAL];

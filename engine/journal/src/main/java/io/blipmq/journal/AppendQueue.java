@@ -28,7 +28,7 @@ final class AppendQueue {
   private long outstandingBytes;
 
   /** Whether the journal's thread has been asked to write the waiting records. */
-  private boolean threadCalled;
+  private boolean wakeRequested;
 
   private boolean closed;
 
@@ -86,7 +86,7 @@ final class AppendQueue {
         filled = true;
       }
       if (!here || !filling.isQuick()) {
-        callThread();
+        wakeThread();
       }
     }
     return Optional.empty();
@@ -103,7 +103,7 @@ final class AppendQueue {
       outstandingBytes += payload;
     }
     filled = true;
-    callThread();
+    wakeThread();
     return true;
   }
 
@@ -111,23 +111,23 @@ final class AppendQueue {
   boolean await() {
     spin();
     synchronized (this) {
-      while (!threadCalled && !closed) {
+      while (!wakeRequested && !closed) {
         try {
           wait();
         } catch (InterruptedException e) {
           // Only close() ends this thread, after the queued records are written.
         }
       }
-      boolean work = threadCalled || filling.size() > 0;
-      threadCalled = false;
+      boolean work = wakeRequested || filling.size() > 0;
+      wakeRequested = false;
       return work;
     }
   }
 
   /** Wakes the journal's thread to write the waiting records. Any thread. */
-  synchronized void callThread() {
-    if (!threadCalled) {
-      threadCalled = true;
+  synchronized void wakeThread() {
+    if (!wakeRequested) {
+      wakeRequested = true;
       notifyAll();
     }
   }
@@ -158,7 +158,7 @@ final class AppendQueue {
     AppendBatch taken = filling;
     filling = empty;
     filled = false;
-    threadCalled = false;
+    wakeRequested = false;
     return taken;
   }
 

@@ -73,8 +73,8 @@ public record JournalConfig(
    * less, but at least {@value #LEAST_SEGMENTS} segments.
    */
   public static long defaultMaxBytes(Path folder, long segmentBytes) {
-    long most = Math.min(DEFAULT_MAX_BYTES, diskBytes(folder.toAbsolutePath()) / 2);
-    return Math.max(most, LEAST_SEGMENTS * segmentBytes);
+    long max = Math.min(DEFAULT_MAX_BYTES, diskBytes(folder.toAbsolutePath()) / 2);
+    return Math.max(max, LEAST_SEGMENTS * segmentBytes);
   }
 
   private static long diskBytes(Path folder) {

@@ -50,7 +50,7 @@ final class JournalWriter implements Runnable {
   /** An event loop may lose 1% of its time to slow writes, and 10 ms in a burst. */
   private static final long SLOW_SHARE = 100;
 
-  private static final long MOST_SLOW_NANOS = 1_000_000_000;
+  private static final long MAX_SLOW_NANOS = 1_000_000_000;
 
   /** Held by the thread that writes. Guards the fields below, unless they are thread-safe. */
   private final ReentrantLock writing = new ReentrantLock();
@@ -145,7 +145,7 @@ final class JournalWriter implements Runnable {
    */
   void writeHere() {
     if (queue.isFilled() && !(writing.tryLock() && wroteHere())) {
-      queue.callThread();
+      queue.wakeThread();
     }
   }
 
@@ -155,7 +155,7 @@ final class JournalWriter implements Runnable {
       if (!group.isEmpty()
           || health.failure().isPresent()
           || syncer.isSyncing()
-          || slowUntilNanos - start >= MOST_SLOW_NANOS
+          || slowUntilNanos - start >= MAX_SLOW_NANOS
           || reserve.isDue(log.usedBytes())
           || !take(queue.pollQuick(spare(), segments.room()))) {
         return false;
@@ -245,18 +245,18 @@ final class JournalWriter implements Runnable {
     } else {
       syncer.closeSealed();
     }
-    checkThere();
+    checkExists();
     segments.mark();
     for (AppendBatch batch : group) {
       confirm(batch, batch.size(), sync ? Durability.SYNCED : Durability.LOG);
     }
   }
 
-  private void checkThere() throws IOException {
+  private void checkExists() throws IOException {
     long now = config.nanos().getAsLong();
     if (now - checkedAtNanos >= CHECK_NANOS) {
       checkedAtNanos = now;
-      segments.checkThere();
+      segments.checkExists();
     }
   }
 
@@ -287,7 +287,7 @@ final class JournalWriter implements Runnable {
     }
     counters.appended(upTo - first, bytes);
     while (batch.told() < upTo) {
-      MessageLog.AppendListener listener = batch.tellNext();
+      MessageLog.AppendListener listener = batch.nextListener();
       try {
         listener.appended(durability);
       } catch (RuntimeException | Error e) {
@@ -299,7 +299,7 @@ final class JournalWriter implements Runnable {
   private void refuseGroup(BlipException reason) {
     for (AppendBatch batch : group) {
       while (batch.told() < batch.size()) {
-        MessageLog.AppendListener listener = batch.tellNext();
+        MessageLog.AppendListener listener = batch.nextListener();
         try {
           listener.failed(reason);
         } catch (RuntimeException | Error e) {

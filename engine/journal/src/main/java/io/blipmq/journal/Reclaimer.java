@@ -29,10 +29,10 @@ final class Reclaimer {
   private static final Logger LOG = Logger.of(Reclaimer.class);
 
   /** The maximum number of pins that are reported and remembered for a segment. */
-  private static final int MOST_PINS = 64;
+  private static final int MAX_PINS = 64;
 
   /** Beyond this many remembered pins in total, each segment remembers only one. */
-  private static final int MOST_REMEMBERED = 16_384;
+  private static final int MAX_REMEMBERED = 16_384;
 
   private final JournalContext context;
   private final SegmentIndexes indexes;
@@ -136,7 +136,7 @@ final class Reclaimer {
     }
     long historyBytes = history.stream().mapToLong(context.log()::bytes).sum();
     space.found(unneeded, historyBytes);
-    evict(history, historyBytes - space.mostHistory(context.disk().freeBytes()), needs);
+    evict(history, historyBytes - space.maxHistoryBytes(context.disk().freeBytes()), needs);
     List<Long> free = snapshots.notHeld(gone, space.isShort());
     if (!free.isEmpty() && sync()) {
       // A snapshot may have been taken during the sync. The monitor prevents one during the
@@ -231,7 +231,7 @@ final class Reclaimer {
     long id = segment.firstId();
     long bytes = context.log().bytes(id);
     int others = remembered - kept.getOrDefault(id, Held.BY_NOBODY).pins().size();
-    int most = others < MOST_REMEMBERED ? MOST_PINS : 1;
+    int max = others < MAX_REMEMBERED ? MAX_PINS : 1;
     List<LogNeeds.Pin> found = new ArrayList<>();
     LogNeeds.Need[] highest = {LogNeeds.Need.NONE};
     indexes.partitions(
@@ -242,10 +242,10 @@ final class Reclaimer {
             highest[0] = need;
             found.clear();
           }
-          if (need == highest[0] && need != LogNeeds.Need.NONE && found.size() < most) {
+          if (need == highest[0] && need != LogNeeds.Need.NONE && found.size() < max) {
             found.add(new LogNeeds.Pin(id, topic, partition, first, last, bytes));
           }
-          return need != LogNeeds.Need.REQUIRED || found.size() < most;
+          return need != LogNeeds.Need.REQUIRED || found.size() < max;
         });
     Held held = new Held(highest[0], List.copyOf(found));
     remember(id, held);

@@ -20,7 +20,7 @@ final class Reserve {
   static final String NAME = "reserve";
 
   private static final Logger LOG = Logger.of(Reserve.class);
-  private static final long MOST_USUAL_BYTES = 4L << 20;
+  private static final long MAX_DEFAULT_BYTES = 4L << 20;
   private static final int STEP_BYTES = 64 << 10;
   private static final long UNKNOWN = -1;
 
@@ -39,7 +39,7 @@ final class Reserve {
   Reserve(Disk disk, Checkpoints checkpoints, long segmentBytes) {
     this.disk = disk;
     this.checkpoints = checkpoints;
-    this.usualBytes = Math.min(segmentBytes, MOST_USUAL_BYTES);
+    this.usualBytes = Math.min(segmentBytes, MAX_DEFAULT_BYTES);
   }
 
   /** Returns whether the disk was full, and has had no room for the reserve since. */

@@ -238,7 +238,7 @@ final class SegmentWriter {
    *
    * @throws IOException if the file is gone
    */
-  void checkThere() throws IOException {
+  void checkExists() throws IOException {
     if (active != null && !disk.holds(SegmentDescriptor.name(active.firstId()))) {
       throw new IOException(
           "segment %s, or the whole folder, was removed while it was being written"

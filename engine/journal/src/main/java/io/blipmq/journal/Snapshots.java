@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
  */
 final class Snapshots {
   private static final Logger LOG = Logger.of(Snapshots.class);
-  private static final int MOST = 4;
+  private static final int MAX_OPEN = 4;
 
   private final Disk disk;
   private final LogSegments log;
@@ -43,11 +43,11 @@ final class Snapshots {
   /** Takes a snapshot of all confirmed records. */
   synchronized LogSnapshot take() {
     forgetClosed();
-    if (open.size() == MOST) {
+    if (open.size() == MAX_OPEN) {
       throw new BlipException.QueueFull(
           ("%d copies of the journal are being read; close one, or wait 5 minutes for an"
                   + " idle one to expire")
-              .formatted(MOST));
+              .formatted(MAX_OPEN));
     }
     List<StoredFile> files = new ArrayList<>(writer.betweenWrites(log::confirmedFiles));
     try {

@@ -14,10 +14,10 @@ import java.util.Optional;
  */
 final class SpaceLimit {
   private static final long USUAL_CHECKPOINT_BYTES = 256L << 20;
-  private static final int LEAST_CHECKPOINT_SEGMENTS = 4;
+  private static final int MIN_CHECKPOINT_SEGMENTS = 4;
 
   /** History is evicted if the log would otherwise use more than this share of its space. */
-  private static final double MOST_WITH_HISTORY = 0.75;
+  private static final double MAX_SHARE_WITH_HISTORY = 0.75;
 
   private final long maxBytes;
   private final int historyPercent;
@@ -167,11 +167,11 @@ final class SpaceLimit {
    *
    * @param freeBytes the disk's free space
    */
-  long mostHistory(long freeBytes) {
+  long maxHistoryBytes(long freeBytes) {
     long used = log.usedBytes();
     long onDisk = freeBytes > Long.MAX_VALUE - used ? Long.MAX_VALUE : used + freeBytes;
     double space = maxBytes == 0 ? onDisk : Math.min(maxBytes, onDisk);
-    double room = space * MOST_WITH_HISTORY - (used - historyBytes);
+    double room = space * MAX_SHARE_WITH_HISTORY - (used - historyBytes);
     return (long) Math.max(0, Math.min(space / 100 * historyPercent, room));
   }
 
@@ -187,8 +187,8 @@ final class SpaceLimit {
     long last = checkpoints.lastBytes();
     long usual =
         maxBytes == 0 ? USUAL_CHECKPOINT_BYTES : Math.min(USUAL_CHECKPOINT_BYTES, maxBytes / 8);
-    long least = LEAST_CHECKPOINT_SEGMENTS * segmentBytes;
-    if (checkpoints.sinceBytes() > Math.max(Math.max(usual, least), 8 * last)) {
+    long min = MIN_CHECKPOINT_SEGMENTS * segmentBytes;
+    if (checkpoints.sinceBytes() > Math.max(Math.max(usual, min), 8 * last)) {
       return true;
     }
     return isShort() && unneededBytes > Math.min(4 * last, 2 * last + segmentBytes);

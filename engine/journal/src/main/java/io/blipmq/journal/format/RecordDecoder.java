@@ -208,9 +208,9 @@ public final class RecordDecoder {
   }
 
   /** Reads an element count, and checks that enough bytes remain for that many elements. */
-  private static int count(ByteBuffer payload, int leastBytes) throws MalformedRecordException {
+  private static int count(ByteBuffer payload, int minBytes) throws MalformedRecordException {
     int count = payload.getInt();
-    if (count < 0 || (long) count * leastBytes > payload.remaining()) {
+    if (count < 0 || (long) count * minBytes > payload.remaining()) {
       throw new MalformedRecordException(
           "a count of " + count + " with " + payload.remaining() + " bytes left");
     }

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 /** Decodes stored messages; the inverse of {@link StoredMessageEncoder}. Stateless. */
 public final class StoredMessageDecoder {
   /** The size of a header with an empty name and value. */
-  private static final int LEAST_HEADER_BYTES = 2 * Integer.BYTES;
+  private static final int MIN_HEADER_BYTES = 2 * Integer.BYTES;
 
   private StoredMessageDecoder() {}
 
@@ -75,7 +75,7 @@ public final class StoredMessageDecoder {
 
   private static Headers headers(ByteBuffer source) throws MalformedRecordException {
     int count = Short.toUnsignedInt(source.getShort());
-    if (count * LEAST_HEADER_BYTES > source.remaining()) {
+    if (count * MIN_HEADER_BYTES > source.remaining()) {
       throw new MalformedRecordException(
           count + " headers with " + source.remaining() + " bytes left");
     }

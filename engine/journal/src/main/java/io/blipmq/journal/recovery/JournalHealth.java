@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /** A journal's health: the failure that refuses appends, and the known damage. Thread-safe. */
 public final class JournalHealth {
   private static final Logger LOG = Logger.of(JournalHealth.class);
-  private static final int MOST_DESCRIBED = 1_000;
-  private static final int MOST_SAID = 16;
+  private static final int MAX_DESCRIBED = 1_000;
+  private static final int MAX_LISTED = 16;
 
   private final String place;
   private final List<Damage> damages = new CopyOnWriteArrayList<>();
@@ -80,7 +80,7 @@ public final class JournalHealth {
   /** Records which messages were lost to damage; returns false if that needs no new log line. */
   public boolean describe(Damage damage, String lost) {
     synchronized (lostMessages) {
-      return lostMessages.size() < MOST_DESCRIBED
+      return lostMessages.size() < MAX_DESCRIBED
           && lostMessages.computeIfAbsent(damage.file(), key -> new LinkedHashSet<>()).add(lost);
     }
   }
@@ -89,13 +89,13 @@ public final class JournalHealth {
   void lost(LostOffsets offsets, TopicNames names) {
     for (Damage damage : damages) {
       List<LostOffsets.Lost> here = offsets.found(gap -> gap == damage.firstLostId());
-      for (LostOffsets.Lost one : here.subList(0, Math.min(here.size(), MOST_SAID))) {
+      for (LostOffsets.Lost one : here.subList(0, Math.min(here.size(), MAX_LISTED))) {
         lost(
             damage,
             "%s partition %d offsets %d to %d"
                 .formatted(names.of(one.topic()), one.partition(), one.from(), one.to()));
       }
-      if (here.size() > MOST_SAID) {
+      if (here.size() > MAX_LISTED) {
         lost(damage, "and more");
       }
     }
@@ -118,7 +118,7 @@ public final class JournalHealth {
           lostMessages.values().stream()
               .flatMap(Set::stream)
               .distinct()
-              .limit(MOST_SAID)
+              .limit(MAX_LISTED)
               .collect(Collectors.joining("; "));
       return lost.isEmpty() ? "" : " (lost: " + lost + ")";
     }
@@ -145,7 +145,7 @@ public final class JournalHealth {
         "damage was found in the journal and set aside in "
             + place
             + ": "
-            + damages.stream().map(Damage::file).limit(MOST_SAID).collect(Collectors.joining(", "))
+            + damages.stream().map(Damage::file).limit(MAX_LISTED).collect(Collectors.joining(", "))
             + described()
             + "; restore the lost records from a backup or accept the loss, and then move"
             + " these files away");

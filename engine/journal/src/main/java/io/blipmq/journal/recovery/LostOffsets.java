@@ -13,21 +13,21 @@ import java.util.function.LongPredicate;
  * offline tool feed it the log in order. Not thread-safe.
  */
 public final class LostOffsets {
-  private static final int LEAST = 64;
-  private static final int MOST = 1_000;
+  private static final int INITIAL_SLOTS = 64;
+  private static final int MAX_RANGES = 1_000;
 
   /** Added to an offset in {@code next}, because 0 marks a free slot. */
   private static final int KNOWN = 2;
 
   private static final int UNKNOWN = 1;
 
-  private long[] keys = new long[LEAST];
+  private long[] keys = new long[INITIAL_SLOTS];
 
   /** The offset that comes next in each partition. */
-  private long[] next = new long[LEAST];
+  private long[] next = new long[INITIAL_SLOTS];
 
   /** The number of gaps when each partition was last seen. */
-  private int[] gapsSeen = new int[LEAST];
+  private int[] gapsSeen = new int[INITIAL_SLOTS];
 
   private int partitions;
 
@@ -96,7 +96,7 @@ public final class LostOffsets {
     int at = place(IndexDescriptor.key(topic, partition));
     long expected = next[at] - KNOWN;
     if (gaps.size() > gapsSeen[at] && expected >= 0 && first > expected) {
-      if (skipped.size() < MOST) {
+      if (skipped.size() < MAX_RANGES) {
         var lost = new Lost(topic, partition, expected, first - 1, gaps.getLast());
         skipped.add(new Skipped(lost, gapsSeen[at], gaps.size()));
       } else {

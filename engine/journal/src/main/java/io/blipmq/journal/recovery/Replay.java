@@ -48,7 +48,7 @@ import java.util.TreeMap;
 public final class Replay {
   private static final Logger LOG = Logger.of(Replay.class);
 
-  private static final int PUBLISHED_AT_ONCE = 4_096;
+  private static final int PUBLISH_BATCH = 4_096;
 
   private final Disk disk;
   private final MessageLog.Reader reader;
@@ -299,8 +299,8 @@ public final class Replay {
     String name = SegmentDescriptor.name(ids.get(index));
     long at = SegmentDescriptor.HEADER_BYTES;
     while (true) {
-      long largestId = afterGap ? Long.MAX_VALUE : nextId;
-      int bytes = segment.record(at, nextId, largestId);
+      long maxId = afterGap ? Long.MAX_VALUE : nextId;
+      int bytes = segment.record(at, nextId, maxId);
       if (bytes > 0) {
         show(name, segment, at, bytes);
         at += bytes;
@@ -382,7 +382,7 @@ public final class Replay {
     if (view.on(payload)) {
       view.stage(messages, at);
     }
-    if (id % PUBLISHED_AT_ONCE == 0) {
+    if (id % PUBLISH_BATCH == 0) {
       messages.publish();
     }
     byte type = payload.get(payload.position() + RecordDescriptor.TYPE_OFFSET);

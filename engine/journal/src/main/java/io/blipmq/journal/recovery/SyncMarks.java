@@ -76,21 +76,21 @@ public final class SyncMarks {
    * Returns the highest synced id in the rest of a log, skipping damaged ranges.
    *
    * @param from the position in the first segment at which to start
-   * @param leastId the lowest possible id of a record there
+   * @param minId the lowest possible id of a record there
    */
-  static long behind(Disk disk, List<Long> segments, long from, long leastId) throws IOException {
+  static long behind(Disk disk, List<Long> segments, long from, long minId) throws IOException {
     var marks = new SyncMarks();
     var reading = new SegmentReader();
     long at = from;
-    long least = leastId;
+    long min = minId;
     for (long id : segments) {
-      least = Math.max(least, id);
+      min = Math.max(min, id);
       try (SegmentFile file = disk.open(SegmentDescriptor.name(id))) {
         SegmentReader segment = reading.on(file);
-        for (at = segment.find(at, least); at >= 0; at = segment.find(at, least)) {
-          int bytes = segment.record(at, least, Long.MAX_VALUE);
+        for (at = segment.find(at, min); at >= 0; at = segment.find(at, min)) {
+          int bytes = segment.record(at, min, Long.MAX_VALUE);
           marks.see(segment.id(at), segment.bytes(at, bytes));
-          least = segment.id(at) + 1;
+          min = segment.id(at) + 1;
           at += bytes;
         }
       }

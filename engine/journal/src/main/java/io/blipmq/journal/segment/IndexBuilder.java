@@ -12,7 +12,7 @@ import java.util.Arrays;
  * Any thread may look up published entries.
  */
 public final class IndexBuilder {
-  private static final int LEAST = 16;
+  private static final int MIN_CAPACITY = 16;
   private static final int NONE = -1;
 
   /** Receives a partition and its range of offsets in the segment. */
@@ -20,7 +20,7 @@ public final class IndexBuilder {
     void partition(int topic, int partition, long firstOffset, long lastOffset, int entries);
   }
 
-  private final Columns staged = new Columns(LEAST);
+  private final Columns staged = new Columns(MIN_CAPACITY);
   private int stagedCount;
 
   /**
@@ -68,18 +68,18 @@ public final class IndexBuilder {
   }
 
   public IndexBuilder() {
-    this(LEAST, LEAST);
+    this(MIN_CAPACITY, MIN_CAPACITY);
   }
 
   private IndexBuilder(int partitionCount, int entryCount) {
-    int slots = Math.max(LEAST, Integer.highestOneBit(partitionCount) << 1);
+    int slots = Math.max(MIN_CAPACITY, Integer.highestOneBit(partitionCount) << 1);
     keys = new long[slots];
     firstOffsets = new long[slots];
     lastOffsets = new long[slots];
     newest = new int[slots];
     counts = new int[slots];
     table = new int[2 * slots];
-    offsets = new long[Math.max(LEAST, entryCount)];
+    offsets = new long[Math.max(MIN_CAPACITY, entryCount)];
     positions = new long[offsets.length];
     older = new int[offsets.length];
   }

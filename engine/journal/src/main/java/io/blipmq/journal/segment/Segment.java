@@ -18,7 +18,7 @@ import java.nio.ByteBuffer;
  */
 public final class Segment {
   private static final long FIRST_STEP_BYTES = 256 << 10;
-  private static final long LARGEST_STEP_BYTES = 4 << 20;
+  private static final long MAX_STEP_BYTES = 4 << 20;
 
   private final long firstId;
   private final SegmentFile file;
@@ -72,7 +72,7 @@ public final class Segment {
    */
   public void allocate(long upTo, long limit, ByteBuffer zeros) throws IOException {
     if (upTo > allocated) {
-      long step = Math.clamp(allocated, FIRST_STEP_BYTES, LARGEST_STEP_BYTES);
+      long step = Math.clamp(allocated, FIRST_STEP_BYTES, MAX_STEP_BYTES);
       long target = Math.max(upTo, Math.min(limit, upTo + step));
       while (allocated < target) {
         zeros.clear().limit((int) Math.min(zeros.capacity(), target - allocated));

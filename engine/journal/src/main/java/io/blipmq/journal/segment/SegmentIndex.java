@@ -16,7 +16,7 @@ public final class SegmentIndex implements AutoCloseable {
   private static final int BUFFER_BYTES = 16 << 10;
 
   /** The maximum number of entries that one lookup returns. */
-  private static final int MOST_ENTRIES = BUFFER_BYTES / IndexDescriptor.ENTRY_BYTES;
+  private static final int MAX_ENTRIES = BUFFER_BYTES / IndexDescriptor.ENTRY_BYTES;
 
   private final SegmentFile file;
   private final ByteBuffer buffer = newBuffer();
@@ -143,7 +143,7 @@ public final class SegmentIndex implements AutoCloseable {
         high = middle - 1;
       }
     }
-    int handed = Math.min(count - low, MOST_ENTRIES);
+    int handed = Math.min(count - low, MAX_ENTRIES);
     ByteBuffer entries = read(place(first + low), handed * IndexDescriptor.ENTRY_BYTES);
     long[] offsets = new long[handed];
     long[] positions = new long[handed];

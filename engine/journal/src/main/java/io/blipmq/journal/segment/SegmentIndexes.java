@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentIndexes {
   private static final Logger LOG = Logger.of(SegmentIndexes.class);
-  private static final int PUBLISHED_AT_ONCE = 4_096;
+  private static final int PUBLISH_BATCH = 4_096;
 
   private final Disk disk;
   private final LogSegments segments;
@@ -114,7 +114,7 @@ public final class SegmentIndexes {
         } else if (RecordDescriptor.isGap(record)) {
           index.stageGap(reading.id(at), at);
         }
-        if (staged % PUBLISHED_AT_ONCE == 0) {
+        if (staged % PUBLISH_BATCH == 0) {
           index.publish();
         }
         at += bytes;

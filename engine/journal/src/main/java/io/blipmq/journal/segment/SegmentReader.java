@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentReader {
   private static final int WINDOW_BYTES = 1 << 20;
-  private static final int LEAST_BYTES = 16 << 10;
+  private static final int MIN_WINDOW_BYTES = 16 << 10;
 
   private final CRC32 crc = new CRC32();
   private ByteBuffer window = ByteBuffer.allocateDirect(0);
   private @Nullable SegmentFile file;
-  private int step = LEAST_BYTES;
+  private int step = MIN_WINDOW_BYTES;
   private long size;
 
   /** The file position at which the window begins. */
@@ -37,7 +37,7 @@ public final class SegmentReader {
     file = next;
     size = end;
     base = 0;
-    step = LEAST_BYTES;
+    step = MIN_WINDOW_BYTES;
     if (window.capacity() > WINDOW_BYTES) {
       window = ByteBuffer.allocateDirect(0);
     }
@@ -61,8 +61,8 @@ public final class SegmentReader {
   }
 
   private void refill(long position, int length) throws IOException {
-    boolean onward = position >= base && position <= base + window.limit() + LEAST_BYTES;
-    step = onward ? Math.min(2 * step, WINDOW_BYTES) : LEAST_BYTES;
+    boolean onward = position >= base && position <= base + window.limit() + MIN_WINDOW_BYTES;
+    step = onward ? Math.min(2 * step, WINDOW_BYTES) : MIN_WINDOW_BYTES;
     int wanted = (int) Math.min(size - position, Math.max(step, length));
     if (length > wanted) {
       throw new IOException("%d bytes at %d of a file of %d".formatted(length, position, size));
@@ -86,7 +86,7 @@ public final class SegmentReader {
    * Returns the size of the record at a position, including its header; 0 unless it is valid and
    * its id is in the given range.
    */
-  public int record(long position, long leastId, long largestId) throws IOException {
+  public int record(long position, long minId, long maxId) throws IOException {
     if (position + RecordDescriptor.MIN_BYTES > size) {
       return 0;
     }
@@ -94,8 +94,8 @@ public final class SegmentReader {
     int start = header.position();
     long id = header.getLong(start);
     int length = header.getInt(start + RecordDescriptor.LENGTH_OFFSET);
-    if (id < leastId
-        || id > largestId
+    if (id < minId
+        || id > maxId
         || length < RecordDescriptor.PREFIX_BYTES
         || length > size - position - RecordDescriptor.HEADER_BYTES
         || length > RecordDescriptor.MAX_PAYLOAD_BYTES) {
@@ -118,11 +118,11 @@ public final class SegmentReader {
    * Searches from a position for a valid record with at least the given id; returns its position,
    * or −1.
    */
-  public long find(long from, long leastId) throws IOException {
-    long largestId = largestId(leastId, from);
+  public long find(long from, long minId) throws IOException {
+    long maxId = maxId(minId, from);
     for (long at = from; at + RecordDescriptor.MIN_BYTES <= size; at++) {
       long id = id(at);
-      if (id >= leastId && id <= largestId && record(at, leastId, largestId) > 0) {
+      if (id >= minId && id <= maxId && record(at, minId, maxId) > 0) {
         return at;
       }
     }
@@ -148,7 +148,7 @@ public final class SegmentReader {
   }
 
   /** Returns the highest id that the rest of the file can hold, given the id at a position. */
-  long largestId(long id, long position) {
+  long maxId(long id, long position) {
     return id + Math.max(0, size - position) / RecordDescriptor.MIN_BYTES;
   }
 

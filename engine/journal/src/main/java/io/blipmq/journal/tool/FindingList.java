@@ -5,13 +5,13 @@ import java.util.List;
 
 /** Collects findings in order, up to a limit. Not thread-safe. */
 final class FindingList {
-  private static final int MOST = 100_000;
+  private static final int MAX_FINDINGS = 100_000;
 
   private final List<Finding> findings = new ArrayList<>();
   private long more;
 
   void add(Finding finding) {
-    if (findings.size() < MOST) {
+    if (findings.size() < MAX_FINDINGS) {
       findings.add(finding);
     } else {
       more++;
