@@ -9,15 +9,14 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import java.util.Optional;
 
-/** The API key of a request, which is its bearer token [RFC 6750]. Stateless. */
+/** Reads a request's API key, which is its bearer token [RFC 6750]. Stateless. */
 public final class ApiKey {
   private ApiKey() {}
 
   /**
-   * Who sends a request.
+   * Returns the principal that sends a request.
    *
-   * @throws BlipException.Unauthenticated if its key is not valid, or it has none where one is
-   *     demanded
+   * @throws BlipException.Unauthenticated if its key is invalid, or missing where one is required
    */
   public static Principal principal(HttpRequest head, Query query, GatewayServices services) {
     Optional<String> key = of(head, query);
@@ -34,14 +33,17 @@ public final class ApiKey {
   }
 
   /**
-   * Whether the request has a bearer token in a header. A browser never adds one by itself, as it
-   * does a cookie or a password, and a foreign page cannot send one.
+   * Returns whether the request has a bearer token in a header. Unlike a cookie or a password, a
+   * browser never adds one by itself, and a foreign page cannot send one.
    */
   public static boolean isInHeader(HttpHeaders headers) {
     return bearer(headers).isPresent();
   }
 
-  /** In a header, or where a browser can send none for what it reads, as a parameter. */
+  /**
+   * Returns the key from the header or, for reads where a browser cannot set headers, from the
+   * query.
+   */
   private static Optional<String> of(HttpRequest head, Query query) {
     if (head.headers().contains(HttpHeaderNames.AUTHORIZATION)) {
       return bearer(head.headers());

@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The body of a request while it arrives: grows with what has come, not with what was announced. On
- * the connection's event loop.
+ * Collects a request's body. The buffer grows with the bytes received, not with the announced
+ * length. Used on the connection's event loop.
  */
 final class Body {
   private static final int FIRST_BYTES = 1_024;
@@ -18,9 +18,9 @@ final class Body {
   private int count;
 
   /**
-   * What all connections together may hold of bodies that are arriving. Any thread.
+   * The memory that all connections together may use for incoming bodies. Any thread.
    *
-   * @param used bytes
+   * @param used the bytes in use
    */
   record Budget(AtomicLong used, long limit) {
     void take(long more) {
@@ -44,9 +44,9 @@ final class Body {
   /**
    * Appends a part.
    *
-   * @param announced the whole length as the peer gave it, or 0
-   * @throws BlipException.TooLarge if that is more than a body may have
-   * @throws BlipException.QueueFull if the bodies of all connections are too many
+   * @param announced the total length that the peer has announced, or 0
+   * @throws BlipException.TooLarge if the body exceeds its limit
+   * @throws BlipException.QueueFull if the budget for all bodies is used up
    */
   void append(ByteBuf part, long announced) {
     int more = part.readableBytes();
@@ -64,7 +64,7 @@ final class Body {
     count = needed;
   }
 
-  /** What has come, and room for more. */
+  /** Returns the buffer's capacity. */
   int heldBytes() {
     return bytes.length;
   }
@@ -74,14 +74,14 @@ final class Body {
         "the body exceeds the limit of " + limit + " bytes; send less at a time");
   }
 
-  /** Everything; the body is over. */
+  /** Returns the complete body, and releases its budget. */
   byte[] take() {
     byte[] whole = count == bytes.length ? bytes : Arrays.copyOf(bytes, count);
     release();
     return whole;
   }
 
-  /** Forgets what has come. */
+  /** Discards the body. */
   void release() {
     budget.giveBack(bytes.length);
     bytes = new byte[0];

@@ -8,18 +8,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which web pages may use this server: the server's own and those of the allowed origins. Requests
- * of others are refused, even where a browser would send them without asking first: an open broker
- * on a developer's machine is not for every page to write to. Immutable.
+ * Decides which web pages may use this server: its own, and those of the allowed origins. Other
+ * pages' requests are refused even if a browser sends them without a preflight, so that they cannot
+ * write to an open broker on a developer's machine. Immutable.
  *
- * <p>Browsers say by {@code Sec-Fetch-Site} whether a page is of another site, but only to servers
- * on their own machine or with TLS, and not with a WebSocket; then {@code Origin} tells. Programs
- * that are no browsers send neither, or like Paho their own idea of it.
+ * <p>Browsers mark cross-site requests with {@code Sec-Fetch-Site}, but only to local or TLS
+ * servers, and not for a WebSocket. In the other cases, {@code Origin} decides. Programs other than
+ * browsers send neither header or, like Paho, an {@code Origin} of their own making.
  *
- * <p>A proxy may replace {@code Host}, so that the server's own pages look foreign. They are known
- * by a header that a browser lets a foreign page send only after a preflight, which is refused:
- * {@code X-Forwarded-Host}, or the console's token. A WebSocket can carry neither. Where it needs a
- * key, which no browser adds by itself, its origin matters only if origins are configured.
+ * <p>A proxy may replace {@code Host}, which makes the server's own pages look foreign. They are
+ * then recognized by {@code X-Forwarded-Host} or the console's token. A foreign page could send
+ * those headers only after a preflight, which is refused. A WebSocket can carry neither. If it
+ * requires a key, which no browser adds by itself, its origin matters only if origins are
+ * configured.
  */
 final class Cors {
   private static final String ANY = "*";
@@ -33,9 +34,9 @@ final class Cors {
   }
 
   /**
-   * Whether a request may be done.
+   * Returns whether a request is allowed.
    *
-   * @param keyedWebSocket whether it opens a WebSocket on which nothing is possible without a key
+   * @param keyedWebSocket whether it opens a WebSocket that requires a key
    */
   boolean permits(HttpRequest request, boolean keyedWebSocket) {
     HttpHeaders headers = request.headers();
@@ -58,21 +59,27 @@ final class Cors {
     return origins.contains(ANY) || (origin != null && origins.contains(origin));
   }
 
-  /** Whether a page comes from where the request went to. Paho says https where it is http. */
+  /**
+   * Returns whether the origin has the request's host. The scheme is ignored, because Paho sends
+   * https for http.
+   */
   private static boolean isOwn(String origin, @Nullable String host) {
     return host != null
         && (origin.equalsIgnoreCase("http://" + host)
             || origin.equalsIgnoreCase("https://" + host));
   }
 
-  /** Whether somebody follows a link: the page that has it does not see the answer. */
+  /**
+   * Returns whether the user is following a link, in which case the linking page cannot see the
+   * response.
+   */
   private static boolean isNavigation(HttpRequest request) {
     return request.method().equals(HttpMethod.GET)
         && "navigate".equals(request.headers().get("sec-fetch-mode"))
         && "document".equals(request.headers().get("sec-fetch-dest"));
   }
 
-  /** Tells the browser that its page may see the answer. */
+  /** Adds the headers that let the requesting page read the response. */
   void mark(HttpHeaders request, HttpHeaders response) {
     if (origins.isEmpty()) {
       return;
@@ -86,7 +93,7 @@ final class Cors {
     }
   }
 
-  /** Answers a browser that asks before its page does something. */
+  /** Adds the headers of the response to a preflight request. */
   void preflight(HttpHeaders request, HttpHeaders response, String methods) {
     String headers = request.get(HttpHeaderNames.ACCESS_CONTROL_REQUEST_HEADERS);
     if (request.contains(HttpHeaderNames.ORIGIN)

@@ -1,16 +1,16 @@
 package io.blipmq.gateway.http;
 
-/** Does what a request asks for. Stateless; on the event loop of the connection. */
+/** Handles the requests of one route. Stateless; called on the connection's event loop. */
 @FunctionalInterface
 public interface Endpoint {
   /**
-   * Answers, now or later.
+   * Answers the request, now or later.
    *
-   * @throws io.blipmq.api.BlipException if it can't be done
+   * @throws io.blipmq.api.BlipException if the request is refused
    */
   void handle(Exchange exchange);
 
-  /** The same for those alone who may see the broker's figures. */
+  /** Wraps an endpoint so that it requires the permission to watch. */
   static Endpoint watching(Endpoint endpoint) {
     return exchange -> {
       exchange.access().watch();
@@ -18,7 +18,7 @@ public interface Endpoint {
     };
   }
 
-  /** The same for those alone who may manage topics and subscriptions. */
+  /** Wraps an endpoint so that it requires the permission to manage. */
   static Endpoint managing(Endpoint endpoint) {
     return exchange -> {
       exchange.access().manage();

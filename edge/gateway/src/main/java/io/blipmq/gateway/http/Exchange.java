@@ -24,13 +24,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request and its answer. On the connection's event loop, but what {@link #post} hands in. An
- * answer to a peer that is gone is forgotten.
+ * A request and its response. Used on the connection's event loop, except for {@link #post}. A
+ * response to a peer that has disconnected is discarded.
  */
 public final class Exchange {
   private static final Releasable NOTHING = answered -> {};
 
-  /** A response that its event loop has not taken by then no longer holds up the others. */
+  /**
+   * A response gives up its permit after this time, even if its event loop has not taken it yet.
+   */
   private static final long HAND_OVER_SECONDS = 5;
 
   private static final long LOGIN_CHECK_MILLIS = 1_000;
@@ -58,7 +60,7 @@ public final class Exchange {
     return request;
   }
 
-  /** What who has sent it may do. */
+  /** Returns the sender's permissions. */
   public Access access() {
     return access;
   }
@@ -77,7 +79,7 @@ public final class Exchange {
     return connection.client().origin().isLocal();
   }
 
-  /** What its connection is known by. */
+  /** Returns the connection as operators see it. */
   public ClientConnection connection() {
     return connection.client();
   }
@@ -97,22 +99,22 @@ public final class Exchange {
     }
   }
 
-  /** The same without a detail. */
+  /** Records a change that has no details. */
   public void changed(String action, String target) {
     changed(action, target, Map.of());
   }
 
-  /** Where its connection publishes. */
+  /** Returns the topics that the connection publishes to. */
   public PublishedTopics published() {
     return connection.published();
   }
 
-  /** Whether its answer has been sent, or can't be any more. */
+  /** Returns whether the response has been sent, or can no longer be sent. */
   public boolean over() {
     return over;
   }
 
-  /** Is to be told of the end. */
+  /** Registers a resource to be notified when the exchange ends. */
   public void hold(Releasable what) {
     releasable = what;
     if (login.isPresent()) {
@@ -132,8 +134,8 @@ public final class Exchange {
   }
 
   /**
-   * Whether the peer may be sent anything. A request that waits or streams ends with the console
-   * login that it came with, be that by a logout or by its age.
+   * Returns whether output may still be sent. A waiting or streaming request ends when its console
+   * login ends, by logout or by expiry.
    */
   private boolean isOpen() {
     if (!over
@@ -145,31 +147,31 @@ public final class Exchange {
     return !over;
   }
 
-  /** Runs something later, unless it is cancelled: who no longer waits for it must. */
+  /** Schedules a task. The caller must cancel it once it is no longer needed. */
   public Future<?> after(long millis, Runnable what) {
     return connection.executor().schedule(what, millis, TimeUnit.MILLISECONDS);
   }
 
-  /** Has a letter read on the event loop, once for all calls until then. Any thread. */
+  /** Posts a letter to the event loop, unless it is already waiting there. Any thread. */
   public void post(Mailbox.Letter letter) {
     connection.mailbox().postOnce(letter);
   }
 
-  /** Answers. */
+  /** Sends the response. */
   public void answer(Response response) {
     if (isOpen()) {
       connection.answer(this, response);
     }
   }
 
-  /** Answers that it was not done. */
+  /** Sends an error response. */
   public void refuse(BlipException reason) {
     answer(Problem.of(reason).response());
   }
 
   /**
-   * Goes on on the event loop once the journal has something, unless the peer is gone; answers that
-   * it was not done if the journal refuses it.
+   * Returns a listener that continues on the event loop once the journal has a change, unless the
+   * peer has gone. If the journal refuses the change, it sends an error response.
    */
   public ConsumerState.RecordedListener whenRecorded(Runnable next) {
     return record(next);
@@ -181,14 +183,14 @@ public final class Exchange {
     return recorded;
   }
 
-  /** Answers that it was done once the journal has it. */
+  /** Returns a listener that answers 204 once the journal has a change. */
   public ConsumerState.RecordedListener doneWhenRecorded() {
     return whenRecorded(() -> answer(Response.empty(HttpResponseStatus.NO_CONTENT)));
   }
 
   /**
-   * Answers with what may take long to find out, and is found out by another thread. Responses to
-   * GET can be large, so only a few of them are built at a time.
+   * Builds a response on another thread, and sends it. Responses to GET can be large, so only a few
+   * of them are built at a time.
    */
   public void answerSlowly(Supplier<Response> work) {
     if (request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD)) {
@@ -200,8 +202,9 @@ public final class Exchange {
   }
 
   /**
-   * Has another thread find out what may take long, and goes on with it on the event loop, unless
-   * the peer is gone. What fails is answered; if the answer has begun, the connection ends.
+   * Runs slow work on another thread, and continues with its result on the event loop unless the
+   * peer has gone. A failure becomes an error response, or closes the connection if the response
+   * has begun.
    */
   public <T> void slowly(Supplier<T> work, Consumer<T> next) {
     Thread.startVirtualThread(new Slow<>(work, next));
@@ -216,33 +219,35 @@ public final class Exchange {
     }
   }
 
-  // ---- an answer in parts
+  // ---- streamed responses
 
-  /** Begins an answer that goes on until the peer leaves. */
+  /** Begins a response that continues until the peer disconnects. */
   public void stream(String contentType) {
     streaming = true;
     connection.stream(contentType);
   }
 
-  /** Begins an answer of so many bytes. */
+  /** Begins a response of a known length. */
   public void stream(Response head, long bytes) {
     streaming = true;
     connection.stream(head, bytes);
   }
 
-  /** Sends a part of it. */
+  /** Sends a part of a streamed response. */
   public void send(ByteBuf part) {
     if (isOpen()) {
       connection.send(part);
     }
   }
 
-  /** Whether the socket takes more; if not, the holder is told when it does. */
+  /**
+   * Returns whether the socket accepts more. If not, the held resource is notified when it does.
+   */
   public boolean writable() {
     return connection.isWritable();
   }
 
-  /** Ends it, because there will be nothing more. */
+  /** Ends a streamed response. */
   public void endStream() {
     if (!over) {
       connection.endStream(this);

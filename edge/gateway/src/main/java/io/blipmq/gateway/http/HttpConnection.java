@@ -22,8 +22,8 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that speaks HTTP/1.1: one request at a time, in order, those sent ahead wait. On its
- * event loop.
+ * An HTTP/1.1 connection. It handles one request at a time, in order; pipelined requests wait. Used
+ * on its event loop.
  *
  * <pre>
  *   IDLE ── head ──▶ RECEIVING ── end of the body ──▶ ANSWERING ── answer written ──▶ IDLE
@@ -33,7 +33,10 @@ import org.jspecify.annotations.Nullable;
 final class HttpConnection extends Connection {
   private static final Logger LOG = Logger.of(HttpConnection.class);
 
-  /** A body that is thrown away so that the connection can be used again; longer ones end it. */
+  /**
+   * The largest unwanted body that is discarded to keep the connection usable. A longer one closes
+   * it.
+   */
   private static final int MOST_DISCARDED = 64 * 1024;
 
   private final HttpContext httpContext;
@@ -223,7 +226,7 @@ final class HttpConnection extends Connection {
     }
   }
 
-  /** The exchange of a request that no endpoint sees. */
+  /** Creates an exchange for a request that reaches no endpoint. */
   private Exchange bare(HttpRequest request) {
     Exchange bare =
         new Exchange(
@@ -262,7 +265,7 @@ final class HttpConnection extends Connection {
     }
   }
 
-  /** Another handler has taken this one's place; it gets what has come behind the request. */
+  /** Passes the bytes after the request to the handler that has replaced this one. */
   private void handOver(ChannelPipeline pipeline) {
     if (pipeline.get(HandshakeTimeout.class) == null) {
       pipeline.addFirst(
@@ -304,7 +307,7 @@ final class HttpConnection extends Connection {
     }
     watch().off();
     endExchange(success);
-    // After a failed write, requests that were sent ahead are still handled; PendingInput closes.
+    // After a failed write, pipelined requests are still handled; PendingInput closes the channel.
     if (!success && (transmission().isLast() || !context().channel().isActive())) {
       closeNow();
     } else if (transmission().isLast()) {

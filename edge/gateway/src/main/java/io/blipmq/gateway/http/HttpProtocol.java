@@ -14,16 +14,14 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** HTTP/1.1, and what it can be upgraded to. Any thread; shared by all connections. */
+/** HTTP/1.1 and its upgrades. Shared by all connections; any thread. */
 public final class HttpProtocol implements Protocol {
   private static final List<String> METHODS =
       List.of(
           "GET ", "POST ", "PUT ", "PATCH ", "DELETE ", "HEAD ", "OPTIONS ", "TRACE ", "CONNECT ");
   private static final int LONGEST_METHOD = "OPTIONS ".length();
 
-  /**
-   * A list takes up to about ten megabytes until it is written, and counts as a buffer only then.
-   */
+  /** A list can take about ten megabytes, which are counted as a buffer only once it is written. */
   private static final int MAX_RESPONSES_IN_PROGRESS = 4;
 
   private final Semaphore responsePermits = new Semaphore(MAX_RESPONSES_IN_PROGRESS, true);
@@ -49,7 +47,7 @@ public final class HttpProtocol implements Protocol {
     return "http/1.1";
   }
 
-  /** A connection begins with a method and a space; {@code PRI} is HTTP/2's, and not spoken. */
+  /** Matches a method followed by a space. HTTP/2's {@code PRI} is not supported. */
   @Override
   public Match match(ByteBuf first) {
     int looked = Math.min(first.readableBytes(), LONGEST_METHOD);
@@ -87,8 +85,8 @@ public final class HttpProtocol implements Protocol {
   private static void equip(ChannelPipeline pipeline, HttpContext httpContext) {
     RequestDecoder decoder = new RequestDecoder();
     RequestGate requestGate = new RequestGate(httpContext.services(), decoder);
-    // The encoder first: a decoder of WebSocket frames, which takes the place of this one, answers
-    // frames against the rules by itself, through the encoder that takes the place of this one.
+    // The encoder comes first. After an upgrade, the WebSocket decoder answers invalid frames
+    // itself, and its answers must pass through the WebSocket encoder that replaces this one.
     pipeline.addLast(
         requestGate,
         new HttpResponseEncoder(),

@@ -15,7 +15,7 @@ import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.json.JsonFactory;
 
-/** Reads JSON as it comes, and hands over what was written. Stateless, any thread. */
+/** Reads JSON with a streaming parser, and renders JSON responses. Stateless. */
 public final class Json {
   private static final int DEEPEST = 16;
   private static final int LONGEST_NAME = 4_096;
@@ -34,7 +34,7 @@ public final class Json {
 
   private Json() {}
 
-  /** What is written, as bytes. */
+  /** Returns the JSON that a function writes, as bytes. */
   public static ByteBuf bytes(Consumer<JsonWriter> content) {
     JsonWriter json = new JsonWriter();
     content.accept(json);
@@ -42,10 +42,10 @@ public final class Json {
   }
 
   /**
-   * Reads one object and nothing behind it.
+   * Reads exactly one object.
    *
-   * @param what what it is, for messages
-   * @throws BlipException.InvalidRequest if it is something else, or has a member that is not known
+   * @param what its name in error messages
+   * @throws BlipException.InvalidRequest if the input is anything else, or has an unknown member
    */
   public static void object(String what, byte[] bytes, int from, int length, Member member) {
     try (JsonParser json = FACTORY.createParser(ObjectReadContext.empty(), bytes, from, length)) {
@@ -64,7 +64,7 @@ public final class Json {
     }
   }
 
-  /** Reads the members of an object whose brace has been read. */
+  /** Reads the members of an object whose opening brace has been read. */
   public static void members(String what, JsonParser json, Member member) {
     while (json.nextToken() != JsonToken.END_OBJECT) {
       String name = json.currentName();
@@ -80,7 +80,7 @@ public final class Json {
     return (name, json) -> json.currentToken() == JsonToken.VALUE_NULL || member.read(name, json);
   }
 
-  /** The string that is the current value. */
+  /** Returns the current value as a string. */
   public static String string(String name, JsonParser json) {
     if (json.currentToken() != JsonToken.VALUE_STRING) {
       throw new BlipException.InvalidRequest(name + " is not a string");
@@ -89,8 +89,8 @@ public final class Json {
   }
 
   /**
-   * The whole number that is the current value. If the name has a unit, the value may also be a
-   * string with one: {@code "ttl_ms":"30s"}.
+   * Returns the current value as an integer. If the name has a unit, the value may also be a string
+   * with a unit: {@code "ttl_ms":"30s"}.
    */
   public static long number(String name, JsonParser json, long least, long most) {
     JsonToken token = json.currentToken();
@@ -106,14 +106,14 @@ public final class Json {
         name + " is not an integer; use one from " + least + " to " + most);
   }
 
-  /** The array of numbers that is the current value. */
+  /** Returns the current value as an array of numbers. */
   public static List<Long> numbers(String name, JsonParser json, int most) {
     List<Long> numbers = new ArrayList<>();
     elements(name, json, most, () -> numbers.add(number(name, json, 0, Long.MAX_VALUE >> 1)));
     return numbers;
   }
 
-  /** The array of strings that is the current value. */
+  /** Returns the current value as an array of strings. */
   public static List<String> strings(String name, JsonParser json, int most) {
     List<String> strings = new ArrayList<>();
     elements(name, json, most, () -> strings.add(string(name, json)));
@@ -133,7 +133,7 @@ public final class Json {
     }
   }
 
-  /** Reads the value of a member; false if it knows none of that name. */
+  /** Reads the value of a member; returns false if the name is unknown. */
   @FunctionalInterface
   public interface Member {
     boolean read(String name, JsonParser json);

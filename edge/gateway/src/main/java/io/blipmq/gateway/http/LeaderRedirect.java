@@ -9,9 +9,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Sends requests to the node that leads the cluster. Any thread.
+ * Redirects requests to the cluster's leader. Any thread.
  *
- * @param leader where clients reach it, as host:port; empty if nobody leads
+ * @param leader its client address, as host:port; empty if there is no leader
  */
 public record LeaderRedirect(Supplier<Optional<String>> leader)
     implements Function<HttpRequest, Response> {
@@ -28,12 +28,12 @@ public record LeaderRedirect(Supplier<Optional<String>> leader)
     Response response =
         Problem.of(ErrorCode.NOT_LEADER, "the node at " + address.get() + " leads the cluster")
             .response();
-    // On the way elsewhere a browser would call the page's origin null, which is refused there.
+    // After a cross-origin redirect a browser sends the origin null, which the leader would refuse.
     return request.headers().contains(HttpHeaderNames.ORIGIN)
         ? response
         : new Response(
                 HttpResponseStatus.TEMPORARY_REDIRECT, response.headers(), response.content())
-            // Without a scheme, it is that of the request.
+            // A location without a scheme keeps the request's scheme.
             .with(HttpHeaderNames.LOCATION, "//" + address.get() + request.uri());
   }
 }

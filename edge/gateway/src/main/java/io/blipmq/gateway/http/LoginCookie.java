@@ -16,10 +16,10 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * The cookie by which a browser shows that it has logged in; its value is good for nothing else. A
- * browser sends it with every request, also with one that another page has forged. Requests that
- * change something therefore need its {@link #token} in a header, too: only a page that has logged
- * in knows it, since no script can read the cookie. Stateless.
+ * The cookie that identifies a browser's console login; its value grants nothing else. A browser
+ * sends it with every request, including forged ones. So a request that changes something also
+ * needs the cookie's {@link #token} in a header. Only the page that logged in knows the token,
+ * since scripts cannot read the cookie. Stateless.
  */
 public final class LoginCookie {
   private static final String NAME = "blipmq";
@@ -27,7 +27,7 @@ public final class LoginCookie {
 
   private LoginCookie() {}
 
-  /** Its value, if a request has it. */
+  /** Returns the cookie's value, if the request has it. */
   public static Optional<String> of(HttpHeaders headers) {
     String cookies = headers.get(HttpHeaderNames.COOKIE);
     if (cookies == null) {
@@ -40,7 +40,10 @@ public final class LoginCookie {
         .findFirst();
   }
 
-  /** Its value, if the request is authenticated by it: an API key in a header comes first. */
+  /**
+   * Returns the cookie's value unless the request has an API key in a header, which takes
+   * precedence.
+   */
   static Optional<String> used(HttpHeaders headers) {
     return headers.contains(HttpHeaderNames.AUTHORIZATION) ? Optional.empty() : of(headers);
   }
@@ -52,7 +55,7 @@ public final class LoginCookie {
     return colon > host.lastIndexOf(']') ? NAME + "-" + host.substring(colon + 1) : NAME;
   }
 
-  /** The header that sets it for the page that has sent a request. */
+  /** Returns the value of the {@code Set-Cookie} header for a login request. */
   public static String set(HttpHeaders request, String value, Duration life) {
     boolean encrypted = request.get(HttpHeaderNames.ORIGIN, "").startsWith("https:");
     return name(request)
@@ -63,7 +66,7 @@ public final class LoginCookie {
         + (encrypted ? "; Secure" : "");
   }
 
-  /** What changing requests with this cookie have in the header {@code X-CSRF-Token}. */
+  /** Returns the value that changing requests must send in the header {@code X-CSRF-Token}. */
   public static String token(String value) {
     try {
       byte[] digest =
@@ -75,10 +78,9 @@ public final class LoginCookie {
   }
 
   /**
-   * Refuses a request that changes something, if it may come from another page, or if whoever has
-   * logged in may only look.
+   * Checks a changing request against forgery, and against a read-only login.
    *
-   * @throws BlipException.NotPermitted if it has no token or a wrong one, or may not change
+   * @throws BlipException.NotPermitted if its token is missing or wrong, or it may not change
    *     anything
    */
   static void check(HttpRequest head, String value, Principal principal) {

@@ -10,7 +10,7 @@ import java.util.function.Function;
  * A page of a list that is sorted by a key. It ends after {@code limit} entries, or with the entry
  * that brings it to {@value #MAX_BYTES} bytes. Every list in a response is written by this class.
  *
- * @param after the key that it comes behind; empty for the first page
+ * @param after the last key of the previous page; empty for the first page
  * @param limit the maximum number of entries
  */
 public record Page(String after, int limit) {
@@ -20,16 +20,16 @@ public record Page(String after, int limit) {
   private static final int MOST = 1_000;
   private static final int DEFAULT = 100;
 
-  /** What {@code after} and {@code limit} ask for. */
+  /** Reads the parameters {@code after} and {@code limit}. */
   public static Page of(Query query) {
     return new Page(query.text("after").orElse(""), (int) query.number("limit", 1, MOST, DEFAULT));
   }
 
   /**
-   * Writes it as a member, and {@code next} behind it if there is more: the {@code after} of the
-   * following page.
+   * Writes the page as a member. If more entries follow, adds {@code next}, which is the {@code
+   * after} of the following page.
    *
-   * @param found what comes behind {@link #after}, sorted; one more than the limit is enough
+   * @param found the sorted entries after {@link #after}; one more than the limit is enough
    */
   public <T> void write(
       JsonWriter json,

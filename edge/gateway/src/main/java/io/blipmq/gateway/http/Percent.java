@@ -5,17 +5,16 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/**
- * Percent-encoded text, read strictly: two hexadecimal digits, and UTF-8 behind them. Stateless.
- */
+/** Decodes percent-encoded UTF-8 strictly. Stateless. */
 final class Percent {
   private Percent() {}
 
   /**
-   * Decodes. A character from U+0080 to U+00FF is the raw byte that the request line had there.
+   * Decodes a part of a URL. Characters from U+0080 to U+00FF stand for raw bytes of the request
+   * line.
    *
-   * @param plusIsSpace as in a query; in a path a plus is a plus
-   * @throws BlipException.InvalidRequest if it is not what it should be
+   * @param plusIsSpace true for a query, false for a path
+   * @throws BlipException.InvalidRequest if the encoding is invalid
    */
   static String decode(String text, boolean plusIsSpace) {
     byte[] bytes = new byte[text.length()];
@@ -37,7 +36,7 @@ final class Percent {
     return utf8(bytes, count, "the request line");
   }
 
-  /** The UTF-8 text that a header's value is, whose characters are its bytes. */
+  /** Decodes a header's value, whose characters stand for bytes, as UTF-8. */
   static String headerText(String name, String value) {
     return utf8(value.getBytes(StandardCharsets.ISO_8859_1), value.length(), "header " + name);
   }

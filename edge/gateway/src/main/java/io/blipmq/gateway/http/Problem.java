@@ -10,11 +10,11 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Optional;
 
 /**
- * Why a request was not done, as RFC 9457 writes it: the catalogue's stable number is {@code code},
- * its short name {@code title}. What only HTTP knows of, such as a method that is not allowed, is
- * an invalid request of type {@code about:blank}.
+ * An error response in the format of RFC 9457. {@code code} is the broker's stable error number,
+ * and {@code title} its short name. An error that exists only in HTTP, such as a method that is not
+ * allowed, is an invalid request of type {@code about:blank}.
  *
- * @param status the HTTP status, which is the code but for those that HTTP does not have
+ * @param status the HTTP status, which equals the code unless HTTP has no such status
  */
 public record Problem(HttpResponseStatus status, ErrorCode code, String detail) {
   private static final String TYPE = "application/problem+json";
@@ -28,7 +28,7 @@ public record Problem(HttpResponseStatus status, ErrorCode code, String detail) 
     return new Problem(status(code), code, detail);
   }
 
-  /** A request that HTTP has a status of its own for. */
+  /** Creates an invalid request with a more specific HTTP status. */
   public static Problem of(HttpResponseStatus status, String detail) {
     return new Problem(status, ErrorCode.INVALID_REQUEST, detail);
   }
@@ -54,12 +54,11 @@ public record Problem(HttpResponseStatus status, ErrorCode code, String detail) 
     };
   }
 
-  /** What the operator is told. */
+  /** Returns the cause for the log and the metrics. */
   public Cause cause() {
     return status.equals(HttpResponseStatus.NOT_FOUND) ? Cause.NOT_FOUND : Cause.of(code);
   }
 
-  /** The answer that says so. */
   public Response response() {
     Response response =
         new Response(status, new DefaultHttpHeaders(), Json.bytes(this::write), Optional.of(this))
@@ -74,7 +73,7 @@ public record Problem(HttpResponseStatus status, ErrorCode code, String detail) 
     return response;
   }
 
-  /** Writes it as an object. */
+  /** Writes the problem as a JSON object. */
   public void write(JsonWriter json) {
     json.beginObject();
     boolean ours = status.equals(status(code));

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The parameters of a request, each once. Immutable. */
+/** The query parameters of a request, each of which occurs once. Immutable. */
 public final class Query {
-  /** Where an API key may be instead of in a header [RFC 6750 2.3]. */
+  /** The parameter that can carry an API key instead of the header [RFC 6750 2.3]. */
   public static final String ACCESS_TOKEN = "access_token";
 
   private static final int MOST = 64;
@@ -22,9 +22,9 @@ public final class Query {
   }
 
   /**
-   * Reads what is behind the question mark.
+   * Parses the text after the question mark.
    *
-   * @throws BlipException.InvalidRequest if it can't be decoded, or a parameter is there twice
+   * @throws BlipException.InvalidRequest if it cannot be decoded, or a parameter is repeated
    */
   static Query parse(String raw) {
     Map<String, String> parameters = new LinkedHashMap<>();
@@ -53,8 +53,8 @@ public final class Query {
   }
 
   /**
-   * Refuses parameters that nobody reads: a slip of the pen is not to pass for a default. The API
-   * key of those who can't send headers is read elsewhere.
+   * Refuses parameters other than these, so that a typing mistake does not silently select a
+   * default. {@link #ACCESS_TOKEN} is always allowed.
    */
   public void allow(List<String> names) {
     for (String name : parameters.keySet()) {
@@ -72,12 +72,12 @@ public final class Query {
     return Optional.ofNullable(parameters.get(name));
   }
 
-  /** Whether something is asked for: true or false, and false without the parameter. */
+  /** Returns a boolean parameter; false if it is absent. */
   public boolean flag(String name) {
     return Values.flag(name, parameters.getOrDefault(name, "false"));
   }
 
-  /** A number within bounds, or what is used without one. */
+  /** Returns a numeric parameter within bounds, or the default if it is absent. */
   public long number(String name, long least, long most, long otherwise) {
     String value = parameters.get(name);
     if (value == null) {

@@ -1,17 +1,17 @@
 package io.blipmq.gateway.http;
 
-/** What an exchange that is not over yet holds. Told on the connection's event loop. */
+/** A resource that an unfinished exchange holds. Notified on the connection's event loop. */
 public interface Releasable {
   /**
-   * The exchange is over.
+   * Called when the exchange ends.
    *
-   * @param answered whether its answer has gone to the socket; if not, the peer is gone
+   * @param answered whether its response was written to the socket; if not, the peer has gone
    */
   void ended(boolean answered);
 
-  /** The server is going down: answer now. */
+  /** Called when the server begins to shut down; the exchange should be answered now. */
   default void goingDown() {}
 
-  /** The socket takes bytes again. */
+  /** Called when the socket is writable again. */
   default void writable() {}
 }

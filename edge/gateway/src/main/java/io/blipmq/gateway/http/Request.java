@@ -6,7 +6,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import java.util.Map;
 import java.util.Optional;
 
-/** A whole request. Immutable. */
+/** A complete request. Immutable. */
 public final class Request {
   private final HttpRequest head;
   private final RequestTarget requestTarget;
@@ -14,10 +14,10 @@ public final class Request {
   private final byte[] body;
 
   /**
-   * A request.
+   * Creates a request.
    *
-   * @param parameters what the route's template has in braces, decoded
-   * @param body not copied; belongs to who handles the request
+   * @param parameters the decoded values of the variables in the route's template
+   * @param body not copied; the endpoint owns it
    */
   Request(
       HttpRequest head, RequestTarget requestTarget, Map<String, String> parameters, byte[] body) {
@@ -31,7 +31,7 @@ public final class Request {
     return head.method();
   }
 
-  /** A part of the path. */
+  /** Returns the value of a variable in the route's template. */
   public String path(String name) {
     String value = parameters.get(name);
     if (value == null) {
@@ -49,9 +49,9 @@ public final class Request {
   }
 
   /**
-   * A header's value, as UTF-8.
+   * Returns a header's value, decoded as UTF-8.
    *
-   * @throws io.blipmq.api.BlipException.InvalidRequest if it is something else
+   * @throws io.blipmq.api.BlipException.InvalidRequest if it is not UTF-8
    */
   public Optional<String> header(String name) {
     return Optional.ofNullable(head.headers().get(name))

@@ -13,17 +13,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What becomes of a request, from its head alone: nobody's body is taken before it is known who
- * sends it, and where to.
+ * The decision about a request, made from its head alone, so that no body is read before the sender
+ * and the route are known.
  */
 sealed interface RequestAdmission {
-  /** It is answered as it is. */
+  /** The request gets this response without reaching an endpoint. */
   record Answered(Response response) implements RequestAdmission {}
 
-  /** It changes the protocol. */
+  /** The request upgrades the connection to another protocol. */
   record Upgraded(RequestTarget target) implements RequestAdmission {}
 
-  /** It goes to an endpoint, with its body. */
+  /** The request goes to an endpoint once its body has arrived. */
   record Admitted(
       RequestTarget target, Routes.Route route, Map<String, String> parameters, Principal principal)
       implements RequestAdmission {
@@ -32,7 +32,6 @@ sealed interface RequestAdmission {
     }
   }
 
-  /** Decides. */
   static RequestAdmission of(HttpRequest head, HttpContext httpContext) {
     if (!head.decoderResult().isSuccess()) {
       return new Answered(unreadable(head.decoderResult().cause()).response());
@@ -99,7 +98,7 @@ sealed interface RequestAdmission {
 
   private static RequestAdmission admit(
       HttpRequest head, HttpContext httpContext, RequestTarget requestTarget, Routes.Match match) {
-    // Health checks of load balancers often send none.
+    // Health checks of load balancers often send no Host header.
     if (!match.route().open()
         && head.protocolVersion().isKeepAliveDefault()
         && !head.headers().contains(HttpHeaderNames.HOST)) {
@@ -119,7 +118,7 @@ sealed interface RequestAdmission {
     return new Admitted(requestTarget, match.route(), match.parameters(), principal);
   }
 
-  /** Browsers that have logged in show a cookie, all others an API key. */
+  /** Identifies a logged-in browser by its cookie, and any other client by its API key. */
   private static Principal principal(HttpRequest head, Query query, GatewayServices services) {
     Optional<String> cookie = LoginCookie.used(head.headers());
     if (cookie.isEmpty()) {

@@ -3,9 +3,12 @@ package io.blipmq.gateway.http;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpRequestDecoder;
 
-/** Decodes one thing for each call, and says what it still has. On the connection's event loop. */
+/**
+ * Decodes one part of a request per call, and reports how much it has buffered. Used on the
+ * connection's event loop.
+ */
 final class RequestDecoder extends HttpRequestDecoder {
-  /** An MQTT client identifier has up to 1,024 characters, each written with up to nine here. */
+  /** Fits an MQTT client identifier of 1,024 characters, each percent-encoded as up to nine. */
   private static final int MAX_LINE = 16 * 1024;
 
   private static final int MAX_HEADERS = 16 * 1024;
@@ -15,7 +18,7 @@ final class RequestDecoder extends HttpRequestDecoder {
     setSingleDecode(true);
   }
 
-  /** Bytes that it has not looked at yet, or of a line of which more is to come. */
+  /** Returns the buffered bytes: those not yet parsed, and those of an incomplete line. */
   int unreadBytes() {
     return actualReadableBytes();
   }

@@ -13,12 +13,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands bytes to the decoder behind it only while the connection wants to hear of another part of a
- * request: so what a peer sends ahead waits as bytes, and not as objects many times their size. The
- * decoder decodes one thing for each call. On the connection's event loop.
+ * Passes bytes to the decoder only while the connection wants the next part of a request. Pipelined
+ * requests therefore wait as bytes, not as objects many times their size. The decoder produces one
+ * part per call. Used on the connection's event loop.
  *
- * <p>Reading goes on while a request is being answered, or nobody would notice that the peer is
- * gone; it stops when much waits here.
+ * <p>Reading continues while a request is being answered, so that a disconnect is noticed. It stops
+ * when too many bytes wait here.
  */
 final class RequestGate extends ChannelInboundHandlerAdapter {
   private static final int MOST_WAITING_BYTES = 64 * 1024;
@@ -34,7 +34,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
   private LongSupplier body = () -> 0;
   private BufferMemory.@Nullable Buffer held;
 
-  /** What the decoder has been given of a part that is not complete. */
+  /** The bytes of an incomplete part that the decoder has received. */
   private long begunBytes;
 
   private boolean wanted = true;
@@ -48,7 +48,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
     this.decoder = decoder;
   }
 
-  /** Counts the bodies of requests with what waits here. */
+  /** Adds the size of the current body to the memory that this gate accounts for. */
   void countBody(LongSupplier bytes) {
     body = bytes;
   }
@@ -66,7 +66,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
     held = services.buffers().received(added.channel(), this::heldBytes);
   }
 
-  /** Hands on what waits; to whoever has taken the place of the decoder. */
+  /** Passes the waiting bytes to the handler that has replaced the decoder. */
   @Override
   public void handlerRemoved(ChannelHandlerContext removed) {
     ctx = null;
@@ -98,12 +98,12 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
     gone.fireChannelInactive();
   }
 
-  /** A part of a request has come. */
+  /** Called when the decoder has produced a part. */
   void decoded() {
     progress = true;
   }
 
-  /** Whether the connection wants to hear of more. */
+  /** Sets whether the connection wants the next part. */
   void want(boolean more) {
     wanted = more;
     if (more) {
@@ -111,7 +111,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** From now on nothing is wanted for good, and reading goes on only to see the peer's end. */
+  /** Discards all further input. Reading continues only to notice the disconnect. */
   void discard() {
     discarding = true;
     wanted = false;

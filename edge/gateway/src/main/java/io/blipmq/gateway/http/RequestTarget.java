@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a request asks for: the path, cut at its slashes and then decoded, so that a topic's own
- * slashes are written as {@code %2F}, and the query. Immutable.
+ * A request's path and query. The path is split at its slashes before it is decoded, so a topic's
+ * own slashes are written as {@code %2F}. Immutable.
  */
 public record RequestTarget(List<String> segments, Query query) {
-  /** Of requests that don't get that far. */
+  /** The target of a request that is refused before its target is parsed. */
   static final RequestTarget NONE = new RequestTarget(List.of(), Query.parse(""));
 
   private static final int MOST_SEGMENTS = 16;
@@ -57,7 +57,10 @@ public record RequestTarget(List<String> segments, Query query) {
         segments, Query.parse(question < 0 ? "" : origin.substring(question + 1)));
   }
 
-  /** Behind {@code +~}, a tilde stands for the percent sign, so that no proxy decodes the name. */
+  /**
+   * After the prefix {@code +~}, a tilde stands for the percent sign, so that no proxy decodes the
+   * name.
+   */
   private static String decode(String raw) {
     if (raw.equals("+.") || raw.equals("+..")) {
       return raw.substring(1);

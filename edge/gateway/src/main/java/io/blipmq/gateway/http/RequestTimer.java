@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one timer of a connection. Moving the deadline costs nothing: the timer looks where it is
- * when it runs, and runs again then. On the connection's event loop.
+ * The single timer of a connection. Moving the deadline is free: when the timer fires, it checks
+ * the current deadline and reschedules itself. Used on the connection's event loop.
  */
 final class RequestTimer {
   private final Channel channel;
@@ -21,7 +21,7 @@ final class RequestTimer {
   private boolean on;
   private @Nullable Future<?> timer;
 
-  /** Whether it is about a peer that takes what is sent to it, and what is still to be taken. */
+  /** Whether the timer is watching the peer read a response, and how much remained unread. */
   private boolean sending;
 
   private long unsentBytes;
@@ -32,25 +32,25 @@ final class RequestTimer {
     this.expired = expired;
   }
 
-  /** Something must happen within that time. */
+  /** Requires input within this time. */
   void receiving(long limitMillis) {
     sending = false;
     start(limitMillis);
   }
 
-  /** The peer must take something of what is sent within each such time. */
+  /** Requires the peer to read some output within each such interval. */
   void sending(long limitMillis) {
     sending = true;
     unsentBytes = unsent();
     start(limitMillis);
   }
 
-  /** It has happened. */
+  /** Clears the deadline. */
   void off() {
     on = false;
   }
 
-  /** The connection is gone. */
+  /** Cancels the timer after the connection has ended. */
   void end() {
     on = false;
     if (timer != null) {

@@ -12,10 +12,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A whole answer.
+ * A complete response.
  *
- * @param content not pooled: an answer that nobody gets any more is simply forgotten
- * @param problem why the request is refused, for the operator; empty if it is not
+ * @param content an unpooled buffer, so that an undeliverable response needs no release
+ * @param problem the reason for a refusal, for the log; empty otherwise
  */
 public record Response(
     HttpResponseStatus status, HttpHeaders headers, ByteBuf content, Optional<Problem> problem) {
@@ -25,28 +25,24 @@ public record Response(
     this(status, headers, content, Optional.empty());
   }
 
-  /** An answer without a body. */
   public static Response empty(HttpResponseStatus status) {
     return new Response(status, new DefaultHttpHeaders(), Unpooled.EMPTY_BUFFER);
   }
 
-  /** A JSON document. */
   public static Response json(HttpResponseStatus status, ByteBuf content) {
     return of(status, JSON, content);
   }
 
-  /** A JSON document that says that it was done, or what is there. */
+  /** Returns a JSON response with status 200. */
   public static Response json(Consumer<JsonWriter> content) {
     return json(HttpResponseStatus.OK, Json.bytes(content));
   }
 
-  /** A body of any type. */
   public static Response of(HttpResponseStatus status, String contentType, ByteBuf content) {
     Response response = new Response(status, new DefaultHttpHeaders(), content);
     return response.with(HttpHeaderNames.CONTENT_TYPE, contentType);
   }
 
-  /** A text. */
   public static Response text(int status, String contentType, String text) {
     return of(
         HttpResponseStatus.valueOf(status),
@@ -54,12 +50,12 @@ public record Response(
         Unpooled.copiedBuffer(text, StandardCharsets.UTF_8));
   }
 
-  /** Sends a browser elsewhere. */
+  /** Returns a redirect. */
   public static Response moved(String location) {
     return empty(HttpResponseStatus.FOUND).with(HttpHeaderNames.LOCATION, location);
   }
 
-  /** The same answer with a header more. */
+  /** Returns the response with an additional header. */
   public Response with(CharSequence name, CharSequence value) {
     headers.set(name, value);
     return this;

@@ -23,7 +23,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 
-/** Writes the answers of one connection. On its event loop. */
+/** Writes the responses of one connection. Used on its event loop. */
 final class ResponseWriter {
   private final ChannelHandlerContext ctx;
   private final HttpContext httpContext;
@@ -35,7 +35,7 @@ final class ResponseWriter {
   private boolean last;
   private boolean streaming;
 
-  /** HTTP/1.0 has no chunks: there the end of an answer is that of the connection. */
+  /** False for HTTP/1.0, which has no chunks and ends a response by closing the connection. */
   private boolean chunks;
 
   ResponseWriter(ChannelHandlerContext ctx, HttpContext httpContext, RequestTimer timer) {
@@ -46,7 +46,7 @@ final class ResponseWriter {
     this.unread = httpContext.services().buffers().written(ctx.channel());
   }
 
-  /** The next answer is to this request. */
+  /** Sets the request that the next response answers. */
   void begin(HttpRequest begun) {
     request = begun.headers();
     streaming = false;
@@ -55,7 +55,7 @@ final class ResponseWriter {
     last = !begun.decoderResult().isSuccess() || !HttpUtil.isKeepAlive(begun) || !chunks;
   }
 
-  /** The connection ends with the next answer. */
+  /** Makes the next response the connection's last. */
   void last() {
     last = true;
   }
@@ -64,7 +64,7 @@ final class ResponseWriter {
     return last;
   }
 
-  /** Tells a peer that asked whether to send the body that it may. */
+  /** Writes 100 Continue. */
   void goOn() {
     var ignored =
         ctx.writeAndFlush(
@@ -72,7 +72,7 @@ final class ResponseWriter {
                 HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER));
   }
 
-  /** Writes a whole answer; for HEAD without its body, with the length that it would have. */
+  /** Writes a complete response. For HEAD, omits the body but keeps its length. */
   ChannelFuture answer(Response response) {
     int length = response.content().readableBytes();
     DefaultFullHttpResponse full =
@@ -90,7 +90,8 @@ final class ResponseWriter {
   }
 
   /**
-   * Copies content out of an array that may be twice as large, so that it takes what is counted.
+   * Copies content out of an array that may be twice as large, so that its counted size is its real
+   * size.
    */
   private ByteBuf exact(ByteBuf content) {
     int bytes = content.readableBytes();
@@ -122,7 +123,7 @@ final class ResponseWriter {
     }
   }
 
-  /** Writes the head of an answer that goes on, and ends with the connection. */
+  /** Writes the head of a response that lasts until the connection ends. */
   void stream(String contentType) {
     last = true;
     HttpResponse begun = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
@@ -133,7 +134,7 @@ final class ResponseWriter {
     stream(begun);
   }
 
-  /** Writes the head of an answer that has so many bytes in all. */
+  /** Writes the head of a streamed response of a known length. */
   void stream(Response response, long bytes) {
     HttpResponse begun = new DefaultHttpResponse(HttpVersion.HTTP_1_1, response.status());
     begun.headers().set(response.headers()).set(HttpHeaderNames.CONTENT_LENGTH, bytes);
@@ -146,7 +147,7 @@ final class ResponseWriter {
     var ignored = write(begun);
   }
 
-  /** Writes a part of it. */
+  /** Writes a part of a streamed response. */
   void send(ByteBuf part) {
     countSent(part.readableBytes());
     var ignored = write(new DefaultHttpContent(exact(part)));
@@ -155,7 +156,7 @@ final class ResponseWriter {
     }
   }
 
-  /** The socket takes bytes again. */
+  /** Called when the socket is writable again. */
   void writable() {
     if (streaming) {
       timer.off();
@@ -174,7 +175,7 @@ final class ResponseWriter {
     return written;
   }
 
-  /** Closes behind the last answer. */
+  /** Closes the connection after the last response. */
   void close() {
     LingeringClose.begin(ctx);
   }

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** What there is, as a table. Immutable. */
+/** A table of routes. Immutable. */
 public final class Routes {
   private final List<Entry> entries = new ArrayList<>();
   private final String hint;
@@ -21,7 +21,7 @@ public final class Routes {
   /**
    * One operation.
    *
-   * @param template a path with names in braces, {@code /api/v1/topics/{topic}}
+   * @param template a path with variables in braces, such as {@code /api/v1/topics/{topic}}
    * @param open whether it needs no API key
    * @param body whether it takes a body
    */
@@ -32,17 +32,17 @@ public final class Routes {
       return new Route(HttpMethod.GET, path, true, false, e -> e.answer(content.get()));
     }
 
-    /** Shows something to those who have an API key, where one is demanded. */
+    /** Creates a GET route that needs an API key, if the server requires one. */
     public static Route get(String template, Endpoint endpoint) {
       return without(HttpMethod.GET, template, endpoint);
     }
 
-    /** An operation that takes a body, for those who have an API key, where one is demanded. */
+    /** Creates a route that takes a body, and needs an API key if the server requires one. */
     public static Route with(HttpMethod method, String template, Endpoint endpoint) {
       return new Route(method, template, false, true, endpoint);
     }
 
-    /** The same for one that takes none. */
+    /** Like {@link #with}, for a route that takes no body. */
     public static Route without(HttpMethod method, String template, Endpoint endpoint) {
       return new Route(method, template, false, false, endpoint);
     }
@@ -50,22 +50,22 @@ public final class Routes {
 
   private record Entry(Route route, List<String> segments) {}
 
-  /** An operation, and the parts of the path that its template names. */
+  /** A matched route, and the values of its template's variables. */
   public record Match(Route route, Map<String, String> parameters) {}
 
   /**
-   * A table.
+   * Creates a table.
    *
-   * @param hint what is said to those who ask for something else: {@code see /help}
+   * @param hint the advice in the error for an unknown path, such as {@code see /help}
    */
   public Routes(List<Route> routes, String hint) {
     this(routes, hint, Optional.empty());
   }
 
   /**
-   * The same, with an answer for all other paths.
+   * Creates a table with a fallback.
    *
-   * @param others gives it; called by event loops
+   * @param others returns the response for an unknown path; called on event loops
    */
   public Routes(List<Route> routes, Function<HttpRequest, Response> others) {
     this(routes, "", Optional.of(others));
@@ -80,7 +80,6 @@ public final class Routes {
     }
   }
 
-  /** All of them. */
   public List<Route> all() {
     return entries.stream().map(Entry::route).toList();
   }
@@ -95,8 +94,9 @@ public final class Routes {
   }
 
   /**
-   * Joins the levels of a topic whose {@code %2F} a proxy has decoded. A path that is known as it
-   * is stays so; otherwise the longest template that fits decides where the topic ends.
+   * Rejoins the levels of a topic whose {@code %2F} a proxy has decoded. A path that already
+   * matches a route is unchanged; otherwise the longest matching template decides where the topic
+   * ends.
    */
   List<String> joinTopic(HttpMethod method, List<String> path) {
     if (entries.stream().anyMatch(entry -> fits(entry.segments(), path))) {
@@ -114,11 +114,11 @@ public final class Routes {
         best = fits(template, joined) ? joined : best;
       }
     }
-    // Otherwise every misspelt operation would be a topic that lacks the method.
+    // Otherwise every misspelled operation would look like a topic that lacks the method.
     return method.equals(HttpMethod.OPTIONS) || find(method, best).isPresent() ? best : path;
   }
 
-  /** The operation; HEAD is GET. */
+  /** Finds the route for a request. HEAD is treated as GET. */
   Optional<Match> find(HttpMethod method, List<String> path) {
     HttpMethod wanted = method.equals(HttpMethod.HEAD) ? HttpMethod.GET : method;
     for (Entry entry : entries) {
@@ -129,7 +129,7 @@ public final class Routes {
     return Optional.empty();
   }
 
-  /** The methods that a path knows, as {@code Allow} lists them; empty if there is no such path. */
+  /** Returns a path's methods in the format of {@code Allow}; empty if the path is unknown. */
   String allowed(List<String> path) {
     TreeSet<String> methods = new TreeSet<>();
     for (Entry entry : entries) {
@@ -151,7 +151,7 @@ public final class Routes {
     if (template.size() != path.size()) {
       return false;
     }
-    // From the end, because templates begin alike.
+    // Compares from the end, because templates share their beginnings.
     for (int i = template.size() - 1; i >= 0; i--) {
       if (!template.get(i).startsWith("{") && !template.get(i).equals(path.get(i))) {
         return false;

@@ -5,16 +5,15 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpRequest;
 import java.util.Optional;
 
-/** Another protocol that a connection goes on with. Stateless; on the connection's event loop. */
+/** Switches a connection to another protocol. Stateless; called on the connection's event loop. */
 public interface Upgrade {
-  /** Whether a request asks for it. */
+  /** Returns whether a request asks for this upgrade. */
   boolean isWanted(HttpRequest request);
 
   /**
-   * Answers the request and takes the place of the handler in the pipeline; what is decoded comes
-   * to it from then on.
+   * Answers the request, and replaces the HTTP handler in the pipeline.
    *
-   * @return the answer instead, if it is refused
+   * @return an error response if the upgrade is refused
    */
   Optional<Response> upgrade(
       ChannelHandlerContext ctx, HttpRequest request, Query query, GatewayServices services);

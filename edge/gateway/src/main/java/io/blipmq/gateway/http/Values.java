@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.Optional;
 
-/** Texts of parameters, headers and members, read strictly. Stateless. */
+/** Parses the values of parameters, headers and JSON members strictly. Stateless. */
 public final class Values {
   private static final int MOST_DIGITS = 18;
 
@@ -45,7 +45,7 @@ public final class Values {
     }
   }
 
-  /** Where to start, in the words of the command line; a time without a zone is one in UTC. */
+  /** Parses a start position in the command line's syntax. A time without a zone is in UTC. */
   public static StartPosition position(String text) {
     return StartPosition.parse(text, ZoneOffset.UTC);
   }

@@ -1,7 +1,7 @@
 /**
- * HTTP/1.1: the connection, its requests and answers. What can be asked for is in {@code api}, what
- * a connection can go on with in {@code websocket}; both import this package, and the gateway puts
- * the three together.
+ * HTTP/1.1: the connection, its requests and responses. The routes are in {@code api}, and the
+ * upgrade is in {@code websocket}. Both import this package, and the gateway wires the three
+ * together.
  *
  * <pre>
  *   bytes ──▶ RequestGate ─▶ HttpRequestDecoder ──▶ HttpConnection ── head ──▶ RequestAdmission (origin, route,
@@ -11,11 +11,11 @@
  *   socket ◀── HttpResponseEncoder ◀── ResponseWriter ◀──────┴── Response, or a stream of parts
  * </pre>
  *
- * Everything of a connection runs on its event loop, which never blocks: endpoints answer later, by
- * letters to the connection's mailbox. A connection holds one body and 64 KiB of what was sent
- * ahead; all bodies that are arriving share one budget.
+ * <p>A connection runs on its event loop, which never blocks: endpoints answer later, through the
+ * connection's mailbox. A connection holds one body and 64 KiB of pipelined input; all incoming
+ * bodies share one budget.
  *
- * <p>Netty's own handlers do not fit: {@code HttpObjectAggregator} takes a body before its sender
+ * <p>Netty's own handlers do not fit: {@code HttpObjectAggregator} reads a body before its sender
  * is known, and {@code CorsHandler} and {@code WebSocketServerProtocolHandler} answer by
  * themselves, out of turn.
  *

@@ -15,7 +15,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** Backups of the journal: begun, read file by file, ended. Stateless. */
+/** The routes that begin a backup, read its files, and end it. Stateless. */
 final class BackupRequests {
   private static final String ALL = "/api/v1/backups";
   private static final String ONE = ALL + "/{backup}";

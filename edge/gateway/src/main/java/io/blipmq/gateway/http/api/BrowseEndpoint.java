@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Pages through a topic's messages, in both directions, by partition and by text. A place in a
- * topic is an offset for each partition, with commas between, or a position such as {@code
+ * Pages through a topic's messages in either direction, optionally by partition or text. A position
+ * is a comma-separated offset for each partition, or a start position such as {@code
  * time:2026-01-31T10:00:00Z}. Any thread.
  */
 final class BrowseEndpoint {
@@ -30,7 +30,7 @@ final class BrowseEndpoint {
 
   private BrowseEndpoint() {}
 
-  /** Whether a request wants a page, and not what comes from a position on. */
+  /** Returns whether a request asks for a page, rather than for the messages from a position on. */
   static boolean isMeant(Query query) {
     return query.text(BEFORE).isPresent() || query.text(AFTER).isPresent();
   }

@@ -8,12 +8,15 @@ import java.util.regex.Pattern;
  * The part of a file that a request asks for [RFC 9110 14.1.2].
  *
  * @param from the first byte
- * @param to the one behind the last; not above {@code from} if the file has nothing there
+ * @param to the end, exclusive; at most {@code from} if the range lies outside the file
  */
 record ByteRange(long from, long to) {
   private static final Pattern ONE = Pattern.compile("bytes=(\\d{0,18})-(\\d{0,18})");
 
-  /** What a {@code Range} header asks for; empty for the whole file, as for what can't be read. */
+  /**
+   * Parses a {@code Range} header. Returns empty, meaning the whole file, if it is absent or
+   * invalid.
+   */
   static Optional<ByteRange> of(Optional<String> header, long bytes) {
     Matcher range = ONE.matcher(header.orElse(""));
     if (!range.matches()) {

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
-/** Connections: shown, and closed. Stateless. */
+/** The routes that list and close connections. Stateless. */
 final class ConnectionRequests {
   private static final Map<String, ToLongFunction<ClientConnection>> FIGURES =
       new TreeMap<>(
@@ -63,7 +63,7 @@ final class ConnectionRequests {
     });
   }
 
-  /** In the order of their coming, or those with the largest figure, which have no next page. */
+  /** Sorts by id, or by a statistic in descending order. Only the order by id supports paging. */
   private static Comparator<ClientConnection> order(String sort, boolean next) {
     if (sort.equals("id")) {
       return Comparator.comparingLong(ClientConnection::id);

@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import tools.jackson.core.JsonParser;
 
-/** Dead letters: summed up, resent, discarded. Stateless. */
+/** The routes that summarize, resend and discard dead letters. Stateless. */
 final class DeadLetterRequests {
   private static final int MOST_LETTERS = 10_000;
 
@@ -116,7 +116,7 @@ final class DeadLetterRequests {
         .withFilter(wish.filter);
   }
 
-  /** What a body asks for. One thread. */
+  /** The parsed body of a request. Used by one thread. */
   private static final class Wish {
     private final Set<Long> offsets = new HashSet<>();
     private boolean named;

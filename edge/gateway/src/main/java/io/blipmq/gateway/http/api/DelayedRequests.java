@@ -24,7 +24,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.BiPredicate;
 
-/** Messages that are not visible yet: shown, made visible, cancelled. Stateless. */
+/** The routes that list, deliver and cancel delayed messages. Stateless. */
 final class DelayedRequests {
   private DelayedRequests() {}
 
@@ -39,7 +39,7 @@ final class DelayedRequests {
         without(HttpMethod.DELETE, Api.ROOT + "/delayed/{id}", change(Admin::cancelDelayed)));
   }
 
-  /** By due time; a place in that order is a time and an id. */
+  /** Lists by due time. A position in that order is a time and an id. */
   private static void list(Exchange exchange, DelayedQuery all) {
     Query query = exchange.request().query();
     query.allow(List.of("key", "after", "limit"));

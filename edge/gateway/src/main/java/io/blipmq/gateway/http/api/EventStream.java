@@ -27,12 +27,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A topic as server-sent events, for as long as the peer stays: what an unnamed subscription gets,
- * each message once. An event of a topic with one partition has its offset as id, so that a browser
- * which reconnects goes on behind the last one it saw. On the connection's event loop.
+ * Streams a topic as server-sent events from an unnamed subscription, until the peer disconnects.
+ * If the topic has one partition, an event's id is its offset, so that a reconnecting browser
+ * resumes after the last event it saw. Used on the connection's event loop.
  *
- * <p>Nothing is polled while the socket takes nothing, so a peer that does not read costs what the
- * socket's buffer holds.
+ * <p>Nothing is polled while the socket is unwritable, so a peer that does not read costs only the
+ * socket's buffer.
  */
 final class EventStream extends Mailbox.Letter implements DeliverySink, Releasable {
   static final String TYPE = "text/event-stream";
@@ -46,7 +46,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   private static final int POLL_MESSAGES = 256;
   private static final int PART_BYTES = 64 * 1024;
 
-  /** Parts before other connections of the event loop get their turn. */
+  /** The number of parts sent before the event loop's other connections get a turn. */
   private static final int MOST_PARTS = 16;
 
   private final Exchange exchange;
@@ -139,7 +139,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
 
   private void send() {
     if (sending) {
-      // A write has changed the writability.
+      // This is a reentrant call, caused by a write that changed the writability.
       return;
     }
     sending = true;
@@ -162,7 +162,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     exchange.send(Unpooled.wrappedBuffer(events.view()));
   }
 
-  /** Sends what is there; false if that was all. */
+  /** Sends the available events; false if none are left. */
   private boolean sendPart() {
     int taken = consumer().poll(this, POLL_MESSAGES);
     if (taken > 0) {

@@ -16,8 +16,8 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * A file of a snapshot, or a part of it, on its way to a peer. One piece is read by another thread
- * once the socket has taken the one before. On the event loop of the connection.
+ * Streams a snapshot's file, or a range of it, to a peer. Another thread reads each piece once the
+ * socket has accepted the previous one. Used on the connection's event loop.
  */
 final class FileStream implements Releasable {
   private static final int PIECE_BYTES = 256 * 1024;

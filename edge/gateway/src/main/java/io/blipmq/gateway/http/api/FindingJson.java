@@ -11,7 +11,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 
-/** Findings as JSON, with what helps as a command and as a request. Stateless. */
+/** Writes findings as JSON, with their remedies as a command and as a request. Stateless. */
 final class FindingJson {
   private record Help(String label, ShellCommand command, HttpMethod method, String path) {}
 

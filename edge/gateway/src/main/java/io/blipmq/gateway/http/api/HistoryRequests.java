@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
-/** What the broker did in the last hour, as columns for a chart. Stateless. */
+/** Returns the broker's activity in the last hour, as columns for a chart. Stateless. */
 final class HistoryRequests {
   private HistoryRequests() {}
 

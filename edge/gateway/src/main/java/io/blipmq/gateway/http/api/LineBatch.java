@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** Messages as JSON, one on a line. Stateless. */
+/** Reads a batch of messages, one JSON object per line. Stateless. */
 final class LineBatch {
   static final int MOST_MESSAGES = 10_000;
 
@@ -40,7 +40,7 @@ final class LineBatch {
             && hasBatchLine(request.body()));
   }
 
-  /** One such line is enough, so that a mistake in another line gets its error. */
+  /** One valid batch line is enough, so that a mistake in another line is reported as an error. */
   private static boolean hasBatchLine(byte[] body) {
     if (isUtf16(body)) {
       return new String(body, StandardCharsets.ISO_8859_1)
@@ -71,10 +71,10 @@ final class LineBatch {
   }
 
   /**
-   * Reads the lines; empty ones are passed over.
+   * Reads the lines, skipping empty ones.
    *
-   * @throws BlipException.InvalidRequest with the number of the line that is wrong
-   * @throws BlipException.TooLarge if there are too many, or a payload is too large
+   * @throws BlipException.InvalidRequest with the number of the invalid line
+   * @throws BlipException.TooLarge if there are too many lines, or a payload is too large
    */
   static List<Message> read(byte[] body, int maxMessageBytes) {
     if (isUtf16(body)) {

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One console that follows the figures. On the connection's event loop, but {@link #tell}. A peer
- * that does not read misses some: only the last ones are of use.
+ * Streams live statistics to one console. Used on the connection's event loop, except for {@link
+ * #tell}. A slow peer skips updates, since only the latest matters.
  */
 final class LiveStream extends Mailbox.Letter implements Releasable {
   private final Exchange exchange;
@@ -32,7 +32,7 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
     exchange.stream(EventStream.TYPE);
   }
 
-  /** There are new ones. Any thread. */
+  /** Offers a new update. Any thread. */
   void tell(ByteBuffer event) {
     last = event;
     exchange.post(this);

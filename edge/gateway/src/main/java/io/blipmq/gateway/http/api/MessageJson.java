@@ -19,8 +19,8 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
 /**
- * A message as a JSON object, the same one that the command line writes: the payload is text where
- * its bytes are UTF-8, and else base64. Stateless.
+ * Converts a message to and from the JSON object that the command line also writes. The payload is
+ * text if it is valid UTF-8, and base64 otherwise. Stateless.
  */
 final class MessageJson {
   static final String UTF_8 = "utf-8";
@@ -42,8 +42,9 @@ final class MessageJson {
   /**
    * Writes a delivery.
    *
-   * @param receipt what settles it; null if nothing has to
-   * @param payload whether whoever asks sees payloads; events of the broker itself have one always
+   * @param receipt the receipt that settles it; null if it needs no settlement
+   * @param payload whether the caller may see payloads; those of the broker's own events are always
+   *     shown
    */
   static void write(
       JsonWriter json, Place place, @Nullable String receipt, Message message, boolean payload) {
@@ -65,9 +66,9 @@ final class MessageJson {
   }
 
   /**
-   * Writes the members of a message that is listed with the figures, as far as the caller may see
-   * them. The payload needs the permission to read the topic; for the key and the headers, the
-   * permission to manage is enough.
+   * Writes the members of a listed message, as far as the caller may see them. The payload needs
+   * the permission to read the topic; for the key and the headers, the permission to manage is
+   * enough.
    */
   static void writeListed(JsonWriter json, String topic, Message message, int size, Access access) {
     if (seesKeys(topic, access)) {
@@ -89,7 +90,7 @@ final class MessageJson {
   /**
    * Reads a message to be published.
    *
-   * @param what what it is, for messages
+   * @param what its name in error messages
    */
   static Message read(String what, byte[] bytes, int from, int length) {
     Draft draft = new Draft();
@@ -101,7 +102,7 @@ final class MessageJson {
     }
   }
 
-  /** Reads a message to be published that is the current value. */
+  /** Reads the parser's current value as a message to be published. */
   static Message read(String name, JsonParser json) {
     if (json.currentToken() != JsonToken.START_OBJECT) {
       throw new BlipException.InvalidRequest(name + " is not an object; write {\"payload\":\"…\"}");
@@ -146,7 +147,7 @@ final class MessageJson {
     json.endObject();
   }
 
-  /** A message of which some members have been read. One thread. */
+  /** A message that is being parsed. Used by one thread. */
   private static final class Draft {
     private @Nullable String payload;
     private String encoding = UTF_8;

@@ -24,16 +24,16 @@ final class MessageRequest {
   static final String DEDUP_ID = "blipmq-dedup-id";
   static final String KEEP_RESULT = "blipmq-keep-result";
 
-  /** In front of the name of each of the message's own headers; HTTP knows no upper case. */
+  /** The prefix of the HTTP headers that become message headers. Their names are in lower case. */
   static final String HEADER_PREFIX = "blipmq-header-";
 
-  /** The header that says what a payload is; every protocol that knows of such a thing has it. */
+  /** The message header for the payload's media type, which all protocols share. */
   static final String CONTENT_TYPE = "content-type";
 
-  /** The header that says how a payload is packed. */
+  /** The message header for the payload's compression. */
   private static final String CONTENT_ENCODING = "content-encoding";
 
-  /** What curl says of any body, so that it says nothing. */
+  /** The content type that curl sends by default, which is therefore ignored. */
   private static final String FORM = "application/x-www-form-urlencoded";
 
   private static final String PREFIX = "blipmq-";
@@ -61,9 +61,9 @@ final class MessageRequest {
   }
 
   /**
-   * Refuses headers of ours that nobody reads.
+   * Refuses unknown or inapplicable {@code Blipmq-} headers.
    *
-   * @param batch whether the messages are in the body, with all they have
+   * @param batch whether the body holds messages with their own keys and headers
    */
   static void check(Request request, boolean batch) {
     for (Map.Entry<String, String> each : request.headers()) {

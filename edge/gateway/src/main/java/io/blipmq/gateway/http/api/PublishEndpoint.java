@@ -90,7 +90,7 @@ final class PublishEndpoint implements Endpoint {
     return atLeast;
   }
 
-  /** The outcome is written by any thread before the answer is posted, and read after. */
+  /** Collects the outcome on any thread before it is posted, and is read on the event loop. */
   private static final class Answer extends Mailbox.Letter implements BatchListener {
     private final Exchange exchange;
     private final boolean batch;

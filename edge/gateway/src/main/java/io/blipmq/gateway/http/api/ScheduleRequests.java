@@ -148,7 +148,7 @@ final class ScheduleRequests {
         .withCatchUp(draft.catchUp);
   }
 
-  /** The members that have been read. One thread. */
+  /** A schedule that is being parsed. Used by one thread. */
   private static final class Draft {
     private @Nullable String cron;
     private @Nullable String topic;

@@ -13,7 +13,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
 import java.util.Map;
 
-/** Sessions of MQTT that can outlive their connection: shown, and ended. Any thread. */
+/** The routes that list and end persistent MQTT sessions. Any thread. */
 record SessionRequests(MqttAdministration mqtt) {
   void list(Exchange exchange) {
     exchange.request().query().allow(List.of("after", "limit"));

@@ -25,9 +25,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Topics: made, changed, deleted, shown. Stateless. */
+/** The routes that create, change, delete and describe topics. Stateless. */
 final class TopicRequests {
-  /** The parameter that has a request only say what it would do. */
+  /** The parameter that makes a request only report what it would do. */
   static final String DRY_RUN = "dry_run";
 
   private TopicRequests() {}
@@ -77,7 +77,7 @@ final class TopicRequests {
 
   private static Response shown(Admin admin, String name) {
     TopicStats topic = admin.describe(name);
-    // The broker's own have none to show.
+    // The broker's own topics have no options to show.
     TopicOptions options = name.startsWith("$") ? null : topic.options();
     TopicSettings settings =
         options == null ? TopicSettings.unchanged() : admin.topicSettings(name);
@@ -144,7 +144,10 @@ final class TopicRequests {
     });
   }
 
-  /** Takes messages away from everybody; a dry run says which, and the call itself no others. */
+  /**
+   * Removes messages for all subscribers. A dry run returns offsets that can limit the real call to
+   * the same messages.
+   */
   static void purge(Exchange exchange) {
     Request request = exchange.request();
     request.query().allow(List.of(DRY_RUN));

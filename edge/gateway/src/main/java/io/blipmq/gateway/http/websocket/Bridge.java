@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Between the frames of a WebSocket and the bytes of its sub-protocol; answers pings and the
- * closing handshake. On the connection's event loop.
+ * Converts between a WebSocket's frames and the bytes of its sub-protocol, and handles pings and
+ * the closing handshake. Used on the connection's event loop.
  */
 abstract class Bridge extends ChannelDuplexHandler {
   /** How long a peer may take to answer a close. */
@@ -41,11 +41,11 @@ abstract class Bridge extends ChannelDuplexHandler {
     this.stats = stats;
   }
 
-  /** A frame with data of the peer's; its content is released by the caller. */
+  /** Handles a data frame from the peer. The caller releases its content. */
   abstract void data(ChannelHandlerContext ctx, WebSocketFrame frame);
 
   /**
-   * Writes bytes of the sub-protocol, at least one, as frames; takes over the bytes and the
+   * Writes the sub-protocol's bytes, at least one, as frames. Takes ownership of the bytes and the
    * promise.
    */
   abstract void frames(ChannelHandlerContext ctx, ByteBuf bytes, ChannelPromise promise);
@@ -72,9 +72,7 @@ abstract class Bridge extends ChannelDuplexHandler {
     }
   }
 
-  /**
-   * Frames against the rules: who decodes them has said so to the peer, and ends the connection.
-   */
+  /** Handles an invalid frame. The decoder has already told the peer, and closes the connection. */
   @Override
   public final void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     if (cause instanceof CorruptedWebSocketFrameException) {
@@ -87,7 +85,10 @@ abstract class Bridge extends ChannelDuplexHandler {
     }
   }
 
-  /** A peer that does not read has one pong waiting for it, then the latest [RFC 6455 5.5.3]. */
+  /**
+   * Answers a ping. For a peer that does not read, only one pong and the latest ping are kept [RFC
+   * 6455 5.5.3].
+   */
   private void pong(ChannelHandlerContext ctx, byte[] content) {
     if (pongUnsent) {
       nextPong = content;
@@ -135,7 +136,7 @@ abstract class Bridge extends ChannelDuplexHandler {
     }
   }
 
-  /** The sub-protocol ends the connection. */
+  /** Starts the closing handshake when the sub-protocol closes the connection. */
   @Override
   public final void close(ChannelHandlerContext ctx, ChannelPromise promise) {
     if (closing || !ctx.channel().isActive()) {
@@ -145,7 +146,7 @@ abstract class Bridge extends ChannelDuplexHandler {
     }
   }
 
-  /** Closes when the peer has answered, or soon. */
+  /** Sends a close frame, and closes when the peer answers or the time is up. */
   private void sayGoodbye(
       ChannelHandlerContext ctx, WebSocketCloseStatus status, ChannelPromise promise) {
     closing = true;

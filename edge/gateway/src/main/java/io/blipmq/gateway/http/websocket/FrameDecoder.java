@@ -6,7 +6,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
 
-/** Has the part of a frame that has come count as a buffer. On the connection's event loop. */
+/**
+ * Counts an incomplete frame against the limit for buffers. Used on the connection's event loop.
+ */
 final class FrameDecoder extends WebSocket13FrameDecoder {
   private final BufferMemory.Buffer begun;
 

@@ -12,14 +12,15 @@ import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.util.concurrent.PromiseCombiner;
 
 /**
- * A text message is a line of the sub-protocol, whatever line feeds JSON may have in it; each line
- * that goes out is a text frame. Binary frames end the connection. On the connection's event loop.
+ * Maps each text message to one line of the sub-protocol, even if its JSON contains line feeds, and
+ * each outgoing line to a text frame. A binary frame closes the connection. Used on the
+ * connection's event loop.
  */
 final class LineBridge extends Bridge {
   private static final byte LF = '\n';
   private static final byte CR = '\r';
 
-  /** A line of which the end has not been written yet. */
+  /** The start of an outgoing line whose end has not been written yet. */
   private ByteBuf begun = Unpooled.EMPTY_BUFFER;
 
   LineBridge(GatewayStats stats) {
@@ -55,7 +56,7 @@ final class LineBridge extends Bridge {
     return b == LF || b == CR;
   }
 
-  /** Writes all whole lines that are there. */
+  /** Writes each complete line as a frame. */
   @Override
   void frames(ChannelHandlerContext ctx, ByteBuf bytes, ChannelPromise promise) {
     ByteBuf rest = begun.isReadable() ? joined(ctx, bytes) : bytes;

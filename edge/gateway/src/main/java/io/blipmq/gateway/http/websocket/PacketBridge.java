@@ -10,9 +10,9 @@ import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 
 /**
- * MQTT: packets and binary frames from the peer are unrelated [MQTT-6.0.0-2], text ends the
- * connection [MQTT-6.0.0-1]. Each packet to the peer has a frame of its own, because Paho for C
- * leaves what follows in the same frame until more arrives. On the connection's event loop.
+ * Carries MQTT. Incoming packets need not align with binary frames [MQTT-6.0.0-2], and a text frame
+ * closes the connection [MQTT-6.0.0-1]. Each outgoing packet gets its own frame, because Paho for C
+ * ignores the rest of a frame until more arrives. Used on the connection's event loop.
  */
 final class PacketBridge extends Bridge {
   PacketBridge(GatewayStats stats) {
@@ -28,7 +28,7 @@ final class PacketBridge extends Bridge {
     }
   }
 
-  /** Takes whole packets, as they are written. */
+  /** Writes each packet as a frame. The bytes must be complete packets. */
   @Override
   void frames(ChannelHandlerContext ctx, ByteBuf bytes, ChannelPromise promise) {
     int length = firstLength(bytes);
@@ -40,10 +40,7 @@ final class PacketBridge extends Bridge {
     var ignored = ctx.write(new BinaryWebSocketFrame(bytes), promise);
   }
 
-  /**
-   * The length of the first packet: its type, its remaining length in groups of seven bits, and
-   * that.
-   */
+  /** Returns the total size of the first packet, including its fixed header. */
   private static int firstLength(ByteBuf bytes) {
     int start = bytes.readerIndex();
     int at = start + 1;

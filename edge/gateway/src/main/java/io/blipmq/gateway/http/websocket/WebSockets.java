@@ -30,14 +30,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The upgrade of an HTTP connection to a WebSocket. Which protocol it carries is what the client
- * asks for as sub-protocol; lines where it asks for none. Stateless, any thread.
+ * Upgrades an HTTP connection to a WebSocket. It carries the sub-protocol that the client asks for,
+ * or JSON lines by default. Stateless.
  */
 public final class WebSockets implements Upgrade {
   private static final List<String> PATHS = List.of("/", "/mqtt", "/ws");
   private static final String VERSION = "13";
 
-  /** For a peer that sends frames larger than any packet: what it sends is a stream, or lines. */
+  /** Limits the size of a frame. A client can split a larger packet or line over several frames. */
   private static final int MAX_FRAME_BYTES = 1 << 20;
 
   private final List<SubProtocol> known;
@@ -52,12 +52,15 @@ public final class WebSockets implements Upgrade {
   /**
    * A protocol that a WebSocket can carry.
    *
-   * @param name as clients ask for it
-   * @param lines whether it speaks in lines of text; else in packets of MQTT
+   * @param name its sub-protocol name
+   * @param lines true for lines of text, false for MQTT packets
    */
   public record SubProtocol(String name, boolean lines, Protocol protocol) {}
 
-  /** Upgrades to these; without any, requests for an upgrade are answered as if they were none. */
+  /**
+   * Offers these sub-protocols. If there are none, upgrade requests are treated as ordinary
+   * requests.
+   */
   public WebSockets(List<SubProtocol> known) {
     this.known = List.copyOf(known);
   }
@@ -74,7 +77,7 @@ public final class WebSockets implements Upgrade {
     try {
       check(request, query);
       SubProtocol protocol = choose(request);
-      // A protocol that can't show a key needs none: the request has shown it.
+      // A protocol that cannot carry a key uses the key of the upgrade request.
       begin(
           ctx,
           request,
@@ -91,7 +94,7 @@ public final class WebSockets implements Upgrade {
     }
   }
 
-  /** Who has opened it, where the protocol itself has no way to show a key. */
+  /** Returns the principal of the upgrade request, for a protocol that cannot carry a key. */
   private static Principal shown(
       ChannelHandlerContext ctx,
       SubProtocol protocol,

@@ -1,7 +1,6 @@
 /**
- * What an HTTP connection can go on with: WebSocket [RFC 6455], which carries another protocol of
- * the gateway as its sub-protocol. That one's handler sees bytes as they would come from a socket
- * and does not know what it runs over.
+ * WebSocket [RFC 6455], which carries another of the gateway's protocols as its sub-protocol. That
+ * protocol's handler sees a plain stream of bytes, as it would from a socket.
  *
  * <pre>
  *   socket ──▶ frame decoder ──▶ Bridge ── bytes ──▶ handler of the sub-protocol
