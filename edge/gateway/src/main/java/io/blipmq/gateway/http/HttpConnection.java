@@ -37,7 +37,7 @@ final class HttpConnection extends Connection {
    * The largest unwanted body that is discarded to keep the connection usable. A longer one closes
    * it.
    */
-  private static final int MOST_DISCARDED = 64 * 1024;
+  private static final int MAX_DISCARDED = 64 * 1024;
 
   private final HttpContext httpContext;
   private final RequestGate requestGate;
@@ -148,7 +148,7 @@ final class HttpConnection extends Connection {
 
   private static boolean mayNotBeDiscarded(HttpRequest request) {
     return HttpUtil.is100ContinueExpected(request)
-        || HttpUtil.getContentLength(request, 0L) > MOST_DISCARDED;
+        || HttpUtil.getContentLength(request, 0L) > MAX_DISCARDED;
   }
 
   private void take(HttpContent content) {
@@ -156,7 +156,7 @@ final class HttpConnection extends Connection {
       case RECEIVING -> receive(content);
       case REFUSING -> {
         discarded += content.content().readableBytes();
-        if (discarded > MOST_DISCARDED || !content.decoderResult().isSuccess()) {
+        if (discarded > MAX_DISCARDED || !content.decoderResult().isSuccess()) {
           refuseAtOnce();
         }
       }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * when too many bytes wait here.
  */
 final class RequestGate extends ChannelInboundHandlerAdapter {
-  private static final int MOST_WAITING_BYTES = 64 * 1024;
+  private static final int MAX_WAITING_BYTES = 64 * 1024;
 
   /** How much more a small header takes once it has been decoded. */
   private static final int HEAD_FACTOR = 32;
@@ -145,7 +145,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
     }
     countHeld();
     if (ctx != null) {
-      ctx.channel().config().setAutoRead(waitingBytes <= MOST_WAITING_BYTES);
+      ctx.channel().config().setAutoRead(waitingBytes <= MAX_WAITING_BYTES);
       boolean sentAhead = !waiting.isEmpty() || (!wanted && decoder.unreadBytes() > 0);
       PendingInput.of(ctx.channel()).pending(sentAhead && !discarding);
     }

@@ -12,7 +12,7 @@ public record RequestTarget(List<String> segments, Query query) {
   /** The target of a request that is refused before its target is parsed. */
   static final RequestTarget NONE = new RequestTarget(List.of(), Query.parse(""));
 
-  private static final int MOST_SEGMENTS = 16;
+  private static final int MAX_SEGMENTS = 16;
 
   public RequestTarget {
     segments = List.copyOf(segments);
@@ -45,10 +45,10 @@ public record RequestTarget(List<String> segments, Query query) {
     String path = question < 0 ? origin : origin.substring(0, question);
     List<String> segments = new ArrayList<>();
     for (String raw : path.substring(1).split("/", -1)) {
-      if (segments.size() == MOST_SEGMENTS) {
+      if (segments.size() == MAX_SEGMENTS) {
         throw new BlipException.InvalidRequest(
             "more than "
-                + MOST_SEGMENTS
+                + MAX_SEGMENTS
                 + " parts in the path; write a topic's own / as %2F: a%2Fb");
       }
       segments.add(decode(raw));

@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /** Parses the values of parameters, headers and JSON members strictly. Stateless. */
 public final class Values {
-  private static final int MOST_DIGITS = 18;
+  private static final int MAX_DIGITS = 18;
 
   private Values() {}
 
@@ -32,7 +32,7 @@ public final class Values {
 
   static boolean isNumber(String text) {
     return !text.isEmpty()
-        && text.length() <= MOST_DIGITS
+        && text.length() <= MAX_DIGITS
         && text.chars().allMatch(c -> c >= '0' && c <= '9');
   }
 

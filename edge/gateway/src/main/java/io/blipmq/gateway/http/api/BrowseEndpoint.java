@@ -26,7 +26,7 @@ final class BrowseEndpoint {
   private static final String TEXT = "text";
   private static final List<String> PARAMETERS =
       List.of(BEFORE, AFTER, PARTITION, TEXT, "filter", "max");
-  private static final int MOST_PARTITIONS = 1 << 20;
+  private static final int MAX_PARTITIONS = 1 << 20;
 
   private BrowseEndpoint() {}
 
@@ -47,7 +47,7 @@ final class BrowseEndpoint {
             .withFilter(query.text("filter").orElse(""))
             .withMax(FetchParameters.max(query));
     options = query.text(TEXT).map(options::withText).orElse(options);
-    int partition = (int) query.number(PARTITION, 0, MOST_PARTITIONS, -1);
+    int partition = (int) query.number(PARTITION, 0, MAX_PARTITIONS, -1);
     BrowseOptions wanted = partition < 0 ? options : options.withPartition(partition);
     String topic = exchange.request().path("topic");
     Api.answer(

@@ -26,7 +26,7 @@ import tools.jackson.core.JsonParser;
 
 /** The routes that summarize, resend and discard dead letters. Stateless. */
 final class DeadLetterRequests {
-  private static final int MOST_LETTERS = 10_000;
+  private static final int MAX_LETTERS = 10_000;
 
   private DeadLetterRequests() {}
 
@@ -102,22 +102,22 @@ final class DeadLetterRequests {
   }
 
   private static DeadLetterSelection selection(Request request) {
-    Wish wish = new Wish();
-    request.query().text("letter").ifPresent(wish::add);
+    RequestBody requested = new RequestBody();
+    request.query().text("letter").ifPresent(requested::add);
     byte[] body = request.body();
     if (body.length > 0) {
-      Json.object("the body", body, 0, body.length, wish::member);
+      Json.object("the body", body, 0, body.length, requested::member);
     }
-    if (wish.named && wish.offsets.isEmpty()) {
+    if (requested.named && requested.offsets.isEmpty()) {
       throw new BlipException.InvalidRequest(
           "the list of letters is empty; name some, or omit the list to select all");
     }
-    return (wish.named ? DeadLetterSelection.of(wish.offsets) : DeadLetterSelection.all())
-        .withFilter(wish.filter);
+    return (requested.named ? DeadLetterSelection.of(requested.offsets) : DeadLetterSelection.all())
+        .withFilter(requested.filter);
   }
 
   /** The parsed body of a request. Used by one thread. */
-  private static final class Wish {
+  private static final class RequestBody {
     private final Set<Long> offsets = new HashSet<>();
     private boolean named;
     private String filter = "";
@@ -131,7 +131,7 @@ final class DeadLetterRequests {
       switch (name) {
         case "letters" -> {
           named = true;
-          Json.strings(name, json, MOST_LETTERS).forEach(this::add);
+          Json.strings(name, json, MAX_LETTERS).forEach(this::add);
         }
         case "filter" -> filter = Json.string(name, json);
         default -> {

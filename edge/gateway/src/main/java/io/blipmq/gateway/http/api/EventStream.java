@@ -47,7 +47,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   private static final int PART_BYTES = 64 * 1024;
 
   /** The number of parts sent before the event loop's other connections get a turn. */
-  private static final int MOST_PARTS = 16;
+  private static final int MAX_PARTS = 16;
 
   private final Exchange exchange;
   private final Broker broker;
@@ -146,7 +146,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     try {
       int parts = 0;
       while (!exchange.over() && exchange.writable() && sendPart()) {
-        if (++parts == MOST_PARTS) {
+        if (++parts == MAX_PARTS) {
           exchange.post(this);
           return;
         }

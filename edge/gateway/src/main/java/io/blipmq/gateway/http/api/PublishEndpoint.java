@@ -29,7 +29,7 @@ final class PublishEndpoint implements Endpoint {
   static final String DURABILITY = "blipmq-durability";
   static final String DEADLINE = "blipmq-deadline-ms";
 
-  private static final long MOST_DEADLINE_MILLIS = 300_000;
+  private static final long MAX_DEADLINE_MILLIS = 300_000;
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   @Override
@@ -49,7 +49,7 @@ final class PublishEndpoint implements Endpoint {
     Durability atLeast = durability(exchange);
     long deadline =
         MessageRequest.number(
-            request, DEADLINE, MOST_DEADLINE_MILLIS, Publication.DEADLINE_NANOS / NANOS_PER_MILLI);
+            request, DEADLINE, MAX_DEADLINE_MILLIS, Publication.DEADLINE_NANOS / NANOS_PER_MILLI);
     BrokerTopic topic = exchange.published().topic(request.path("topic"), exchange.access());
     Answer answer =
         new Answer(exchange, batch, !batch || request.query().flag("ids") ? messages : List.of());
