@@ -28,6 +28,13 @@ public @interface BlipListener {
   /** The consumer group to join. Without a group, the method receives every new message. */
   String group() default "";
 
+  /**
+   * Whether to give the group the {@linkplain io.blipmq.api.GroupSettings#jobs preset for job
+   * queues}. Other attributes, and settings that the group already has, take precedence. Requires a
+   * {@link #group}.
+   */
+  boolean forJobs() default false;
+
   /** The maximum number of concurrent calls. Messages with the same key are handled in order. */
   int concurrency() default 1;
 

@@ -96,6 +96,12 @@ final class ListenerMethod {
             .withFilter(placeholders.apply(settings.filter()))
             .withPriority(
                 Arrays.stream(settings.priority()).map(placeholders).toArray(String[]::new));
+    if (settings.forJobs()) {
+      if (group.isEmpty()) {
+        throw new IllegalArgumentException("forJobs needs a group; add group = \"workers\"");
+      }
+      options = options.forJobs();
+    }
     if (settings.maxRetries() >= 0) {
       options = options.withMaxRetries(settings.maxRetries());
     }

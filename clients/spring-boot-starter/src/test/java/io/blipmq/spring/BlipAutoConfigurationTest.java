@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.codec.Codec;
 import io.blipmq.micrometer.BlipMetrics;
 import java.io.IOException;
@@ -159,6 +160,34 @@ final class BlipAutoConfigurationTest {
     assertReads(
         withBoth.withPropertyValues("blipmq.listener.use-application-mapper=false"), "camel");
     assertReads(withCbor, "camel");
+  }
+
+  static class Jobs {
+    @BlipListener(topic = "exports", group = "workers", forJobs = true, maxRetries = 7)
+    void work(String job) {}
+  }
+
+  static class JobsWithoutGroup {
+    @BlipListener(topic = "exports", forJobs = true)
+    void work(String job) {}
+  }
+
+  @Test
+  void forJobsAppliesThePresetBelowTheOtherAttributes() {
+    application
+        .withBean(Jobs.class)
+        .run(context ->
+            assertThat(
+                    context
+                        .getBean(BlipMQ.class)
+                        .topics()
+                        .groupSettings("exports", "workers")
+                        .toMap())
+                .containsAllEntriesOf(GroupSettings.jobs().withMaxRetries(7).toMap()));
+    application
+        .withBean(JobsWithoutGroup.class)
+        .run(context ->
+            assertThat(context).getFailure().hasMessageContaining("forJobs needs a group"));
   }
 
   static class Wrong {
