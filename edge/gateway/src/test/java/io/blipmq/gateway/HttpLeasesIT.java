@@ -103,8 +103,8 @@ final class HttpLeasesIT {
   @Test
   void aReleasedJobReturnsAtOnceWithoutAnAttempt() {
     http.send("PUT", GROUP, "{\"max_retries\":0}").expect(204);
-    http.post(T + "/messages", "a", "Blip-Key", "k").expect(200);
-    http.post(T + "/messages", "b", "Blip-Key", "k").expect(200);
+    http.post(T + "/messages", "a", "Blipmq-Key", "k").expect(200);
+    http.post(T + "/messages", "b", "Blipmq-Key", "k").expect(200);
 
     assertThat(send("nack", receive("").receipts(), ",\"release\":true"))
         .isEqualTo("{\"settled\":2,\"unknown\":[]}");

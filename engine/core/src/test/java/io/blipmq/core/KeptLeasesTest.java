@@ -77,6 +77,23 @@ final class KeptLeasesTest {
   }
 
   @Test
+  void twoConsumersOfOneConnectionEachClaimTheirOwnJob() {
+    for (int i = 0; i < 2; i++) {
+      Engine.Reader reader = engine.reader("t", JOBS.withPrefetch(1));
+      reader.consumer.peer(() -> "127.0.0.1:50000");
+      engine.publish("t", "job");
+      assertThat(texts(reader)).hasSize(1);
+    }
+    kill();
+
+    for (int offset = 0; offset < 2; offset++) {
+      var claimed =
+          engine.reader("t", JOBS).consumer.resume(List.of(new Running("t", 0, offset, 1)));
+      assertThat(claimed.resultNow()).containsExactly(1);
+    }
+  }
+
+  @Test
   void theJobOfAWorkerThatStaysAwayReturnsOneDeadlineAfterTheStart() {
     Engine.Reader before = engine.reader("t", JOBS);
     engine.publish("t", "job");

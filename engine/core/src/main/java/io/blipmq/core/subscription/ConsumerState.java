@@ -66,6 +66,9 @@ public final class ConsumerState implements AutoCloseable {
   /** Null unless it is a connection's, and its group keeps leases or did so. */
   @Nullable DeliveryGate gate;
 
+  /** The owner name under which {@link KeptLeases} records its deliveries; null until it does. */
+  @Nullable String keptName;
+
   private volatile Supplier<String> peer = () -> "";
   boolean refills;
   private @Nullable Worker worker;

@@ -50,6 +50,9 @@ final class KeptLeases {
 
   private boolean restoring;
 
+  /** How many consumers have been given a name. */
+  private int named;
+
   KeptLeases(Subscription subscription) {
     this.subscription = subscription;
   }
@@ -79,11 +82,19 @@ final class KeptLeases {
         unacked,
         new AttemptStore.Holder(
             owner == null ? CONNECTIONS : owner.leases.terms().peer(),
-            owner == null ? consumer.peer() : owner.name,
+            owner == null ? name(consumer) : owner.name,
             TimeUnit.NANOSECONDS.toMillis(deadlineNanos(consumer)),
             extension <= 0
                 ? 0
                 : subscription.services().millis() + TimeUnit.NANOSECONDS.toMillis(extension)));
+  }
+
+  /** Consumers may share a connection, and each claims its own deliveries after a start. */
+  private String name(ConsumerState consumer) {
+    if (consumer.keptName == null) {
+      consumer.keptName = consumer.peer() + " " + subscription.services().millis() + " " + ++named;
+    }
+    return consumer.keptName;
   }
 
   /** A start renews the ack deadline, so only a longer extension has to be recorded. */
