@@ -1,5 +1,6 @@
 package io.blipmq.gateway.redis.stream;
 
+import io.blipmq.core.access.TopicLog;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
@@ -54,7 +55,7 @@ record InfoCommands(Streams streams) {
       out.bulk("radix-tree-keys").integer(0).bulk("radix-tree-nodes").integer(0);
       out.bulk("last-generated-id").bulk(lastId.toString());
       out.bulk("max-deleted-entry-id").bulk(maxDeleted.toString());
-      out.bulk("entries-added").integer(end - stream.topic().created().firstOffset());
+      out.bulk("entries-added").integer(end - origin(stream));
       out.bulk("recorded-first-entry-id").bulk(firstId.toString());
       out.bulk("groups").integer(groups);
       (first.isEmpty() ? Reply.NULL : first.getFirst()).write(out.bulk("first-entry"));
@@ -102,5 +103,13 @@ record InfoCommands(Streams streams) {
       out.bulk("pending").integer(consumer.pending()).bulk("idle").integer(consumer.idleMillis());
       out.bulk("inactive").integer(consumer.inactiveMillis());
     };
+  }
+
+  /** The messages of a former list were purged before the key became a stream, and do not count. */
+  private static long origin(Stream stream) {
+    TopicLog log = stream.reader().log();
+    return log.purged() >= log.stampedFrom()
+        ? log.stampedFrom()
+        : stream.topic().created().firstOffset();
   }
 }
