@@ -3,6 +3,7 @@ package io.blipmq.client;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.QoS;
+import io.blipmq.api.internal.Plural;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -424,7 +425,7 @@ final class Inbox {
     if (last) {
       end(
           new BlipException.Closed(
-              "this consumer has reached its limit of " + limit + " messages"));
+              "this consumer has reached its limit of " + Plural.plain(limit, "message")));
     }
   }
 

@@ -97,7 +97,10 @@ final class ByteReader {
     long count = varint();
     if (count < 0 || count > left()) {
       throw new MalformedPayloadException(
-          "a length of " + Long.toUnsignedString(count) + " where " + left() + " bytes are left");
+          "a length of "
+              + Long.toUnsignedString(count)
+              + " exceeds the remaining "
+              + byteCount(left()));
     }
     return (int) count;
   }
@@ -105,8 +108,12 @@ final class ByteReader {
   private int checked(int length) {
     if (length < 0 || length > left()) {
       throw new MalformedPayloadException(
-          Integer.toUnsignedString(length) + " bytes expected but only " + left() + " are left");
+          byteCount(Integer.toUnsignedLong(length)) + " expected but only " + left() + " left");
     }
     return length;
+  }
+
+  private static String byteCount(long count) {
+    return count + (count == 1 ? " byte" : " bytes");
   }
 }

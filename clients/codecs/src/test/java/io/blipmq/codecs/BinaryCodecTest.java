@@ -136,10 +136,10 @@ final class BinaryCodecTest {
   @ParameterizedTest
   @CsvSource({
     "02, layout of version 2",
-    "01, 1 bytes expected but only 0",
+    "01, 1 byte expected but only 0",
     "010501, length of 5",
     "01030241370000, extra bytes after the value",
-    "0104024137ff, bytes expected",
+    "0104024137ff, 1 byte expected",
     "010802413702ffffff0f, length of",
     "010e024137ffffffffffffffffffff01, more than 64 bits",
     "01080241378080808010, outside the range -2147483648"

@@ -1,6 +1,7 @@
 package io.blipmq.wire;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.Plural;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.nio.charset.StandardCharsets;
@@ -17,14 +18,19 @@ final class Fields {
   static void need(ByteBuf in, long bytes) {
     if (in.readableBytes() < bytes) {
       throw MalformedFrameException.payload(
-          "payload ends early: " + bytes + " bytes expected, " + in.readableBytes() + " left");
+          "payload ends early: "
+              + Plural.plain(bytes, "byte")
+              + " expected, "
+              + in.readableBytes()
+              + " left");
     }
   }
 
   /** Checks that a payload was read to its end. */
   static void end(ByteBuf in) {
     if (in.isReadable()) {
-      throw MalformedFrameException.payload("payload is " + in.readableBytes() + " bytes too long");
+      throw MalformedFrameException.payload(
+          "payload is " + Plural.plain(in.readableBytes(), "byte") + " too long");
     }
   }
 

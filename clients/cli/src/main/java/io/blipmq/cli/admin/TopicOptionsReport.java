@@ -64,7 +64,8 @@ final class TopicOptionsReport {
   private static String words(Retention retention) {
     List<String> parts = new ArrayList<>();
     if (retention.messages() > 0) {
-      parts.add(number(retention.messages()) + " messages");
+      parts.add(
+          number(retention.messages()) + (retention.messages() == 1 ? " message" : " messages"));
     }
     if (retention.bytes() > 0) {
       parts.add(Units.text(retention.bytes()));

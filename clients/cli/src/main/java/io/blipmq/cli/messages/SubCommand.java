@@ -7,6 +7,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.Converters;
@@ -210,7 +211,8 @@ public final class SubCommand implements Callable<Integer> {
     if (count == Long.MAX_VALUE || printed == count || interruption.withoutReader()) {
       return ExitCode.OK;
     }
-    String got = String.format(Locale.ROOT, "received %d of %d messages", printed, count);
+    String got =
+        String.format(Locale.ROOT, "received %d of %s", printed, Plural.plain(count, "message"));
     if (interruption.requested()) {
       throw new CommandException(interruption.exitCode(), "interrupted; " + got);
     }

@@ -1,5 +1,6 @@
 package io.blipmq.cli.storage;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.journal.tool.Finding;
 import io.blipmq.journal.tool.OfflineFolder;
 import io.blipmq.journal.tool.RepairStep;
@@ -46,7 +47,10 @@ final class RepairReport {
     if (!step.keptAs().isEmpty()) {
       text.append(
           String.format(
-              Locale.ROOT, "; %,d bytes kept in %s", finding.to() - finding.from(), step.keptAs()));
+              Locale.ROOT,
+              "; %s kept in %s",
+              Plural.of(finding.to() - finding.from(), "byte"),
+              step.keptAs()));
     }
     write(text.append('\n').toString());
   }

@@ -127,7 +127,10 @@ final class WalReport {
     if (finding.to() > finding.from()) {
       text.append(
           String.format(
-              Locale.ROOT, "at %d, %d bytes: ", finding.from(), finding.to() - finding.from()));
+              Locale.ROOT,
+              "at %d, %s: ",
+              finding.from(),
+              Plural.plain(finding.to() - finding.from(), "byte")));
     }
     text.append(finding.kind().text());
     if (finding.kind().isDamage()) {

@@ -1,6 +1,7 @@
 package io.blipmq.connectors.webhook;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.Plural;
 import java.nio.charset.StandardCharsets;
 import java.security.InvalidKeyException;
 import java.security.NoSuchAlgorithmException;
@@ -40,7 +41,7 @@ public final class SigningKey {
       throw refused("text in another format");
     }
     if (secret.length < MIN_BYTES || secret.length > MAX_BYTES) {
-      throw refused(secret.length + " bytes");
+      throw refused(Plural.plain(secret.length, "byte"));
     }
     return new SigningKey(secret);
   }

@@ -1,4 +1,5 @@
 // What is in a message: JSON, text or bytes, whichever it is, unless somebody asks for another view.
+import { count } from './format.js';
 import { html } from './lit-html.js';
 
 /** More is not shown at once. */
@@ -27,7 +28,7 @@ export const format = message => (message.encoding === 'base64' ? 'hex' : parsed
 
 /** In one line, for lists. @param {any} message */
 export const summary = message =>
-  message.payload === undefined ? 'hidden' : message.encoding === 'base64' ? `${payloadBytes(message).length} bytes` : message.payload.slice(0, 300);
+  message.payload === undefined ? 'hidden' : message.encoding === 'base64' ? count(payloadBytes(message).length, 'byte') : message.payload.slice(0, 300);
 
 /** @param {any} message @param {string} as */
 export function payload(message, as) {

@@ -1,6 +1,7 @@
 package io.blipmq.gateway.connection;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.core.Broker;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Login;
@@ -49,8 +50,8 @@ public record GatewayServices(
     if (subscriptions >= most) {
       throw new BlipException.QueueFull(
           "a client may have at most "
-              + most
-              + " subscriptions; close one, or use a second connection");
+              + Plural.plain(most, "subscription")
+              + "; close one, or use a second connection");
     }
   }
 

@@ -2,6 +2,7 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.explain.Amounts;
@@ -200,8 +201,8 @@ final class Sessions {
       stats.countSessionRefused();
       throw new BlipException.QueueFull(
           "this server keeps at most "
-              + config.maxSessions()
-              + " sessions; connect with a session that ends with the connection, or raise"
+              + Plural.plain(config.maxSessions(), "session")
+              + "; connect with a session that ends with the connection, or raise"
               + " mqtt.max_sessions");
     }
     if (session.persistent) {

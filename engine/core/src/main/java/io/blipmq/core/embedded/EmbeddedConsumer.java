@@ -9,6 +9,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.core.Broker;
 import io.blipmq.core.registry.RecordedFuture;
@@ -341,7 +342,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     return left > 0
         ? consumer.ended().orElse(null)
         : new BlipException.Closed(
-            "this consumer has reached its limit of " + options.limit() + " messages");
+            "this consumer has reached its limit of " + Plural.plain(options.limit(), "message"));
   }
 
   @Override

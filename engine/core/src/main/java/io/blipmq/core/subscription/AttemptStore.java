@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.core.table.Table;
+import io.blipmq.core.timer.EngineClock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,7 +30,15 @@ public final class AttemptStore {
   private static final int WATCHED_DELIVERIES = 4_096;
 
   /** An entry that was read at the start, and whose message the cursor has not come to yet. */
-  record Restored(int attempt, long dueMillis, Attempts attempts, @Nullable Holder holder) {}
+  record Restored(
+      int attempt, long storedMillis, long dueMillis, Attempts attempts, @Nullable Holder holder) {
+    /** Returns what is left of its wait. No change of the wall clock makes that longer. */
+    long waitMillis(EngineClock clock) {
+      long now = clock.millis();
+      long since = Math.max(now - storedMillis, clock.ageMillis(storedMillis, now));
+      return Math.max(0, dueMillis - storedMillis - since);
+    }
+  }
 
   /**
    * Who has a message of a group that keeps its leases.
@@ -96,7 +105,7 @@ public final class AttemptStore {
     attempts.losses = (int) number(stored, "losses");
     attempts.blames = (int) number(stored, "blames");
     attempts.stored = true;
-    // A clock that was set back must not make the wait longer than it was.
+    // A clock that was set back must not make an extension longer than it was.
     long setBack = Math.max(0, value.createdMillis() - subscription.services().millis());
     String peer = stored.getOrNull("peer");
     Holder holder =
@@ -104,8 +113,13 @@ public final class AttemptStore {
             ? null
             : new Holder(
                 peer, value.text(), number(stored, "deadline"), number(stored, "until") - setBack);
-    long due = number(stored, "due") - setBack;
-    var entry = new Restored((int) number(stored, "attempt"), due, attempts, holder);
+    var entry =
+        new Restored(
+            (int) number(stored, "attempt"),
+            value.createdMillis(),
+            number(stored, "due"),
+            attempts,
+            holder);
     if (number(stored, "running") != 0) {
       attempts.workerLost(attempts.isSuspect());
       write(cursor, offset, entry);
@@ -138,14 +152,17 @@ public final class AttemptStore {
 
   /** Stores a message's attempts, and when its wait is over. */
   void store(UnackedMessage unacked, long waitNanos) {
-    long due = waitNanos <= 0 ? 0 : subscription.services().millis() + waitNanos / 1_000_000;
-    var entry = new Restored(unacked.attempt, due, unacked.attempts(), null);
+    long now = subscription.services().millis();
+    long due = waitNanos <= 0 ? 0 : now + waitNanos / 1_000_000;
+    var entry = new Restored(unacked.attempt, now, due, unacked.attempts(), null);
     write(unacked.cursor, unacked.offset, entry);
   }
 
   /** Stores who has a message in flight. */
   void store(UnackedMessage unacked, Holder holder) {
-    var entry = new Restored(unacked.attempt, 0, unacked.attempts(), holder);
+    var entry =
+        new Restored(
+            unacked.attempt, subscription.services().millis(), 0, unacked.attempts(), holder);
     write(unacked.cursor, unacked.offset, entry);
   }
 
@@ -173,7 +190,7 @@ public final class AttemptStore {
             .header("blames", Integer.toString(attempts.blames))
             .header("running", attempts.running ? "1" : "0")
             .header("due", Long.toString(entry.dueMillis()))
-            .createdMillis(subscription.services().millis());
+            .createdMillis(entry.storedMillis());
     if (holder != null) {
       value
           .header("peer", holder.peer())

@@ -31,8 +31,8 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
     AttemptStore store = cursor.subscription.attempts();
     AttemptStore.Restored restored = store == null ? null : store.peek(cursor, offset);
     if (restored != null && restored.attempts().failures > 0) {
-      long left = restored.dueMillis() - cursor.subscription.services().millis();
-      return new MessageStatus.Waiting(restored.attempt(), Duration.ofMillis(Math.max(0, left)));
+      long left = restored.waitMillis(cursor.subscription.services().clock());
+      return new MessageStatus.Waiting(restored.attempt(), Duration.ofMillis(left));
     }
     long before = offset - cursor.position();
     return before == 0 ? new MessageStatus.Ready(0, false) : new MessageStatus.Unread(before);

@@ -433,7 +433,7 @@ final class UnackedMessages {
     if (key != null) {
       lanes.await(unacked, key);
     }
-    long waitMillis = entry.dueMillis() - subscription.services().millis();
+    long waitMillis = entry.waitMillis(subscription.services().clock());
     unacked.state = UnackedMessage.State.WAITING;
     if (hasKilledTooMany(unacked)) {
       bury(unacked, DeadLetters.Cause.WORKER_LOST, "", null);

@@ -1,6 +1,7 @@
 package io.blipmq.journal.recovery;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.DiskFullException;
@@ -58,7 +59,7 @@ public final class Salvage {
 
   private static String what(long from, long to) {
     if (to > from) {
-      return "is damaged at offset %d, %d bytes".formatted(from, to - from);
+      return "is damaged at offset %d, %s".formatted(from, Plural.plain(to - from, "byte"));
     }
     return from == 0 ? "is missing" : "ends at offset %d, which is too early".formatted(from);
   }

@@ -1,6 +1,7 @@
 package io.blipmq.gateway.redis.command;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.gateway.connection.GatewayServices;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -28,9 +29,9 @@ final class WaitMemory {
     if (used.addAndGet(bytes) > limit && bytes > SMALL_BYTES) {
       used.addAndGet(-bytes);
       throw new BlipException.QueueFull(
-          ("no memory to wait for %d keys: blocked Redis clients may use %d bytes together; wait"
+          ("no memory to wait for %s: blocked Redis clients may use %d bytes together; wait"
                   + " for fewer keys, or raise memory_limit_bytes")
-              .formatted(keys.size(), limit));
+              .formatted(Plural.plain(keys.size(), "key"), limit));
     }
     services.broker().budget().take(bytes);
     return bytes;
