@@ -34,7 +34,6 @@ public final class Listening implements AutoCloseable {
   private static final long RESTART_NANOS = 10_000_000;
 
   private static final long SLOW_NANOS = 1_000_000_000;
-  private static final Duration UNTIL_STARTED = Duration.ofDays(30);
 
   private final Consumer consumer;
   private final Executor executor;
@@ -197,7 +196,7 @@ public final class Listening implements AutoCloseable {
     Object name = lane(delivery);
     boolean extended = tracker != null && name != null && mayWaitLong(name, delivery);
     if (extended) {
-      var ignored = consumer.extend(delivery, UNTIL_STARTED);
+      var ignored = consumer.extend(delivery, WorkTracker.UNTIL_STARTED);
     }
     if (queues(name, delivery, extended)) {
       return false;

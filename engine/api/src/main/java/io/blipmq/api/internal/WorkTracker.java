@@ -10,6 +10,12 @@ import java.util.List;
  */
 public interface WorkTracker<D> {
   /**
+   * The extension for a delivery that waits behind another of its key. It ends with {@link
+   * #restart} or with the consumer.
+   */
+  Duration UNTIL_STARTED = Duration.ofDays(30);
+
+  /**
    * Extends the deadline of each delivery that the application has taken, for at most this long and
    * only while the application is alive. Zero turns that off.
    */
