@@ -19,14 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Redis clients, where BlipMQ is more than Redis or differs from it. Valkey referees the rest. */
 final class RedisIT extends RedisFixture {
   @Test
-  void everyPopTakesTheOldest() {
-    redis.is("LPUSH q a b c", ":3").is("LRANGE q 0 -1", "[c, b, a]").is("LINDEX q -1", "a");
-    redis.is("LPOP q", "a").is("RPOP q 5", "[b, c]").is("RPOP q", "nil").is("TYPE q", "+none");
-    redis.is("RPUSH q d e", ":2").is("LRANGE q 0 0", "[d]").is("TYPE q", "+list");
-    redis.fails("LREM q 1 d", "ERR this list is a queue").is("DEL q", ":1").is("LLEN q", ":0");
-  }
-
-  @Test
   void aPipelineIsAnsweredInOrderAndSeesItsOwnWrites() throws IOException {
     redis.send(IntStream.range(0, 600).mapToObj(i -> "RPUSH q " + i).toArray(String[]::new));
     redis.send("LLEN q", "LPOP q", "RPUSH r x", "LPOP r", "PING").endOutput();
@@ -89,7 +81,7 @@ final class RedisIT extends RedisFixture {
   void aMovedValueComesBackAfterItsDeadlineAndEndsAsADeadLetter() {
     redis.is("LPUSH jobs a b", ":2").is("BRPOPLPUSH jobs busy 0", "a");
     redis.is("RPOPLPUSH jobs busy", "b").is("LRANGE busy 0 -1", "[b, a]").is("LLEN jobs", ":0");
-    redis.fails("LPUSH busy c", "ERR this key shows").is("LREM busy 1 a", ":1");
+    redis.is("LREM busy 1 a", ":1");
     gateway
         .broker()
         .admin()

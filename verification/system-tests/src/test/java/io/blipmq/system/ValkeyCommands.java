@@ -5,10 +5,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.ToIntFunction;
 
-/**
- * Draws commands on which BlipMQ and Valkey must agree in every state. Lists are used as queues,
- * from one side to the other.
- */
+/** Draws commands on which BlipMQ and Valkey must agree in every state. */
 final class ValkeyCommands {
   private static final List<String> TEXTS =
       List.of(
@@ -20,21 +17,26 @@ final class ValkeyCommands {
   final String prefix;
   final List<String> lists;
   final List<String> streams;
-  final String pushSide;
-  final String popSide;
+
+  /** The lists, and then two keys that mostly get their values by moves. */
+  final List<String> stages;
+
+  /** Whether the broker runs with {@code redis.exact}. */
+  private final boolean exact;
+
   private final List<String> groups;
   private final Random random;
   private final ToIntFunction<String> added;
 
-  ValkeyCommands(long seed, Random random, ToIntFunction<String> added) {
+  ValkeyCommands(long seed, boolean exact, Random random, ToIntFunction<String> added) {
     this.random = random;
     this.added = added;
     prefix = "s" + seed + ":";
     lists = List.of(prefix + "l0", prefix + "l1" + pick(ENDINGS));
     streams = List.of(prefix + "x0", prefix + "x1" + pick(ENDINGS));
     groups = List.of("g", pick(List.of("h", "redis", "a/b", "%", "", "\u00ff\n")));
-    pushSide = pick("LEFT", "RIGHT");
-    popSide = pushSide.equals("LEFT") ? "RIGHT" : "LEFT";
+    stages = words(lists, prefix + "busy", prefix + "done");
+    this.exact = exact;
   }
 
   <T> T pick(List<T> choices) {
@@ -75,11 +77,15 @@ final class ValkeyCommands {
   }
 
   String push() {
-    return pushSide.charAt(0) + "PUSH";
+    return pick("LPUSH", "RPUSH");
   }
 
   String pop() {
-    return popSide.charAt(0) + "POP";
+    return pick("LPOP", "RPOP");
+  }
+
+  String side() {
+    return pick("LEFT", "RIGHT");
   }
 
   String group() {
@@ -91,16 +97,11 @@ final class ValkeyCommands {
   }
 
   String stream() {
-    return random.nextInt(40) == 0 ? pick(lists) : streams.get(random.nextInt(4) / 3);
-  }
-
-  /** An emptied list stays one while its values are in flight, so no stream takes its key. */
-  private String creatable(String key) {
-    return lists.contains(key) ? streams.getFirst() : key;
+    return random.nextInt(20) == 0 ? pick(stages) : streams.get(random.nextInt(4) / 3);
   }
 
   private String list() {
-    return random.nextInt(40) == 0 ? pick(streams) : pick(lists);
+    return random.nextInt(20) == 0 ? pick(streams) : pick(random.nextInt(3) == 0 ? stages : lists);
   }
 
   /** An entry of a stream, more often a recent one. */
@@ -131,7 +132,7 @@ final class ValkeyCommands {
   /** The same with its end cut off, or a word replaced. */
   List<String> damaged(List<String> command) {
     List<String> words = new ArrayList<>(command);
-    if (words.size() == 1) {
+    if (words.size() == 1 || (!exact && words.getFirst().matches(".*(MOVE|POPLPUSH)"))) {
       return words;
     }
     int at = 1 + random.nextInt(words.size() - 1);
@@ -144,9 +145,9 @@ final class ValkeyCommands {
 
   /** Deletes a key, or asks about keys or the connection. */
   List<String> general() {
-    String key = pick(words(lists, streams));
+    String key = pick(words(stages, streams));
     return switch (random.nextInt(10)) {
-      case 0 -> words(pick("DEL", "UNLINK"), pick(words(lists.get(1), streams)), prefix + "none");
+      case 0 -> words(pick("DEL", "UNLINK"), key, prefix + "none");
       case 1, 2 -> words("EXISTS", key, maybe(key, pick(lists)));
       case 3, 4, 5 -> words("TYPE", key);
       case 6 -> words("PING", maybe(texts(1)));
@@ -157,14 +158,56 @@ final class ValkeyCommands {
   }
 
   List<String> forList() {
-    return switch (random.nextInt(10)) {
-      case 0, 1, 2, 3 -> words(push(), list(), texts(1 + random.nextInt(3)));
-      case 4, 5 -> words(pop(), list(), maybe(random.nextInt(5) - 1));
-      case 6 -> words("B" + pop(), list(), maybe(list()), pick("0.001", "0.001", "0.001", "-1"));
-      case 7 -> words("LLEN", list());
-      case 8 -> words("LRANGE", list(), random.nextInt(9) - 4, random.nextInt(9) - 4);
-      default -> words("LINDEX", list(), random.nextInt(9) - 4);
+    List<String> several = words(list(), maybe(list()));
+    List<String> multiPop = words(several.size(), several, side(), count());
+    return switch (random.nextInt(24)) {
+      case 0, 1, 2, 3, 4, 5, 6, 7 -> words(push(), list(), texts(1 + random.nextInt(4)));
+      case 8 -> words(push() + "X", list(), texts(1 + random.nextInt(2)));
+      case 9, 10 -> words(pop(), list(), maybe(random.nextInt(5) - 1));
+      case 11 -> words("B" + pop(), several, pick("0.001", "0.001", "0.001", "-1"));
+      case 12 -> random.nextBoolean() ? words("LMPOP", multiPop) : words("BLMPOP", 0.001, multiPop);
+      case 13 -> words("LLEN", list());
+      case 14 -> words("LRANGE", list(), index(), index());
+      case 15 -> words("LRANGE", list(), 0, -1);
+      case 16 -> words("LINDEX", list(), index());
+      case 17, 18 -> words("LREM", list(), random.nextInt(5) - 2, texts(1));
+      case 19 -> trim(list());
+      case 20 ->
+          words(
+              words("LPOS", list(), texts(1), maybe("RANK", index()), count()),
+              rarely("MAXLEN", random.nextInt(5)));
+      default -> move();
     };
+  }
+
+  int index() {
+    return random.nextInt(11) - 5;
+  }
+
+  List<String> trim(String key) {
+    return words("LTRIM", key, pick("0", "1", "-4", "" + index()), pick("-1", "-2", "" + index()));
+  }
+
+  /**
+   * A value that goes back to the list that it came from is a retry, unless the broker is exact.
+   */
+  List<String> move() {
+    if (exact) {
+      return move(list(), list(), side(), side());
+    }
+    int first = random.nextInt(stages.size() - 1);
+    int second = random.nextInt(stages.size());
+    return move(
+        stages.get(Math.min(first, second)), stages.get(Math.max(first, second)), side(), side());
+  }
+
+  List<String> move(String from, String to, String fromSide, String toSide) {
+    boolean old = fromSide.equals("RIGHT") && toSide.equals("LEFT") && random.nextBoolean();
+    List<String> command =
+        old ? words("RPOPLPUSH", from, to) : words("LMOVE", from, to, fromSide, toSide);
+    return random.nextBoolean()
+        ? command
+        : words("B" + command.getFirst(), command.subList(1, command.size()), "0.001");
   }
 
   List<String> add(String key) {
@@ -184,8 +227,8 @@ final class ValkeyCommands {
   List<String> forStream() {
     String key = stream();
     return switch (random.nextInt(16)) {
-      case 0, 1, 2, 3, 4, 5 -> add(creatable(key));
-      case 6 -> addWithOptions(creatable(key));
+      case 0, 1, 2, 3, 4, 5 -> add(key);
+      case 6 -> addWithOptions(key);
       case 7 -> words("XLEN", key);
       case 8, 9 -> words("XRANGE", key, start(key), end(key), count());
       case 10 -> words("XREVRANGE", key, end(key), start(key), count());
@@ -212,7 +255,7 @@ final class ValkeyCommands {
     // Entries are idle for no time to speak of, or for hours.
     String idle = pick("0", "0", "5000000");
     return switch (random.nextInt(20)) {
-      case 0, 1 -> createGroup(creatable(key));
+      case 0, 1 -> createGroup(key);
       case 2, 3, 4, 5 -> words(read, rarely("NOACK"), rarely("BLOCK", 1), "STREAMS", key, ">");
       case 6 -> words(read, "STREAMS", streams, ">", pick(">", "0"));
       case 7 -> words(read, "STREAMS", key, pick("0", id(key)));

@@ -30,12 +30,12 @@ final class ValkeyConversation implements AutoCloseable {
   private final Set<String> used = new TreeSet<>();
   private int returns;
 
-  ValkeyConversation(int refereePort, int port, long seed) {
+  ValkeyConversation(int refereePort, int port, long seed, boolean exact) {
     this.seed = seed;
     random = new Random(new Random(seed).nextLong());
     referee = new ValkeySide(refereePort);
     ours = new ValkeySide(port);
-    draw = new ValkeyCommands(seed, random, referee::added);
+    draw = new ValkeyCommands(seed, exact, random, referee::added);
     view = draw.prefix + "busy";
   }
 
@@ -54,7 +54,7 @@ final class ValkeyConversation implements AutoCloseable {
     String list = draw.lists.get(1);
     // The push has made a list, although it is not answered yet.
     exchange(side -> side.main, List.of(words(draw.push(), list, "first"), draw.add(list)));
-    int emphasis = random.nextInt(4);
+    int emphasis = random.nextInt(5);
     for (int i = 0; i < STEPS; i++) {
       step(emphasis);
     }
@@ -63,8 +63,8 @@ final class ValkeyConversation implements AutoCloseable {
       call("PUBSUB", "NUMPAT");
     }
     same("SCAN", this::scan);
-    call("DEL", view);
-    call("DEL", draw.lists, draw.streams, draw.prefix + "junk");
+    draw.stages.forEach(key -> call("LRANGE", key, 0, -1));
+    call("DEL", draw.stages, draw.streams, draw.prefix + "junk");
     return used;
   }
 
@@ -73,7 +73,7 @@ final class ValkeyConversation implements AutoCloseable {
     if (kind == 0) {
       return draw.general();
     }
-    if (kind < (emphasis == 0 ? 8 : 2)) {
+    if (kind < (emphasis % 2 == 0 ? 8 : 2)) {
       return draw.forList();
     }
     return random.nextBoolean() ? draw.forStream() : draw.forGroup();
@@ -97,6 +97,7 @@ final class ValkeyConversation implements AutoCloseable {
       case 6 -> channels();
       case 7 -> withoutPending();
       case 8, 9 -> call(draw.damaged(several.getFirst()));
+      case 10 -> changeType();
       default -> call(several.getFirst());
     }
   }
@@ -201,38 +202,44 @@ final class ValkeyConversation implements AutoCloseable {
     reply(side -> side.worker, read);
   }
 
-  /** The reliable queue, and moves to a list that exists. */
+  /** The reliable queue, a batch that is taken in a transaction, and a retry. */
   private void move() {
     String source = draw.lists.getFirst();
-    String side = draw.pick("LEFT", "RIGHT");
+    String side = draw.side();
     switch (random.nextInt(9)) {
-      case 0, 1, 2 -> call(move(source, view, draw.popSide, side));
+      case 0, 1, 2 -> call(draw.move(source, view, draw.side(), side));
       case 3 -> call("LREM", view, random.nextInt(5) - 2, draw.texts(1));
-      case 4 -> call(side.charAt(0) + "POP", view);
-      case 5 -> call("LRANGE", view, 0, -1);
-      case 6 -> call(draw.pick("LLEN", "TYPE", "EXISTS"), view);
+      case 4, 5 -> call(draw.move());
+      case 6 -> {
+        String key = draw.pick(draw.stages);
+        transaction(List.of(words("LRANGE", key, 0, draw.index()), draw.trim(key)));
+      }
       case 7 -> {
-        if (!is(draw.lists.get(1), "none")) {
-          call(move(source, draw.lists.get(1), draw.popSide, draw.pushSide));
-        }
+        String key = draw.pick(draw.stages);
+        transaction(List.of(words("LRANGE", key, 0, -1), words("DEL", key)));
       }
       default -> {
         // Each return is a failed attempt, and the fourth would make a dead letter.
         if (returns++ < 3) {
-          call(move(source, view + "2", draw.popSide, side));
-          call(move(view + "2", source, side, draw.popSide));
+          String end = draw.side();
+          call(draw.move(source, view + "2", end, side));
+          call(draw.move(view + "2", source, side, end));
         }
       }
     }
   }
 
-  private List<String> move(String from, String to, String fromSide, String toSide) {
-    boolean old = fromSide.equals("RIGHT") && toSide.equals("LEFT") && random.nextBoolean();
-    List<String> command =
-        old ? words("RPOPLPUSH", from, to) : words("LMOVE", from, to, fromSide, toSide);
-    return random.nextBoolean()
-        ? command
-        : words("B" + command.getFirst(), command.subList(1, command.size()), "0.001");
+  /** A list is emptied and becomes a stream, and perhaps a list again. */
+  private void changeType() {
+    String key = draw.lists.getFirst();
+    call(draw.push(), key, draw.texts(2));
+    call(draw.move(key, view, draw.side(), draw.side()));
+    call(random.nextBoolean() ? words("LTRIM", key, 1, 0) : words(draw.pop(), key, 1_000));
+    call(random.nextBoolean() ? draw.add(key) : draw.createGroup(key));
+    call("LRANGE", view, 0, -1);
+    if (random.nextInt(4) > 0) {
+      call("DEL", key);
+    }
   }
 
   /** Moving a group and deleting a consumer differ in what becomes of pending entries. */

@@ -2,6 +2,7 @@ package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Seeded conversations get the same replies from BlipMQ and from Valkey: 200 of them, and 10,000 in
- * a campaign. {@code -Dblipmq.seed=17} runs only that one.
+ * a campaign. Odd seeds use {@code redis.exact}. {@code -Dblipmq.seed=17} runs only that one.
  */
 @Tag("slow")
 final class ValkeyRefereeSystemTest {
@@ -27,6 +28,7 @@ final class ValkeyRefereeSystemTest {
       """
       HELLO SELECT PING ECHO CLIENT MULTI EXEC DISCARD DEL UNLINK EXISTS TYPE SCAN
       LPUSH RPUSH LPOP RPOP BLPOP BRPOP LLEN LRANGE LINDEX LMOVE BLMOVE RPOPLPUSH BRPOPLPUSH LREM
+      LTRIM LPOS LPUSHX RPUSHX LMPOP BLMPOP
       XADD XLEN XRANGE XREVRANGE XREAD XREADGROUP XACK XPENDING XCLAIM XAUTOCLAIM XTRIM XDEL XGROUP
       XINFO PUBLISH SUBSCRIBE UNSUBSCRIBE PSUBSCRIBE PUNSUBSCRIBE SPUBLISH SSUBSCRIBE SUNSUBSCRIBE
       PUBSUB\
@@ -41,12 +43,18 @@ final class ValkeyRefereeSystemTest {
     int count = only != null ? 1 : Boolean.getBoolean("blipmq.campaign") ? 10_000 : 200;
     try (Valkey referee = Valkey.start(folder);
         Daemon daemon = Daemon.in(folder).with("FSYNC_POLICY", "none").start();
+        Daemon exact =
+            Daemon.in(Files.createDirectory(folder.resolve("exact")))
+                .with("FSYNC_POLICY", "none")
+                .with("BLIPMQ_REDIS_EXACT", "true")
+                .start();
         ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE)) {
-      Set<String> used = new TreeSet<>(compare(referee, daemon, only != null ? only : 0, true));
+      List<Daemon> daemons = List.of(daemon, exact);
+      Set<String> used = new TreeSet<>(compare(referee, daemons, only != null ? only : 0, true));
       List<Future<Set<String>>> others = new ArrayList<>();
       for (int i = 1; i < count; i++) {
         long seed = i;
-        others.add(threads.submit(() -> compare(referee, daemon, seed, false)));
+        others.add(threads.submit(() -> compare(referee, daemons, seed, false)));
       }
       try {
         for (Future<Set<String>> each : others) {
@@ -59,11 +67,14 @@ final class ValkeyRefereeSystemTest {
         assertThat(used).as("commands that were compared").contains(COMMANDS.split("\\s+"));
       }
       assertThat(daemon.errors()).isEmpty();
+      assertThat(exact.errors()).isEmpty();
     }
   }
 
-  private static Set<String> compare(Valkey referee, Daemon daemon, long seed, boolean alone) {
-    try (var conversation = new ValkeyConversation(referee.port(), daemon.port(), seed)) {
+  private static Set<String> compare(
+      Valkey referee, List<Daemon> daemons, long seed, boolean alone) {
+    int port = daemons.get((int) (seed % 2)).port();
+    try (var conversation = new ValkeyConversation(referee.port(), port, seed, seed % 2 == 1)) {
       return conversation.have(alone);
     }
   }

@@ -76,6 +76,13 @@ final class AppendBatch extends Mailbox.Letter implements PublishListener {
   }
 
   @Override
+  public void placed(long first, int count) {
+    for (Part part : parts) {
+      part.appended().placed(first + part.start());
+    }
+  }
+
+  @Override
   public void stamped(long millis) {
     stampMillis = millis;
   }

@@ -2,6 +2,7 @@ package io.blipmq.gateway.redis;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
@@ -64,6 +65,11 @@ final class DetachedClient implements Client {
   @Override
   public Access access() {
     return services.access(PUBLISHER);
+  }
+
+  @Override
+  public BrokerAccess broker() {
+    throw new BlipException.NotPermitted("a push that is redone may only publish");
   }
 
   @Override

@@ -3,11 +3,16 @@ package io.blipmq.gateway.redis;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
+import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * removals from being stored without its pushes. On the connection's event loop.
  */
 final class Execution {
+  private static final int MAX_LOOKAHEAD = 256;
+
   private final RedisConnection connection;
+  private final Map<Arguments, Reply> answeredEarly = new HashMap<>();
   private final List<Request.Valid> requests;
   private final List<PendingPushes.Push> pushes;
   private final List<PendingPushes.Push> unfinished = new ArrayList<>();
@@ -65,8 +73,31 @@ final class Execution {
     if (answered < 0 || started == requests.size()) {
       return null;
     }
-    Request request = requests.get(started);
+    Request.Valid request = requests.get(started);
+    Reply reply = answeredEarly.get(request.args());
+    if (reply != null) {
+      return new Request.Answered(reply);
+    }
     return noRoom != null && Transaction.isRemoval(request) ? new Request.Refused(noRoom) : request;
+  }
+
+  /** See {@link RedisConnection#nextInTransaction}. */
+  @Nullable Arguments nextFor(Key key) {
+    int end = Math.min(requests.size(), started + MAX_LOOKAHEAD);
+    for (Request.Valid request : requests.subList(started, noRoom == null ? end : started)) {
+      Arguments args = request.args();
+      if (Transaction.isPush(request) || args.is(0, "select")) {
+        return null;
+      }
+      if (IntStream.range(1, args.size()).anyMatch(i -> key.isNamed(args.bytes(i)))) {
+        return key.isNamed(args.bytes(1)) ? args : null;
+      }
+    }
+    return null;
+  }
+
+  void answerEarly(Arguments command, Reply reply) {
+    answeredEarly.put(command, reply);
   }
 
   void started() {

@@ -1,9 +1,7 @@
 package io.blipmq.gateway.redis;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.TopicStats;
-import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.redis.channel.Channels;
@@ -21,7 +19,6 @@ import io.blipmq.gateway.redis.resp.Reply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -84,8 +81,9 @@ final class KeyCommands {
       if (keys.typeOf(key) == null && keys.broker().hasTopic(key.topic())) {
         client.access().manage();
       }
-      keys.checkDestroy(client.access(), key);
+      client.broker().checkDestroy(key.topic(), keys.ownGroups(key));
     }
+    existing.forEach(lists::beforeDeleting);
     Recording recording = new Recording(client);
     int deleted = 0;
     for (Key key : existing) {
@@ -95,14 +93,12 @@ final class KeyCommands {
   }
 
   private boolean deleteTopic(Client client, Key key, Recording recording) {
-    try {
-      keys.broker().admin().delete(key.topic());
-    } catch (BlipException.TopicNotFound e) {
+    var recorded = recording.next();
+    if (!client.broker().deleteTopic(key.topic(), keys.ownGroups(key), recorded)) {
+      recorded.recorded();
       return false;
     }
     keys.types().forEach(type -> type.deleted(key));
-    var event = new AuditEvent("topic.deleted", key.topic(), Map.of());
-    keys.broker().afterRecorded(key.topic(), client.audited(event, recording.next()));
     return true;
   }
 

@@ -80,6 +80,10 @@ final class Pipeline {
     return execution != null;
   }
 
+  @Nullable Execution execution() {
+    return execution;
+  }
+
   boolean popsAreFinal() {
     return execution != null && execution.popsAreFinal();
   }
@@ -160,6 +164,7 @@ final class Pipeline {
   private Reply start(Request request) {
     return switch (request) {
       case Request.Refused refused -> refuse(refused.error());
+      case Request.Answered answered -> answered.reply();
       case Request.Valid valid -> start(valid);
     };
   }

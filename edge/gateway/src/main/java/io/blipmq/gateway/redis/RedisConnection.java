@@ -3,6 +3,7 @@ package io.blipmq.gateway.redis;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
@@ -12,6 +13,7 @@ import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.PendingInput;
 import io.blipmq.gateway.connection.ProtocolViolation;
+import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.connection.StreamConnection;
 import io.blipmq.gateway.redis.channel.Channels;
 import io.blipmq.gateway.redis.channel.Subscriber;
@@ -335,6 +337,11 @@ final class RedisConnection extends StreamConnection implements Client {
   }
 
   @Override
+  public BrokerAccess broker() {
+    return services().broker().access(new RemoteCaller(access(), services().audit(), client()));
+  }
+
+  @Override
   public BrokerTopic published(Key key) {
     return published().topic(key.topic(), access());
   }
@@ -394,6 +401,17 @@ final class RedisConnection extends StreamConnection implements Client {
     } else {
       unwritten.add(listener);
     }
+  }
+
+  @Override
+  public @Nullable Arguments nextInTransaction(Key key) {
+    Execution execution = pipeline.execution();
+    return execution == null ? null : execution.nextFor(key);
+  }
+
+  @Override
+  public void answerEarly(Arguments command, Reply reply) {
+    Objects.requireNonNull(pipeline.execution()).answerEarly(command, reply);
   }
 
   @Override

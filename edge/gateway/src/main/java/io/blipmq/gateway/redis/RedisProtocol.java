@@ -77,7 +77,7 @@ public final class RedisProtocol implements Protocol {
       return;
     }
     Keyspace keys = new Keyspace(services, ackDeadline);
-    Lists lists = new Lists(keys, exact);
+    Lists lists = Lists.open(keys, exact);
     keys.add(lists);
     keys.add(new Streams(keys));
     Channels channels = new Channels(services.broker());

@@ -3,6 +3,7 @@ package io.blipmq.gateway.redis;
 import io.blipmq.gateway.redis.command.Command;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.gateway.redis.resp.Reply;
 
 /** What a client has sent, after the look into the command table. */
 sealed interface Request {
@@ -14,6 +15,14 @@ sealed interface Request {
     @Override
     public long memoryBytes() {
       return 64 + args.memoryBytes();
+    }
+  }
+
+  /** A command of a transaction whose work an earlier one has done. */
+  record Answered(Reply reply) implements Request {
+    @Override
+    public long memoryBytes() {
+      return 0;
     }
   }
 

@@ -1,13 +1,16 @@
 package io.blipmq.gateway.redis.command;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Access;
+import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.List;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /** The connection that a command runs for. On its event loop. */
 // style: the one view that commands have of their connection
@@ -17,6 +20,9 @@ public interface Client {
 
   /** What it may do. */
   Access access();
+
+  /** The broker as this client may use it. Any thread may use the result. */
+  BrokerAccess broker();
 
   /**
    * The topic of a key, to publish to: checks the permission, creates the topic if it is missing,
@@ -50,6 +56,17 @@ public interface Client {
   /** Tells a listener whether the reply has reached the socket. Not for pipelined commands. */
   void afterWritten(Written listener);
 
+  /**
+   * Within a transaction, returns the next command that names a key, unless a push or SELECT comes
+   * first. Otherwise returns null.
+   */
+  default @Nullable Arguments nextInTransaction(Key key) {
+    return null;
+  }
+
+  /** Sets the reply of that command, which is then not run: the caller does its work. */
+  default void answerEarly(Arguments command, Reply reply) {}
+
   /** Runs tasks on the connection's event loop, also after its end. Any thread may use it. */
   Executor loop();
 
@@ -58,6 +75,9 @@ public interface Client {
   interface Appended {
     /** The stamp is 0 unless the topic stamps its messages. */
     Reply reply(long firstOffset, long stampMillis);
+
+    /** The messages have their offsets, and no reader has seen them. Under the engine's lock. */
+    default void placed(long firstOffset) {}
   }
 
   /** Called once, on the event loop. */

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.Table;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +42,7 @@ public final class Keyspace {
     this.ackDeadline = ackDeadline;
     this.waitMemory = new WaitMemory(services);
     this.watches = new Watches(services.broker());
-    this.declared = services.broker().table("declared-streams");
+    this.declared = services.broker().table(BrokerAccess.DECLARED_STREAMS);
     declared.entries().keySet().stream()
         .filter(name -> !services.broker().hasTopic(name))
         .forEach(name -> declared.remove(name, Table.NOBODY));
@@ -159,6 +161,11 @@ public final class Keyspace {
                 && types.stream().anyMatch(type -> type.ownsGroup(key, one.name())));
   }
 
+  /** Returns a test for the groups of a key that Redis clients have created. */
+  public Predicate<String> ownGroups(Key key) {
+    return group -> types.stream().anyMatch(type -> type.ownsGroup(key, group));
+  }
+
   /** Throws NOPERM unless {@link #mayDestroy}. */
   public void checkDestroy(Access access, Key key) {
     if (!mayDestroy(access, key)) {
@@ -178,6 +185,11 @@ public final class Keyspace {
     Runnable own = arrived::run;
     watches.add(key.topic(), own);
     return () -> watches.remove(key.topic(), own);
+  }
+
+  /** Ends the watches of a topic's key as if a message had come: it has become a list or a view. */
+  public void announce(String topic) {
+    watches.announce(topic);
   }
 
   /** The gateway has closed its connections. */

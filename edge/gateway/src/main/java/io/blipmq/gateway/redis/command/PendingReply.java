@@ -18,7 +18,10 @@ public final class PendingReply implements Reply {
     this.completed = completed;
   }
 
-  /** Sets the reply, once. It may be a pending reply in turn. */
+  /**
+   * Sets the reply; a later call replaces it if it has not been written. It may be a pending reply
+   * in turn.
+   */
   public void complete(Reply reply) {
     result = reply;
     completed.run();

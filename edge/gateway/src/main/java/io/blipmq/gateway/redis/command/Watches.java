@@ -6,12 +6,12 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.subscription.ConsumerState;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +24,7 @@ final class Watches {
       SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE).withOverflow(OverflowPolicy.DROP_OLDEST);
 
   private final Broker broker;
-  private final Map<String, Set<Runnable>> byTopic = new HashMap<>();
+  private final Map<String, Set<Runnable>> byTopic = new ConcurrentHashMap<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private @Nullable ConsumerState watcher;
 
@@ -43,13 +43,22 @@ final class Watches {
     if (!byTopic.containsKey(topic)) {
       broker.addFilter(current, topic);
     }
-    byTopic.computeIfAbsent(topic, absent -> new HashSet<>()).add(arrived);
+    byTopic.computeIfAbsent(topic, absent -> new LinkedHashSet<>()).add(arrived);
   }
 
   synchronized void remove(String topic, Runnable arrived) {
     Set<Runnable> waiting = byTopic.get(topic);
     if (waiting != null && waiting.remove(arrived) && waiting.isEmpty()) {
       end(topic);
+    }
+  }
+
+  /** Tells the watches of a topic now, in the order in which they were added. */
+  void announce(String topic) {
+    if (byTopic.containsKey(topic)) {
+      synchronized (this) {
+        end(topic).forEach(Runnable::run);
+      }
     }
   }
 

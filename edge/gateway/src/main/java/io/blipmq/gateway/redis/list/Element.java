@@ -1,52 +1,53 @@
 package io.blipmq.gateway.redis.list;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Lease;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A message that has been taken from a list, and is in flight until it is settled. Any thread. */
+/** A value that has been taken from a list, and is in flight until it is settled. Any thread. */
 final class Element {
-  /** Where a message is, for its consumer. */
-  record Place(int cursor, long offset) {}
-
   final ListQueue queue;
-  final ConsumerState consumer;
-  final Place place;
-  final Message message;
+  final Lease lease;
 
-  /** False for a message at QoS 0, which the engine has forgotten and cannot take back. */
-  final boolean inFlight;
-
-  /** The view that shows it. Guarded by the lock of {@link Views}, as are the next two. */
+  /** The view that shows it. Guarded by the lock of {@link Views}, like the next field. */
   @Nullable String view;
 
   long shownNanos;
-  boolean revoked;
 
-  Element(ListQueue queue, ConsumerState consumer, Place place, Message message, boolean inFlight) {
+  Element(ListQueue queue, Lease lease) {
     this.queue = queue;
-    this.consumer = consumer;
-    this.place = place;
-    this.message = message;
-    this.inFlight = inFlight;
+    this.lease = lease;
   }
 
-  void acknowledge() {
-    queue.forget(this);
-    if (inFlight) {
-      consumer.accept(place.cursor(), place.offset(), place.offset());
-    }
+  Message message() {
+    return lease.message();
   }
 
-  /** Returns it to its list as a failed attempt. */
-  void retry() {
-    queue.forget(this);
-    consumer.retry(place.cursor(), place.offset(), place.offset(), 0, "moved back to its list");
+  /** Returns the message without what would delay it again or make it a duplicate. */
+  Message copy() {
+    return Message.builder(message().payload())
+        .key(message().keyOrNull())
+        .headers(message().headers().without(Message.DEDUP_ID).without(Message.DELIVER_AT))
+        .build();
   }
 
-  /** Returns it to its list, because no client has got it. */
+  /** Returns it to its list, because no client has received it. */
   void giveBack() {
-    queue.forget(this);
-    consumer.giveBack(place.cursor(), place.offset());
+    queue.leases.giveBack(List.of(lease));
+  }
+
+  /** Acknowledges neighbors from one list together, because each call costs a journal record. */
+  static void acknowledge(List<Element> elements) {
+    List<Lease> run = new ArrayList<>(elements.size());
+    for (int i = 0; i < elements.size(); i++) {
+      ListQueue queue = elements.get(i).queue;
+      run.add(elements.get(i).lease);
+      if (i + 1 == elements.size() || !elements.get(i + 1).queue.equals(queue)) {
+        queue.leases.acknowledge(run);
+        run.clear();
+      }
+    }
   }
 }

@@ -5,7 +5,6 @@ import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Command;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.Keyspace;
-import io.blipmq.gateway.redis.command.Recording;
 import io.blipmq.gateway.redis.command.Wait;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
@@ -14,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The arguments, permissions and replies of the list commands. */
+/** The arguments, permissions and replies of pushes, pops and moves. */
 final class ListCommands {
   private static final Pattern SECONDS =
       Pattern.compile("[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?");
@@ -39,36 +38,50 @@ final class ListCommands {
             "lmove", 5, (client, args) -> move(client, args, isLeft(args, 3), isLeft(args, 4), 0)),
         Command.of(
             "blmove", 6, (client, args) -> move(client, args, isLeft(args, 3), isLeft(args, 4), 5)),
-        Command.of("llen", 2, this::length),
-        Command.of("lrange", 4, this::range),
-        Command.of("lindex", 3, this::index),
-        Command.of("lrem", 4, this::remove));
+        Command.of("lpushx", -3, (client, args) -> pushIfExists(client, args, true)),
+        Command.of("rpushx", -3, (client, args) -> pushIfExists(client, args, false)),
+        Command.of("lmpop", -4, (client, args) -> multiPop(client, args, 1)),
+        Command.of("blmpop", -5, (client, args) -> multiPop(client, args, 2)),
+        Command.of("llen", 2, this::length));
   }
 
   private Reply push(Client client, Arguments args, boolean left) {
     Key key = client.key(args.bytes(1));
+    lists.storeIfView(client, key);
     ListQueue queue = lists.queueToPush(client, key, left);
-    int count = args.size() - 2;
-    List<Message> messages = new ArrayList<>(count);
+    List<Message> messages = new ArrayList<>(args.size() - 2);
     for (int i = 2; i < args.size(); i++) {
       messages.add(Message.of(args.bytes(i)));
     }
-    return client.append(
-        queue.topic,
-        messages,
-        (first, stamp) -> Reply.integer(Math.max(count, queue.group.waitingBefore(first + count))));
+    return client.append(queue.topic, messages, new Push(queue, messages.size(), left));
+  }
+
+  private record Push(ListQueue queue, int count, boolean left) implements Client.Appended {
+    @Override
+    public void placed(long firstOffset) {
+      queue.list.placed(firstOffset, count, left);
+    }
+
+    @Override
+    public Reply reply(long firstOffset, long stampMillis) {
+      return Reply.integer(Math.max(count, queue.group.waitingBefore(firstOffset + count)));
+    }
+  }
+
+  private Reply pushIfExists(Client client, Arguments args, boolean left) {
+    Key key = client.key(args.bytes(1));
+    client.access().publish(key.topic());
+    lists.awaitStored(key);
+    return lists.length(key) == 0 ? Reply.integer(0) : push(client, args, left);
   }
 
   private Reply pop(Client client, Arguments args, boolean left) {
     if (args.size() > 3) {
       throw RedisError.arity(args.word(0));
     }
-    String notPositive = "ERR value is out of range, must be positive";
-    long count = args.size() == 3 ? args.integer(2, notPositive) : 1;
-    if (count < 0) {
-      throw new RedisError(notPositive);
-    }
-    Key key = readable(client, args, 1);
+    long count =
+        args.size() == 3 ? args.atLeast(2, 0, "ERR value is out of range, must be positive") : 1;
+    Key key = readable(lists, client, args.bytes(1));
     if (count == 0) {
       return lists.length(key) == 0 ? Reply.NULL_ARRAY : Reply.EMPTY_ARRAY;
     }
@@ -79,82 +92,64 @@ final class ListCommands {
 
   private Reply blockingPop(Client client, Arguments args, boolean left) {
     long timeoutMillis = timeoutMillis(args, args.size() - 1);
-    lists.keys.services().refuseIfFull(args.size() - 3);
-    List<Key> keys = new ArrayList<>();
-    for (int i = 1; i < args.size() - 1; i++) {
-      keys.add(readable(client, args, i));
-    }
+    List<Key> keys = readable(client, args, 1, args.size() - 1);
     return client.block(
         new Pop(lists, client, keys, left, 1, Pop.Shape.KEY_AND_VALUE), timeoutMillis);
+  }
+
+  /** The number of keys is at that index; BLMPOP has its timeout before it. */
+  private Reply multiPop(Client client, Arguments args, int index) {
+    long keyCount = args.atLeast(index, 1, "ERR numkeys should be greater than 0");
+    if (keyCount >= args.size() - index - 1) {
+      throw RedisError.syntax();
+    }
+    int side = index + 1 + (int) keyCount;
+    boolean left = isLeft(args, side);
+    long count = 1;
+    if (args.is(side + 1, "count") && side + 2 < args.size()) {
+      count = args.atLeast(side + 2, 1, "ERR count should be greater than 0");
+    }
+    if (args.size() != side + (args.is(side + 1, "count") ? 3 : 1)) {
+      throw RedisError.syntax();
+    }
+    long timeoutMillis = index == 1 ? Wait.NO_BLOCKING : timeoutMillis(args, 1);
+    List<Key> keys = readable(client, args, index + 1, side);
+    int most = Math.clamp(count, 1, Integer.MAX_VALUE);
+    return client.block(
+        new Pop(lists, client, keys, left, most, Pop.Shape.KEY_AND_VALUES), timeoutMillis);
   }
 
   /** The timeout is at that index, or 0 if the command does not block. */
   private Reply move(Client client, Arguments args, boolean fromLeft, boolean toLeft, int timeout) {
     long timeoutMillis = timeout == 0 ? Wait.NO_BLOCKING : timeoutMillis(args, timeout);
-    var from = new Move.End(readable(client, args, 1), fromLeft);
+    var from = new Move.End(readable(lists, client, args.bytes(1)), fromLeft);
     var to = new Move.End(client.key(args.bytes(2)), toLeft);
     client.access().publish(to.key().topic());
+    lists.awaitStored(to.key());
     return client.block(new Move(lists, client, from, to), timeoutMillis);
   }
 
   private Reply length(Client client, Arguments args) {
     Key key = client.key(args.bytes(1));
     Keyspace.checkVisible(client.access(), key);
+    lists.awaitStored(key);
     return Reply.integer(lists.length(key));
   }
 
-  private Reply range(Client client, Arguments args) {
-    long start = args.integer(2);
-    long stop = args.integer(3);
-    Key key = readable(client, args, 1);
-    if (lists.length(key) == 0) {
-      return Reply.EMPTY_ARRAY;
+  private List<Key> readable(Client client, Arguments args, int from, int to) {
+    lists.keys.services().refuseIfFull(to - from - 1);
+    List<Key> keys = new ArrayList<>();
+    for (int i = from; i < to; i++) {
+      keys.add(readable(lists, client, args.bytes(i)));
     }
-    return lists.keys.offload(
-        client,
-        () -> {
-          List<Message> found = lists.range(key, start, stop);
-          return out -> {
-            out.array(found.size());
-            found.forEach(out::bulk);
-          };
-        });
+    return keys;
   }
 
-  private Reply index(Client client, Arguments args) {
-    Key key = readable(client, args, 1);
-    if (lists.length(key) == 0) {
-      return Reply.NULL;
-    }
-    long index = args.integer(2);
-    return lists.keys.offload(
-        client,
-        () -> {
-          List<Message> found = lists.range(key, index, index);
-          return found.isEmpty() ? Reply.NULL : out -> out.bulk(found.getFirst());
-        });
-  }
-
-  private Reply remove(Client client, Arguments args) {
-    long count = args.integer(2);
-    Key key = readable(client, args, 1);
-    if (lists.length(key) > 0
-        && lists.keys.broker().hasTopic(key.topic())
-        && !lists.queues.views.has(key.topic())) {
-      throw new RedisError(
-          "ERR this list is a queue, and LREM cannot search it. LREM works on a key that only"
-              + " LMOVE, BLMOVE, RPOPLPUSH or BRPOPLPUSH have filled");
-    }
-    long most = count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count);
-    List<Element> removed = lists.queues.views.take(key.topic(), count >= 0, most, args.bytes(3));
-    Recording recording = new Recording(client);
-    Lists.acknowledge(removed, recording);
-    return recording.then(Reply.integer(removed.size()));
-  }
-
-  private static Key readable(Client client, Arguments args, int index) {
-    Key key = client.key(args.bytes(index));
+  /** Returns a key that the client may read. */
+  static Key readable(Lists lists, Client client, byte[] name) {
+    Key key = client.key(name);
     client.access().subscribe(key.topic());
+    lists.awaitStored(key);
     return key;
   }
 
@@ -167,7 +162,9 @@ final class ListCommands {
 
   private static long timeoutMillis(Arguments args, int index) {
     String text = args.shown(index);
-    if (!SECONDS.matcher(text).matches()) {
+    if (text.matches("0[xX][0-9a-fA-F]+")) {
+      text += "p0";
+    } else if (!SECONDS.matcher(text).matches()) {
       throw new RedisError("ERR timeout is not a float or out of range");
     }
     double millis = Math.ceil(Double.parseDouble(text) * 1_000);

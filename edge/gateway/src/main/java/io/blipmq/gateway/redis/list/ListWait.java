@@ -1,20 +1,23 @@
 package io.blipmq.gateway.redis.list;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.access.TopicList;
+import io.blipmq.core.access.TopicList.Outcome;
+import io.blipmq.core.subscription.Lease;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.Wait;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes elements from the first of some keys that has any, and waits if none has. A key whose
- * backlog is on disk is waited for, not passed over. On the connection's event loop.
+ * Takes values from the first of some keys that has any, and waits if none has. A key whose values
+ * are being read from disk is waited for, not passed over. On the connection's event loop.
  */
 abstract class ListWait extends Wait {
   /** A pop with a count ends at so many bytes, since they are all in flight until it is written. */
@@ -23,29 +26,40 @@ abstract class ListWait extends Wait {
   /** How long a pop that has a part of its count waits for the journal to read more. */
   private static final long PATIENCE_NANOS = 5_000_000_000L;
 
+  private static final Executor SOON =
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
+
   final Lists lists;
 
   private final List<Key> keys;
+  private final String owner;
   private final boolean left;
   private final int count;
+  private final TopicList.Pop pop;
   private final List<Element> taken = new ArrayList<>(1);
-  private long takenBytes;
+
+  /** The index of the key that {@code taken} is from. */
+  private int source;
+
   private long firstTakenNanos;
-  private boolean enlisted;
   private boolean blocked;
+  private volatile boolean retrying;
 
-  /** The keys that were no lists at the last look, and the watches for them, by their index. */
-  private @Nullable BitSet missing;
+  /** One for each key, once it has to wait. */
+  private List<KeyWait> waits = List.of();
 
-  private Map<Integer, Runnable> watches = Map.of();
-  private volatile boolean watchesSpent;
-
-  /** A count above 1 is for one key only. */
-  ListWait(Lists lists, List<Key> keys, boolean left, int count) {
+  /**
+   * Creates the wait.
+   *
+   * @param owner the name that holds the values while they are in flight
+   */
+  ListWait(Lists lists, List<Key> keys, String owner, boolean left, int count) {
     this.lists = lists;
     this.keys = keys;
+    this.owner = owner;
     this.left = left;
     this.count = count;
+    this.pop = new TopicList.Pop(owner, left, count, MAX_BYTES);
   }
 
   /** Takes over at least one element. */
@@ -53,131 +67,120 @@ abstract class ListWait extends Wait {
 
   abstract Reply nothing();
 
-  /** Whether the elements may go to a view. */
-  abstract boolean moves();
-
   /** Called before each look at a key; may throw. */
   void beforeTaking(Key key) {}
 
-  /** Whether it has waited for a message to come, which changes the shape of some nulls. */
+  /** Returns whether it has waited for a value, which changes the shape of some nulls. */
   final boolean hasBlocked() {
     return blocked;
   }
 
   @Override
   public final @Nullable Reply attempt(boolean expired) {
-    if (watchesSpent) {
-      watchesSpent = false;
-      endWatches();
-    }
     blocked |= !expired;
-    Reply reply;
-    do {
+    Reply reply = look(expired);
+    if (reply == null && waits.isEmpty()) {
+      reserve(lists.keys, keys);
+      waits = keys.stream().map(key -> new KeyWait(lists, key, owner, this::wake)).toList();
       reply = look(expired);
-    } while (reply == null && enlist());
+    }
     return reply;
   }
 
   private @Nullable Reply look(boolean expired) {
-    for (int i = 0; i < keys.size(); i++) {
-      Key key = keys.get(i);
-      beforeTaking(key);
-      if (taken.isEmpty() && lists.queues.views.has(key.topic())) {
-        taken.addAll(lists.queues.views.take(key.topic(), left, count));
-        if (!taken.isEmpty()) {
-          return handOver(key);
-        }
+    boolean stalled = false;
+    for (int i = taken.isEmpty() ? 0 : source; i < keys.size(); i++) {
+      source = i;
+      boolean first = taken.isEmpty();
+      Outcome outcome = take(i, expired);
+      if (first && !taken.isEmpty() && outcome != Outcome.FULL) {
+        firstTakenNanos = System.nanoTime();
       }
-      ListQueue queue = queue(key, expired);
-      if (queue == null && !expired) {
-        missing = missing == null ? new BitSet() : missing;
-        missing.set(i);
-      } else if (missing != null) {
-        missing.clear(i);
-      }
-      if (queue != null && mustWait(queue)) {
+      boolean coming = outcome == Outcome.COMING || outcome == Outcome.READING;
+      if (coming && (taken.isEmpty() || System.nanoTime() - firstTakenNanos < PATIENCE_NANOS)) {
         return null;
       }
       if (!taken.isEmpty()) {
-        return handOver(key);
+        Reply reply = took(keys.get(i), List.copyOf(taken));
+        taken.clear();
+        return reply;
       }
+      stalled |= outcome == Outcome.MEMORY;
     }
-    return expired ? nothing() : null;
+    return expired && !stalled ? nothing() : null;
   }
 
+  /** Takes from one key, and sees to it that it is woken if that key gets more. */
+  private Outcome take(int index, boolean expired) {
+    Key key = keys.get(index);
+    KeyWait wait = waits.isEmpty() ? null : waits.get(index);
+    ListQueue queue;
+    do {
+      beforeTaking(key);
+      if (taken.isEmpty()
+          && lists.views.has(key.topic())
+          && taken.addAll(lists.views.take(key.topic(), left, count))) {
+        return Outcome.FULL;
+      }
+      queue = queue(key, expired);
+    } while (queue == null && wait != null && !expired && wait.watch());
+    if (queue == null) {
+      return Outcome.EMPTY;
+    }
+    List<Lease> leases = new ArrayList<>(1);
+    try {
+      Outcome outcome = queue.list.take(pop, leases);
+      if (wait != null) {
+        await(queue, outcome, wait);
+      }
+      return outcome;
+    } catch (BlipException e) {
+      if (queue.group.exists()) {
+        throw e;
+      }
+      wake();
+      return Outcome.COMING;
+    } finally {
+      for (Lease lease : leases) {
+        taken.add(new Element(queue, lease));
+      }
+    }
+  }
+
+  private void await(ListQueue queue, Outcome outcome, KeyWait wait) {
+    switch (outcome) {
+      case FULL -> {}
+      case EMPTY, COMING -> wait.await(queue);
+      case READING -> queue.list.whenRead(this::wake);
+      case MEMORY -> retrySoon();
+    }
+  }
+
+  private void retrySoon() {
+    if (!retrying) {
+      retrying = true;
+      SOON.execute(() -> {
+        retrying = false;
+        wake();
+      });
+    }
+  }
+
+  /** A key that changes its type does not disturb the clients that already wait for it. */
   private @Nullable ListQueue queue(Key key, boolean expired) {
     try {
-      return lists.queueToPop(key, !expired && !enlisted);
+      return lists.queueToPop(key, !expired && waits.isEmpty());
     } catch (RedisError wrongType) {
-      if (enlisted) {
-        return null;
+      if (waits.isEmpty()) {
+        throw wrongType;
       }
-      throw wrongType;
+      return null;
     }
-  }
-
-  /** Takes what is there; returns whether more is on its way that it has to wait for. */
-  private boolean mustWait(ListQueue queue) {
-    boolean first = taken.isEmpty();
-    try {
-      takenBytes += queue.take(count - taken.size(), MAX_BYTES - takenBytes, moves(), taken);
-    } catch (BlipException.SubscriptionNotFound deleted) {
-      wake();
-      return true;
-    }
-    if (taken.size() == count || takenBytes >= MAX_BYTES || !queue.hasUnread()) {
-      return false;
-    }
-    if (first) {
-      firstTakenNanos = System.nanoTime();
-    }
-    return first || System.nanoTime() - firstTakenNanos < PATIENCE_NANOS;
-  }
-
-  private Reply handOver(Key key) {
-    List<Element> elements = List.copyOf(taken);
-    Reply reply = took(key, elements);
-    taken.clear();
-    return reply;
-  }
-
-  /** Sees to it that it is woken; returns whether it may have missed something before. */
-  private boolean enlist() {
-    boolean changed = !enlisted;
-    if (!enlisted) {
-      reserve(lists.keys, keys);
-      enlisted = true;
-      watches = new HashMap<>();
-      keys.forEach(key -> lists.queues.waiters.add(key.topic(), this));
-    }
-    for (int i = 0; i < keys.size(); i++) {
-      boolean wanted = missing != null && missing.get(i);
-      if (wanted && !watches.containsKey(i)) {
-        watches.put(i, lists.keys.watch(keys.get(i), this::watchFired));
-        changed = true;
-      } else if (!wanted && watches.containsKey(i)) {
-        watches.remove(i).run();
-      }
-    }
-    return changed;
-  }
-
-  private void watchFired() {
-    watchesSpent = true;
-    wake();
-  }
-
-  private void endWatches() {
-    watches.values().forEach(Runnable::run);
-    watches.clear();
   }
 
   @Override
   public final void ended() {
     taken.forEach(Element::giveBack);
-    if (enlisted) {
-      endWatches();
-      keys.forEach(key -> lists.queues.waiters.remove(key.topic(), this));
-    }
+    waits.forEach(KeyWait::end);
   }
 }

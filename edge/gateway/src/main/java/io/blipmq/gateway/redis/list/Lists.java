@@ -1,32 +1,49 @@
 package io.blipmq.gateway.redis.list;
 
-import io.blipmq.api.ErrorCode;
-import io.blipmq.api.Message;
-import io.blipmq.core.subscription.Subscription;
+import io.blipmq.api.BlipException;
+import io.blipmq.core.access.ListSlice;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Partition;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Command;
 import io.blipmq.gateway.redis.command.DataType;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.Keyspace;
+import io.blipmq.gateway.redis.command.Postponed;
 import io.blipmq.gateway.redis.command.Recording;
 import io.blipmq.gateway.redis.resp.RedisError;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** The keys that are lists or views. One for each gateway; any thread. */
 public final class Lists implements DataType {
   final Keyspace keys;
+  final Views views;
   final ListQueues queues;
 
   /** Whether every destination of a move is a list, and never a view. */
   final boolean exact;
 
-  public Lists(Keyspace keys, boolean exact) {
-    this.exact = exact;
+  /** The views that are becoming lists. */
+  private final Map<String, CompletableFuture<Optional<RedisError>>> storing =
+      new ConcurrentHashMap<>();
+
+  private Lists(Keyspace keys, boolean exact) {
     this.keys = keys;
-    this.queues = new ListQueues(keys);
+    this.exact = exact;
+    this.views = new Views(keys.broker().budget());
+    this.queues = new ListQueues(keys, views);
+  }
+
+  /** Opens the stored lists. */
+  public static Lists open(Keyspace keys, boolean exact) {
+    Lists lists = new Lists(keys, exact);
+    lists.queues.recover();
+    return lists;
   }
 
   @Override
@@ -36,21 +53,23 @@ public final class Lists implements DataType {
 
   @Override
   public List<Command> commands() {
-    return new ListCommands(this).all();
+    List<Command> all = new ArrayList<>(new ListCommands(this).all());
+    all.addAll(new IndexCommands(this).all());
+    return all;
   }
 
   @Override
   public boolean holds(Key key) {
-    if (queues.views.has(key.topic())) {
+    if (views.has(key.topic()) || storing.containsKey(key.topic())) {
       return true;
     }
-    Subscription group = queues.group(key.topic());
-    return group != null && !isOtherType(key) && group.waiting() > 0;
+    ListQueue queue = isList(key) && !isOtherType(key) ? queues.find(key.topic()) : null;
+    return queue != null && queue.group.waiting() > 0;
   }
 
-  /** Whether the key's topic serves as a list, even if that is empty. */
+  /** Returns whether the key's topic serves as a list, even if that is empty. */
   public boolean isList(Key key) {
-    return queues.group(key.topic()) != null;
+    return keys.broker().hasGroup(key.topic(), ListQueues.GROUP);
   }
 
   @Override
@@ -60,9 +79,36 @@ public final class Lists implements DataType {
 
   @Override
   public void vacate(Key key) {
-    BrokerTopic topic = isList(key) && !isOtherType(key) ? keys.find(key) : null;
-    if (topic != null && !queues.remove(queues.open(topic))) {
+    ListQueue queue = isOtherType(key) ? null : queues.find(key.topic());
+    if (queue == null) {
+      return;
+    }
+    for (String view : views.showing(queue)) {
+      throw new Postponed(store(view));
+    }
+    if (!queues.remove(queue)) {
       throw RedisError.wrongType();
+    }
+  }
+
+  /**
+   * Saves the values that have been moved from a list to views, which its deletion would destroy.
+   * If that fails, as on a full disk, the deletion goes ahead.
+   *
+   * @throws Postponed until they are stored
+   */
+  public void beforeDeleting(Key key) {
+    awaitStored(key);
+    ListQueue queue = queues.known(key.topic());
+    if (queue != null && !queue.viewsUnstorable) {
+      for (String view : views.showing(queue)) {
+        throw new Postponed(
+            store(view)
+                .thenApply(failure -> {
+                  queue.viewsUnstorable = failure.isPresent();
+                  return Optional.empty();
+                }));
+      }
     }
   }
 
@@ -76,24 +122,24 @@ public final class Lists implements DataType {
     queues.close();
   }
 
-  /** The topic names that the views would have. */
+  /** Returns the topic names that the views would have. */
   public List<String> views() {
-    return queues.views.names();
+    return views.names();
   }
 
   /** Acknowledges all elements of a view; returns false if the key is none. */
   public boolean deleteView(Key key, Recording recording) {
-    List<Element> elements = queues.views.take(key.topic(), true, Long.MAX_VALUE);
-    acknowledge(elements, recording);
-    return !elements.isEmpty();
+    return acknowledge(views.take(key.topic(), true, Long.MAX_VALUE), recording) > 0;
   }
 
-  static void acknowledge(List<Element> elements, Recording recording) {
-    elements.forEach(Element::acknowledge);
+  /** Returns how many there are. */
+  static int acknowledge(List<Element> elements, Recording recording) {
+    Element.acknowledge(elements);
     elements.stream()
-        .map(element -> element.consumer)
+        .map(element -> element.queue.group)
         .distinct()
-        .forEach(consumer -> consumer.afterRecorded(recording.next()));
+        .forEach(group -> group.afterRecorded(recording.next()));
+    return elements.size();
   }
 
   boolean isOtherType(Key key) {
@@ -105,35 +151,92 @@ public final class Lists implements DataType {
     return false;
   }
 
-  /** The list to push to, created if it is missing. */
+  /** Adds a value in flight to a view, and wakes the clients that wait for that key. */
+  void show(String view, Element element, boolean left) {
+    views.add(view, element, left);
+    keys.announce(view);
+  }
+
+  /** Makes a view a list. If that fails, it stays a view. */
+  private CompletableFuture<Optional<RedisError>> store(String name) {
+    var stored = new CompletableFuture<Optional<RedisError>>();
+    var earlier = storing.putIfAbsent(name, stored);
+    if (earlier != null) {
+      return earlier;
+    }
+    Runnable done = () -> storing.remove(name);
+    try {
+      ListQueue target = queues.open(keys.broker().topic(name));
+      List<Element> elements = views.take(name, true, Long.MAX_VALUE);
+      if (!elements.isEmpty()) {
+        new Transfer(
+                elements,
+                target,
+                false,
+                failure -> {
+                  failure.ifPresent(error -> elements.forEach(one -> views.add(name, one, false)));
+                  done.run();
+                  stored.complete(failure);
+                })
+            .start();
+        return stored;
+      }
+      done.run();
+      stored.complete(Optional.empty());
+    } catch (BlipException e) {
+      done.run();
+      stored.complete(Optional.of(RedisError.of(e)));
+    }
+    return stored;
+  }
+
+  /** Postpones a command while its key is between a view and a list. */
+  void awaitStored(Key key) {
+    var stored = storing.isEmpty() ? null : storing.get(key.topic());
+    if (stored != null) {
+      throw new Postponed(stored.thenApply(failure -> Optional.empty()));
+    }
+  }
+
+  /** Makes a key a list if it is a view, and postpones the command until then. */
+  void storeIfView(Client client, Key key) {
+    awaitStored(key);
+    if (views.has(key.topic())) {
+      client.access().publish(key.topic());
+      throw new Postponed(store(key.topic()));
+    }
+  }
+
+  /** Returns the list to push to; creates it if it is missing. */
   ListQueue queueToPush(Client client, Key key, boolean left) {
     ListQueue queue = queues.known(key.topic());
-    if (queues.views.has(key.topic())) {
-      client.access().publish(key.topic());
-      throw RedisError.of(
-          ErrorCode.CONFLICT,
-          "this key shows the values that LMOVE has left in flight, and takes no pushes; push to"
-              + " another key");
-    }
     if (queue == null) {
       client.access().publish(key.topic());
       keys.claim(key, this);
     }
     BrokerTopic topic = client.published(key);
-    queue = queue == null ? queues.open(topic) : queue;
+    queue = used(queue == null || !queue.topic.equals(topic) ? queues.open(topic) : queue);
+    queue.list.checkPush();
     queues.pushing(queue, left);
     return queue;
   }
 
+  private static ListQueue used(ListQueue queue) {
+    if (!queue.used) {
+      queue.used = true;
+    }
+    return queue;
+  }
+
   /**
-   * The list to pop from; null if there is none. A topic of another protocol becomes one.
+   * Returns the list to remove values from, or null. A topic of another protocol becomes one.
    *
    * @param evenIfEmpty whether an empty topic does so too
    */
   @Nullable ListQueue queueToPop(Key key, boolean evenIfEmpty) {
     ListQueue queue = queues.known(key.topic());
     if (queue != null) {
-      return queue;
+      return used(queue);
     }
     keys.check(key, this);
     BrokerTopic topic = keys.find(key);
@@ -142,15 +245,15 @@ public final class Lists implements DataType {
         : null;
   }
 
-  /** How many elements pops would get. */
+  /** Returns how many values pops would get. */
   long length(Key key) {
     keys.check(key, this);
-    if (queues.views.has(key.topic())) {
-      return queues.views.size(key.topic());
+    if (views.has(key.topic())) {
+      return views.size(key.topic());
     }
-    Subscription group = queues.group(key.topic());
-    if (group != null) {
-      return group.waiting();
+    ListQueue queue = queues.find(key.topic());
+    if (queue != null) {
+      return queue.group.waiting();
     }
     BrokerTopic topic = keys.find(key);
     return topic == null
@@ -158,22 +261,23 @@ public final class Lists implements DataType {
         : topic.partitions().stream().mapToLong(one -> one.visible() - one.firstKept()).sum();
   }
 
-  /** For threads that may wait. */
-  List<Message> range(Key key, long start, long stop) {
-    ListRange range = new ListRange(start, stop, keys.maxReplyBytes());
+  /**
+   * Returns the values of a key as they are now.
+   *
+   * @param toRemove whether some may be removed, which makes a topic of another protocol a list
+   */
+  Values values(Key key, boolean toRemove) {
+    keys.check(key, this);
     BrokerTopic topic = keys.find(key);
-    if (topic == null || queues.views.has(key.topic())) {
-      return range.of(queues.views.messages(key.topic()));
+    if (topic == null || views.has(key.topic())) {
+      return new Values.OfView(views, key.topic(), views.elements(key.topic()));
     }
     if (topic.partitions().size() > 1) {
       throw new RedisError(
           "ERR this topic has several partitions, so its messages have no index; pop them instead");
     }
-    Partition partition = topic.partitions().getFirst();
-    if (!isList(key)) {
-      return range.of(partition, List.of(partition.firstKept(), partition.visible()), false);
-    }
-    ListQueue queue = queues.open(topic);
-    return range.of(partition, queue.group.waitingRanges(partition), queue.newestFirst);
+    ListQueue queue = toRemove ? queueToPop(key, false) : queues.find(key.topic());
+    return new Values.OfList(
+        queue, queue == null ? ListSlice.of(topic) : used(queue).list.values(queue.newestFirst));
   }
 }

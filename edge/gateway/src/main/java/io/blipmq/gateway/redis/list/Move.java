@@ -1,11 +1,6 @@
 package io.blipmq.gateway.redis.list;
 
-import io.blipmq.api.Durability;
-import io.blipmq.api.ErrorCode;
-import io.blipmq.api.Message;
-import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Publication;
-import io.blipmq.core.topic.PublishListener;
+import io.blipmq.api.BlipException;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
@@ -13,7 +8,10 @@ import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.List;
 
-/** LMOVE, RPOPLPUSH and their blocking forms. */
+/**
+ * LMOVE, RPOPLPUSH and their blocking forms. A value stays in flight if it goes to a view, or from
+ * a list to a new key. From a view back to its own list, it is retried. Otherwise it is pushed.
+ */
 final class Move extends ListWait {
   /** A key and one of its ends. */
   record End(Key key, boolean left) {}
@@ -24,7 +22,7 @@ final class Move extends ListWait {
   private boolean fromView;
 
   Move(Lists lists, Client client, End from, End to) {
-    super(lists, List.of(from.key()), from.left(), 1);
+    super(lists, List.of(from.key()), to.key().topic(), from.left(), 1);
     this.client = client;
     this.from = from;
     this.to = to;
@@ -33,8 +31,8 @@ final class Move extends ListWait {
   /** As in Redis, the type of the destination counts only if there is something to move. */
   @Override
   void beforeTaking(Key key) {
-    fromView = lists.queues.views.has(key.topic());
-    if (lists.isOtherType(to.key()) && lists.length(key) > 0) {
+    fromView = lists.views.has(key.topic());
+    if (lists.isOtherType(to.key()) && !lists.isOtherType(key) && lists.length(key) > 0) {
       throw RedisError.wrongType();
     }
   }
@@ -42,57 +40,61 @@ final class Move extends ListWait {
   @Override
   Reply took(Key key, List<Element> elements) {
     Element element = elements.getFirst();
-    Reply value = out -> out.bulk(element.message);
+    Reply value = out -> out.bulk(element.message());
     String target = to.key().topic();
-    if (lists.queues.views.has(target)
-        || (!lists.exact && !fromView && !lists.keys.broker().hasTopic(target))) {
-      lists.queues.views.add(target, element, to.left());
+    boolean isNew = !lists.keys.broker().hasTopic(target);
+    if (lists.views.has(target)
+        || (isNew && !lists.exact && (!fromView || target.equals(key.topic())))) {
+      lists.show(target, element, to.left());
       return value;
     }
-    if (fromView && element.inFlight && element.queue.topic.name().equals(target)) {
-      element.retry();
+    if (fromView && element.lease.needsSettling() && element.queue.topic.name().equals(target)) {
+      element.queue.leases.retry(element.lease, 0, "moved back to its list");
       return value;
     }
-    BrokerTopic topic = lists.queueToPush(client, to.key(), to.left()).topic;
-    PendingReply reply = client.pending();
-    topic.publish(
-        topic.partitions().getFirst(),
-        Publication.of(List.of(copy(element.message))),
-        new PublishListener() {
-          @Override
-          public void confirmed(int partition, long offset, int count, Durability durability) {
-            element.acknowledge();
-            element.consumer.afterRecorded(reply.whenRecorded(value));
-          }
+    try {
+      return push(element, value);
+    } catch (BlipException.TopicNotFound notCreated) {
+      if (lists.exact) {
+        throw notCreated;
+      }
+      lists.show(target, element, to.left());
+      return value;
+    } catch (BlipException e) {
+      putBack(element);
+      return RedisError.of(e);
+    }
+  }
 
-          @Override
-          public void refused(ErrorCode code, String message) {
-            if (fromView) {
-              lists.queues.views.add(from.key().topic(), element, from.left());
-            } else {
-              element.giveBack();
-            }
-            reply.complete(RedisError.of(code, message));
-          }
-        });
+  private Reply push(Element element, Reply value) {
+    ListQueue target = lists.queueToPush(client, to.key(), to.left());
+    PendingReply reply = client.pending();
+    new Transfer(
+            List.of(element),
+            target,
+            to.left(),
+            failure -> {
+              if (failure.isPresent()) {
+                putBack(element);
+                reply.complete(failure.get());
+              } else {
+                element.queue.group.afterRecorded(reply.whenRecorded(value));
+              }
+            })
+        .start();
     return reply;
   }
 
-  /** Without what would delay it again or make it a duplicate. */
-  private static Message copy(Message message) {
-    return Message.builder(message.payload())
-        .key(message.keyOrNull())
-        .headers(message.headers().without(Message.DEDUP_ID).without(Message.DELIVER_AT))
-        .build();
+  private void putBack(Element element) {
+    if (fromView) {
+      lists.show(from.key().topic(), element, from.left());
+    } else {
+      element.giveBack();
+    }
   }
 
   @Override
   Reply nothing() {
     return hasBlocked() ? Reply.NULL_ARRAY : Reply.NULL;
-  }
-
-  @Override
-  boolean moves() {
-    return true;
   }
 }

@@ -1,8 +1,7 @@
 package io.blipmq.gateway.redis.list;
 
-import io.blipmq.api.Message;
+import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.topic.MemoryBudget;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -13,19 +12,20 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
- * The keys that LMOVE has moved messages to and that are no topics, each from left to right. A view
- * exists while it has an element. Any thread.
+ * The keys that show values in flight, each from left to right. A view exists while it has an
+ * element. Any thread; nothing calls the engine under its lock.
  */
 final class Views {
-  private static final int ELEMENT_BYTES = 320;
+  private static final int ELEMENT_BYTES = 160;
+
+  /** Held by a transaction while it reads values and removes them. */
+  final Object draining = new Object();
 
   private final MemoryBudget budget;
-  private final Waiters waiters;
   private final Map<String, SequencedSet<Element>> views = new ConcurrentHashMap<>();
 
-  Views(MemoryBudget budget, Waiters waiters) {
+  Views(MemoryBudget budget) {
     this.budget = budget;
-    this.waiters = waiters;
   }
 
   boolean has(String name) {
@@ -36,18 +36,28 @@ final class Views {
     return List.copyOf(views.keySet());
   }
 
+  /** Returns the names of the views that show values of a list. */
+  synchronized List<String> showing(ListQueue queue) {
+    return views.entrySet().stream()
+        .filter(view -> view.getValue().stream().anyMatch(one -> one.queue.equals(queue)))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
   synchronized int size(String name) {
     SequencedSet<Element> view = views.get(name);
     return view == null ? 0 : view.size();
   }
 
-  synchronized List<Message> messages(String name) {
+  synchronized List<Element> elements(String name) {
     SequencedSet<Element> view = views.get(name);
-    return view == null ? List.of() : view.stream().map(element -> element.message).toList();
+    return view == null ? List.of() : List.copyOf(view);
   }
 
+  /** Adds an element, unless the engine has taken it back. */
   synchronized void add(String name, Element element, boolean left) {
-    if (element.revoked) {
+    element.lease.attach(element);
+    if (element.lease.needsSettling() && !element.lease.isHeld()) {
       return;
     }
     SequencedSet<Element> view = views.computeIfAbsent(name, absent -> new LinkedHashSet<>());
@@ -59,7 +69,6 @@ final class Views {
     element.view = name;
     element.shownNanos = System.nanoTime();
     budget.take(bytes(name, element));
-    waiters.wakeFirst(name);
   }
 
   /** Removes up to so many elements from one side. */
@@ -67,13 +76,8 @@ final class Views {
     return take(name, left, count, element -> true);
   }
 
-  /** The same for those with that payload. */
-  List<Element> take(String name, boolean left, long count, byte[] payload) {
-    ByteBuffer wanted = ByteBuffer.wrap(payload);
-    return take(name, left, count, element -> element.message.buffer().equals(wanted));
-  }
-
-  private synchronized List<Element> take(
+  /** The same for those that match. */
+  synchronized List<Element> take(
       String name, boolean left, long count, Predicate<Element> wanted) {
     SequencedSet<Element> view = views.get(name);
     if (view == null) {
@@ -92,22 +96,26 @@ final class Views {
     return taken;
   }
 
-  /** The engine has taken an element back. */
-  synchronized void revoke(Element element) {
-    element.revoked = true;
-    remove(element);
+  /** The engine has taken a lease back. */
+  synchronized void revoke(Lease lease) {
+    if (lease.attachment() instanceof Element element) {
+      remove(element);
+    }
   }
 
   /** Drops old messages at QoS 0, for which the engine has no deadline. */
   void expire(Duration age) {
     long now = System.nanoTime();
-    for (String name : views.keySet()) {
-      take(
-          name,
-          true,
-          Long.MAX_VALUE,
-          one -> !one.inFlight && Duration.ofNanos(now - one.shownNanos).compareTo(age) >= 0);
-    }
+    Predicate<Element> old =
+        one ->
+            !one.lease.needsSettling()
+                && Duration.ofNanos(now - one.shownNanos).compareTo(age) >= 0;
+    views.keySet().forEach(name -> take(name, true, Long.MAX_VALUE, old));
+  }
+
+  /** Returns all values to their lists. */
+  void close() {
+    views.keySet().forEach(name -> take(name, true, Long.MAX_VALUE).forEach(Element::giveBack));
   }
 
   private void remove(Element element) {
@@ -124,6 +132,6 @@ final class Views {
   private static long bytes(String name, Element element) {
     return ELEMENT_BYTES
         + MemoryBudget.textBytes(name)
-        + (element.inFlight ? 0 : element.message.memoryBytes());
+        + (element.lease.needsSettling() ? 0 : element.message().memoryBytes());
   }
 }

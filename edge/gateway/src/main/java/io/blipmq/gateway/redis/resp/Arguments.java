@@ -81,15 +81,28 @@ public final class Arguments {
 
   /** The same with another error text. */
   public long integer(int index, String error) {
+    if (!isInteger(index)) {
+      throw new RedisError(error);
+    }
+    return Long.parseLong(shown(index));
+  }
+
+  /** The same for an integer with a lower bound. */
+  public long atLeast(int index, long least, String error) {
+    long value = integer(index, error);
+    if (value < least) {
+      throw new RedisError(error);
+    }
+    return value;
+  }
+
+  /** Returns whether {@link #integer} accepts an argument. */
+  public boolean isInteger(int index) {
     String text = shown(index);
     try {
-      long value = Long.parseLong(text);
-      if (Long.toString(value).equals(text)) {
-        return value;
-      }
+      return Long.toString(Long.parseLong(text)).equals(text);
     } catch (NumberFormatException e) {
-      // refused below
+      return false;
     }
-    throw new RedisError(error);
   }
 }

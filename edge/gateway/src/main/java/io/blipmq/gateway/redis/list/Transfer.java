@@ -1,0 +1,46 @@
+package io.blipmq.gateway.redis.list;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.api.ErrorCode;
+import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.PublishListener;
+import io.blipmq.gateway.redis.resp.RedisError;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Pushes values in flight to a list, and acknowledges them once the push is stored. A crash in
+ * between leaves them in both lists, never in neither.
+ *
+ * @param done gets the error, if any, by any thread; the values are then still in flight
+ */
+record Transfer(
+    List<Element> elements, ListQueue target, boolean left, Consumer<Optional<RedisError>> done)
+    implements PublishListener {
+  void start() {
+    var copies = Publication.of(elements.stream().map(Element::copy).toList());
+    try {
+      target.topic.publish(target.topic.partitions().getFirst(), copies, this);
+    } catch (BlipException e) {
+      done.accept(Optional.of(RedisError.of(e)));
+    }
+  }
+
+  @Override
+  public void placed(long firstOffset, int count) {
+    target.list.placed(firstOffset, count, left);
+  }
+
+  @Override
+  public void confirmed(int partition, long firstOffset, int count, Durability durability) {
+    Element.acknowledge(elements);
+    done.accept(Optional.empty());
+  }
+
+  @Override
+  public void refused(ErrorCode code, String message) {
+    done.accept(Optional.of(RedisError.of(code, message)));
+  }
+}

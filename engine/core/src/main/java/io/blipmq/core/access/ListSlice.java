@@ -1,0 +1,139 @@
+package io.blipmq.core.access;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.access.ListSides.Run;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.MessageScan;
+import io.blipmq.core.topic.Partition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Values of a list from left to right, as they were at one moment. Holds only their offsets. */
+public final class ListSlice {
+  /** Sees values in turn. */
+  @FunctionalInterface
+  public interface Visitor {
+    /** Returns whether to go on. */
+    boolean see(long offset, Message message);
+  }
+
+  /** Adjacent values. If descending, the highest offset is the leftmost. */
+  private record Span(long from, long to, boolean descending) {
+    long size() {
+      return to - from;
+    }
+  }
+
+  private final Partition partition;
+  private final List<Span> spans;
+  private final long size;
+
+  private ListSlice(Partition partition, List<Span> spans) {
+    this.partition = partition;
+    this.spans = spans;
+    this.size = spans.stream().mapToLong(Span::size).sum();
+  }
+
+  /** Returns the values that a new list on this topic would have. */
+  public static ListSlice of(BrokerTopic topic) {
+    Partition partition = topic.partitions().getFirst();
+    long end = partition.visible();
+    return new ListSlice(
+        partition, List.of(new Span(Math.min(end, partition.firstKept()), end, false)));
+  }
+
+  /**
+   * Orders waiting offsets: the left pushes, newest first; then the right pushes, oldest first.
+   *
+   * @param ranges rising pairs of from and to
+   * @param runs the pushes of one side; all other offsets belong to the other side
+   */
+  static ListSlice of(Partition partition, List<Long> ranges, List<Run> runs, boolean runsAreLeft) {
+    List<Span> inside = new ArrayList<>();
+    List<Span> outside = new ArrayList<>();
+    int next = 0;
+    for (int i = 0; i < ranges.size(); i += 2) {
+      long end = ranges.get(i + 1);
+      for (long at = ranges.get(i); at < end; ) {
+        while (next < runs.size() && runs.get(next).to() <= at) {
+          next++;
+        }
+        Run run = next < runs.size() ? runs.get(next) : new Run(end, end);
+        boolean within = run.from() <= at;
+        long to = Math.min(end, within ? run.to() : run.from());
+        (within ? inside : outside).add(new Span(at, to, within == runsAreLeft));
+        at = to;
+      }
+    }
+    List<Span> spans = new ArrayList<>((runsAreLeft ? inside : outside).reversed());
+    spans.addAll(runsAreLeft ? outside : inside);
+    return new ListSlice(partition, spans);
+  }
+
+  public long size() {
+    return size;
+  }
+
+  /** Returns the values from one index (inclusive) to another (exclusive). */
+  public ListSlice slice(long from, long to) {
+    List<Span> part = new ArrayList<>();
+    long index = 0;
+    for (Span span : spans) {
+      long first = Math.max(0, from - index);
+      long end = Math.min(span.size(), to - index);
+      if (first < end) {
+        part.add(
+            span.descending
+                ? new Span(span.to - end, span.to - first, true)
+                : new Span(span.from + first, span.from + end, false));
+      }
+      index += span.size();
+    }
+    return new ListSlice(partition, part);
+  }
+
+  /** Returns whether a scan would not need the journal. */
+  public boolean isInMemory() {
+    return spans.stream().allMatch(span -> partition.placeInMemory(span.from).isPresent());
+  }
+
+  /** Shows the values that have not expired. Waits for the journal, unless they are in memory. */
+  public void scan(boolean fromLeft, Visitor visitor) {
+    boolean[] goesOn = {true};
+    MessageScan.Visitor unexpired =
+        (offset, message) -> {
+          goesOn[0] = partition.topic().isExpired(message) || visitor.see(offset, message);
+          return goesOn[0];
+        };
+    for (Span span : fromLeft ? spans : spans.reversed()) {
+      if (span.descending == fromLeft) {
+        scanBackwards(span, unexpired);
+      } else {
+        var ignored = MessageScan.run(partition, span.from, span.to, unexpired);
+      }
+      if (!goesOn[0]) {
+        return;
+      }
+    }
+  }
+
+  private void scanBackwards(Span span, MessageScan.Visitor visitor) {
+    long count = ListPage.FIRST_COUNT;
+    for (long to = span.to; to > span.from; ) {
+      ListPage page = ListPage.read(partition, Math.max(span.from, to - count), to);
+      for (Map.Entry<Long, Message> value : page.messages.descendingMap().entrySet()) {
+        if (!visitor.see(value.getKey(), value.getValue())) {
+          return;
+        }
+      }
+      count = page.nextCount();
+      to = page.from;
+    }
+  }
+
+  /** Settles the values that still wait in a group; returns how many. */
+  public long discard(GroupAccess group) {
+    return spans.stream().mapToLong(span -> group.discardWaiting(span.from, span.to)).sum();
+  }
+}
