@@ -8,9 +8,9 @@ import java.util.Optional;
 @FunctionalInterface
 interface Daemon {
   /**
-   * Runs until a signal ends it, or only checks the configuration.
+   * Runs the broker until a signal stops it, or only checks the configuration.
    *
-   * @param settings that go over those of the file, by path: {@code server.port}
+   * @param settings values that override the file, by key path, such as {@code server.port}
    * @return the exit code
    */
   int run(Optional<Path> config, Map<String, String> settings, boolean checkOnly);

@@ -7,12 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * {@code blipmq start} as it is written nearly always, read without picocli: no start-up cache of
- * the JVM takes picocli's classes, because of the age of their format, and to load them and all
- * commands is most of what a start would take. Whatever else stands on the line, mistakes and
- * {@code --help} included, is left to {@link StartCommand}, which is the same in all else.
+ * Parses the usual forms of {@code blipmq start} without picocli. Picocli's class files are too old for the JVM's start-up cache, so loading it and all commands would take most of the start-up time. Any other arguments, including mistakes and {@code --help}, are left to {@link StartCommand}, which behaves identically.
  *
- * @param config the file of {@code --config}
+ * @param config the file given with {@code --config}
  * @param settings the configuration keys that {@code --port} and {@code --addr} set
  * @param checkOnly whether {@code --check} is given
  */
@@ -21,7 +18,7 @@ record DirectStart(Optional<Path> config, Map<String, String> settings, boolean 
   private static final Map<String, String> KEYS =
       Map.of(CONFIG, CONFIG, "--port", "server.port", "--addr", "server.bind_addr");
 
-  /** What the arguments ask for, if it is nothing but this. */
+  /** Parses the arguments, or returns empty if they need the full parser. */
   static Optional<DirectStart> of(String... arguments) {
     if (arguments.length == 0 || !arguments[0].equals("start")) {
       return Optional.empty();

@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** {@code blipmq help}: what {@code --help} prints. */
+/** {@code blipmq help}: prints the same page as {@code --help}. */
 @Command(
     name = "help",
     helpCommand = true,

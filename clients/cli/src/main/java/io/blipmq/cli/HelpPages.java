@@ -9,10 +9,7 @@ import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/**
- * The order of help pages: what a command is for, its own options, then notes and examples. The
- * options that all commands share stand on the page of {@code blipmq} alone. Stateless.
- */
+/** Lays out help pages: the description, the command's own options, then notes and examples. Global options appear only on the page of {@code blipmq} itself. Stateless. */
 final class HelpPages {
   private static final List<String> SECTIONS =
       List.of(
@@ -40,7 +37,7 @@ final class HelpPages {
     root.getCommandSpec().usageMessage().optionListHeading("%nGlobal options:%n");
     root.getSubcommands()
         .forEach((name, command) -> {
-          if (name.equals("start")) { // it says what the shared ones mean there
+          if (name.equals("start")) { // its page explains what the global options mean there
             command.getCommandSpec().usageMessage().optionListHeading(OWN);
           } else {
             leaveOutShared(command);

@@ -3,7 +3,7 @@ package io.blipmq.cli;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** {@code list} below a command that lists: the same as that command alone. */
+/** The subcommand {@code list}, which runs its parent command. */
 @Command(
     name = "list",
     description = "Same as `${PARENT-COMMAND-FULL-NAME}`.",

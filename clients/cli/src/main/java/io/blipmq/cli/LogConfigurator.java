@@ -6,6 +6,6 @@ import io.blipmq.server.log.LogSetup;
 /** Configures Logback for the command. The server, as a library, leaves logging alone. */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class LogConfigurator extends LogSetup {
-  /** For Logback, which finds it as a service. */
+  /** Called by Logback, which loads this class as a service. */
   public LogConfigurator() {}
 }

@@ -15,11 +15,11 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** The entry of the {@code blipmq} command. */
+/** The entry point of the {@code blipmq} command. */
 public final class Main {
   private Main() {}
 
-  /** Runs one command and ends the process with its exit code, see docs/cli.md. */
+  /** Runs one command and exits with its code; docs/cli.md lists the codes. */
   public static void main(String... arguments) {
     // Numbers in output, files and protocols have the same digits and separators in every locale.
     Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
@@ -33,13 +33,11 @@ public final class Main {
       System.exit(ExitCode.USAGE);
     }
     StderrLogging.use(arguments);
-    // Takes a tenth of a second to load, for events that nobody records.
+    // Netty's flight recorder events take a tenth of a second to load, and nobody records them.
     System.setProperty("io.netty.jfr.enabled", "false");
-    // Looks for buffers that nobody releases: the tests' business, and here a sixteenth of the
-    // work.
+    // Buffer leak detection belongs in tests; here it would add a sixteenth to the work.
     System.getProperties().putIfAbsent("io.netty.leakDetection.level", "disabled");
-    // Netty would take a hardware address for the ids of its channels, and warn where there is
-    // none.
+    // Otherwise Netty derives channel ids from a hardware address, and warns if there is none.
     byte[] machine = new byte[8];
     ThreadLocalRandom.current().nextBytes(machine);
     System.getProperties()

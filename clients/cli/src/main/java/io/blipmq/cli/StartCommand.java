@@ -16,10 +16,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/**
- * {@code blipmq start}: runs the broker in the foreground. The options that all commands have are
- * for clients; here each of them says something about the broker, or is refused.
- */
+/** {@code blipmq start}: runs the broker in the foreground. The global options are meant for clients, so this command maps each one to a broker setting or refuses it. */
 @Command(
     sortOptions = false,
     name = "start",
@@ -74,7 +71,7 @@ final class StartCommand implements Callable<Integer> {
     this.daemon = daemon;
   }
 
-  /** Has the command's help say what the options of all commands mean here. */
+  /** Rewrites the help of the global options to say what they mean for {@code start}. */
   static void describe(CommandLine start) {
     CommandSpec spec = start.getCommandSpec();
     for (OptionSpec option : List.copyOf(spec.options())) {
@@ -106,7 +103,7 @@ final class StartCommand implements Callable<Integer> {
         case "--api-key" -> throw forClients(option, KEYS);
         case "--tls", "--ca", "--cert", "--cert-key" -> throw forClients(option, CERTIFICATES);
         default -> {
-          // One of the command's own, or one that changes nothing.
+          // The option belongs to this command, or has no effect here.
         }
       }
     }

@@ -19,12 +19,7 @@ import org.slf4j.helpers.NOPMDCAdapter;
 import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
-/**
- * What the client logs, for the commands that are over in a moment: warnings, one line each, on
- * standard error. The daemon logs with Logback, which takes longer to load than such a command
- * runs; which of the two it is, is said by a system property before the first logger is made. Any
- * thread.
- */
+/** Logging for short-lived commands: warnings go to standard error, one line each. The daemon uses Logback, which takes longer to load than such a command runs. A system property selects the provider, and must be set before the first logger is created. Any thread. */
 public final class StderrLogging implements SLF4JServiceProvider {
   private static final String LEVEL = "blipmq.log.level";
 
@@ -32,7 +27,7 @@ public final class StderrLogging implements SLF4JServiceProvider {
   private final MDCAdapter mdc = new NOPMDCAdapter();
   private final ConcurrentMap<String, Logger> loggers = new ConcurrentHashMap<>();
 
-  /** Chooses this kind of logging, unless the arguments start the daemon. */
+  /** Selects this provider, unless the arguments start the daemon. */
   static void use(String... arguments) {
     if (startsDaemon(List.of(arguments))) {
       return;

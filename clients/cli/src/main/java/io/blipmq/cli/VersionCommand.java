@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** {@code blipmq version}: what {@code --version} prints. */
+/** {@code blipmq version}: prints the same text as {@code --version}. */
 @Command(
     name = "version",
     description = "Prints the version of this command.",

@@ -17,20 +17,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * Browsers that have shown an API key, and got a cookie for it. The cookie stands for whoever owns
- * the API key, as long as that one is valid, and for no more than the console may do; it is no key
- * itself, or it would open other protocols, where these limits do not hold. Forgotten when the
- * broker stops. Any thread.
- */
+/** The console's logins: a browser presents an API key, and gets a cookie. The cookie stands for the key's principal while the key is valid, within the console's restrictions. It is not accepted as an API key, because other protocols do not apply those restrictions. Sessions are lost when the broker stops. Any thread. */
 final class BrowserSessions implements Authenticator {
   private static final int RANDOM_BYTES = 24;
   private static final Duration LIFE = Duration.ofHours(12);
 
-  /** One more takes the place of the one that was used longest ago. */
+  /** The maximum number of sessions. A further one replaces the least recently used. */
   private static final int MOST = 1_000;
 
-  /** The same for those of one API key, so that it leaves room for others. */
+  /** The maximum for one API key, so that it cannot displace the sessions of other keys. */
   private static final int MOST_OF_A_KEY = 100;
 
   private final Authenticator keys;
@@ -46,7 +41,7 @@ final class BrowserSessions implements Authenticator {
         }
       };
 
-  /** Whose session it is, and since when by {@link System#nanoTime}. */
+  /** A session's principal, and its start according to {@link System#nanoTime}. */
   private record Session(String principal, long begunNanos) {}
 
   BrowserSessions(Authenticator keys, boolean readOnly, boolean payloads) {
@@ -55,7 +50,7 @@ final class BrowserSessions implements Authenticator {
     this.payloads = payloads;
   }
 
-  // ---- who is it?
+  // ---- authentication
 
   @Override
   public boolean required() {
@@ -95,7 +90,7 @@ final class BrowserSessions implements Authenticator {
     return keys.named(name);
   }
 
-  // ---- what the page asks for
+  // ---- endpoints
 
   /** Says whether a browser has logged in, and if not, whether it needs a key for that. */
   void current(Exchange exchange) {
@@ -117,7 +112,7 @@ final class BrowserSessions implements Authenticator {
     }
   }
 
-  /** Gives whoever has shown a key a cookie; without keys, whoever sits at this machine. */
+  /** Issues a cookie for the request's API key. A broker without keys accepts only local browsers. */
   void login(Exchange exchange) {
     if (!keys.required() && !exchange.isLocal()) {
       throw new BlipException.NotPermitted(
@@ -148,7 +143,7 @@ final class BrowserSessions implements Authenticator {
     sessions.put(cookie, new Session(principal, System.nanoTime()));
   }
 
-  /** What the page has to know of whoever has logged in. */
+  /** Returns the principal's name and permissions, and the token that the page must send. */
   private Response welcome(String cookie, Principal principal) {
     return Response.json(
         HttpResponseStatus.OK,
@@ -162,13 +157,13 @@ final class BrowserSessions implements Authenticator {
         }));
   }
 
-  /** Ends the session of a browser, and has it forget the cookie. */
+  /** Ends the browser's session, and clears its cookie. */
   void logout(Exchange exchange) {
     LoginCookie.of(exchange.request().headers()).ifPresent(this::forget);
     exchange.answer(forgotten(exchange, Response.empty(HttpResponseStatus.NO_CONTENT)));
   }
 
-  /** Another key may get the same name. */
+  /** Ends a principal's sessions, because a new key could reuse its name. */
   synchronized void forget(Principal principal) {
     sessions.values().removeIf(session -> session.principal().equals(principal.name()));
   }

@@ -16,26 +16,26 @@ public final class Console {
   private final PageFiles files = new PageFiles();
 
   /**
-   * A console for those who have one of the keys.
+   * Creates a console that accepts the given API keys.
    *
-   * @param readOnly refuses everything that changes something
+   * @param readOnly whether to refuse all changes
    * @param payloads whether the payloads of messages can be seen
    */
   public Console(Authenticator keys, boolean readOnly, boolean payloads) {
     sessions = new BrowserSessions(keys, readOnly, payloads);
   }
 
-  /** Knows those who have a key, and those who have logged in with one. */
+  /** Returns an authenticator that accepts API keys and the console's cookies. */
   public Authenticator authenticator() {
     return sessions;
   }
 
-  /** Ends the logins of somebody whose API key is not valid any more. */
+  /** Ends the sessions of a principal whose API key was revoked. */
   public void forget(Principal principal) {
     sessions.forget(principal);
   }
 
-  /** What browsers ask for, but for the API. */
+  /** Returns the routes for the console's files and logins. */
   public List<Route> routes() {
     return List.of(
         Route.page("/", () -> Response.moved("console/")),

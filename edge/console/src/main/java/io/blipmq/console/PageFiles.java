@@ -21,12 +21,9 @@ import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The page and what it loads. The paths of its files have a digest of all of them, which the build
- * writes, so browsers keep them for ever and ask only for the page again. Any thread.
- */
+/** Serves the console's files. Their paths contain a digest that the build computes over all of them, so browsers cache them for ever and revalidate only the page. Any thread. */
 final class PageFiles {
-  /** Where files are read from anew for each request, for those who change the page. */
+  /** The property for development: a folder from which files are read on every request. */
   private static final String FOLDER = "blipmq.console.folder";
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z][A-Za-z0-9-]*(\\.[a-z]+)*");
@@ -46,7 +43,7 @@ final class PageFiles {
   private final @Nullable String folder = System.getProperty(FOLDER);
   private final String version = text(read("version.txt")).strip();
 
-  /** Compressed when first asked for; there are only so many. */
+  /** The files, compressed on first use. Only existing files are cached, so the map is bounded. */
   private final Map<String, Content> contents = new ConcurrentHashMap<>();
 
   private static final class Content {
@@ -130,7 +127,7 @@ final class PageFiles {
             : bytes);
   }
 
-  /** The bytes of a file; none if there is no such file. */
+  /** Returns a file's bytes, or an empty array if it does not exist. */
   private byte[] read(String name) {
     try {
       if (folder != null && Files.exists(Path.of(folder, name))) {

@@ -1,7 +1,6 @@
 /**
- * The web console. Its page stands in {@code src/main/resources}: modules and styles as browsers
- * read them, with no build step. The page uses the HTTP API and nothing else; this package gives it
- * its files, and exchanges an API key for a cookie.
+ * The web console. Its files are in {@code src/main/resources}: modules and styles as browsers
+ * read them, with no build step. The page uses the HTTP API and nothing else; this package serves its files, and exchanges an API key for a cookie.
  *
  * <pre>
  *   browser ── GET /console/… ──────────▶ PageFiles

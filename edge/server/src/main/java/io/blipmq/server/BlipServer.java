@@ -22,10 +22,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/**
- * A server, in the daemon or in a program: its status pages, which are there as long as it is, and
- * a broker with its listeners. Started and closed by any thread.
- */
+/** A server, either the daemon or embedded in a program. It consists of the status pages, which run for its whole lifetime, and a broker with its listeners. Any thread may start or close it. */
 public final class BlipServer implements AutoCloseable {
   private final StatusPages pages;
   private final Optional<Gateway> status;
@@ -42,12 +39,10 @@ public final class BlipServer implements AutoCloseable {
   }
 
   /**
-   * Opens the journal, the broker and the listeners, and serves from then on.
-   *
-   * @throws StartFailedException if one of them cannot be opened; nothing is left open, and where
-   *     the listeners are at fault, no journal is made. It starts without metrics if their port is
-   *     in use.
-   */
+ * Opens the journal, the broker and the listeners, and starts serving. If the metrics port is in use, it starts without metrics.
+ *
+ * @throws StartFailedException if one of them cannot be opened. Nothing is left open, and no journal is created if a listener is the cause.
+ */
   public static BlipServer start(ServerConfig config) throws StartFailedException {
     return start(config, () -> {});
   }
@@ -55,13 +50,13 @@ public final class BlipServer implements AutoCloseable {
   /**
    * Starts as {@link #start(ServerConfig)} does.
    *
-   * @param recovered is run when the journal has been read, before there is anything to lose
+   * @param recovered runs after the journal has been read, and before any client can connect
    */
   static BlipServer start(ServerConfig config, Runnable recovered) throws StartFailedException {
     return start(config, recovered, false);
   }
 
-  /** Starts inside a program: the port for clients has the status pages too. */
+  /** Starts an embedded server, whose client port also serves the status pages. */
   static BlipServer embed(ServerConfig config) throws StartFailedException {
     return start(config, () -> {}, true);
   }
@@ -103,7 +98,7 @@ public final class BlipServer implements AutoCloseable {
     }
   }
 
-  /** Others may reach the port for clients, so pages with names and figures need a key there. */
+  /** Adds the status pages to the client port. Those that reveal names or statistics need a key. */
   private static Life.Entrance withPages(StatusPages pages) {
     return (config, broker, authenticator, more) -> {
       List<Route> routes = new ArrayList<>(more);
@@ -124,15 +119,15 @@ public final class BlipServer implements AutoCloseable {
     return pages.broker();
   }
 
-  /** What clients come to. */
+  /** The part of the server that clients connect to: a single broker or a cluster node. */
   interface Serving extends AutoCloseable {
     /** The port for clients. */
     int port();
 
-    /** Reads the files of TLS again if they have changed. */
+    /** Reloads the TLS files if they have changed. */
     void reloadCertificates();
 
-    /** Ends in order. */
+    /** Shuts down gracefully. */
     @Override
     void close();
   }
@@ -142,7 +137,7 @@ public final class BlipServer implements AutoCloseable {
     return serving.port();
   }
 
-  /** Reads certificates, the password file and the ACL file again. Wrong files change nothing. */
+  /** Reloads certificates, the password file and the ACL file. An invalid file changes nothing. */
   public void reload() {
     Logger log = Logger.of(BlipServer.class);
     serving.reloadCertificates();
@@ -154,7 +149,7 @@ public final class BlipServer implements AutoCloseable {
     }
   }
 
-  /** The port for HTTP; empty if there is none. */
+  /** Returns the port of the status pages, or empty if they are off. */
   public OptionalInt httpPort() {
     return port(status);
   }
@@ -163,11 +158,7 @@ public final class BlipServer implements AutoCloseable {
     return status.stream().mapToInt(Gateway::port).findFirst();
   }
 
-  /**
-   * Takes no new connections and publishes, gives deliveries in flight the configured time to be
-   * settled, closes all connections, and then the journal, with all that it has taken on disk.
-   * Idempotent; a second call does not wait for the first.
-   */
+  /** Shuts down gracefully. It refuses new connections and publishes, waits the configured time for deliveries in flight, closes all connections, and then syncs and closes the journal. Idempotent; a second call does not wait for the first. */
   @Override
   public void close() {
     if (closing.compareAndSet(false, true)) {
@@ -189,14 +180,14 @@ public final class BlipServer implements AutoCloseable {
       return Optional.of(Gateway.serve(gateway, pages.routes(), pages::broker, open));
     } catch (IOException e) {
       if (StartFailedException.isInUse(e)) {
-        // Prometheus itself has the same port. Messages matter more than figures about them.
+        // Prometheus defaults to the same port. Start without metrics rather than fail.
         return Optional.empty();
       }
       throw StartFailedException.cannotListen(gateway.address(), "metrics", e);
     }
   }
 
-  /** Finds out what is wrong with the listeners before there is a journal. */
+  /** Checks the listeners, so that a mistake is reported before a journal is created. */
   private static void check(GatewayConfig gateway) throws StartFailedException {
     try {
       Gateway.check(gateway);

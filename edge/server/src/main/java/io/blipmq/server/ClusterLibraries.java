@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.ServiceLoader;
 
 /**
- * The libraries by which nodes agree. They are as large as all others together, so they are not on
+ * Loads the consensus libraries. They are as large as all others together, so they are not on
  * the daemon's class path but in a folder beside it, from which only a node of a cluster loads
  * them.
  *
@@ -26,7 +26,7 @@ final class ClusterLibraries {
   private ClusterLibraries() {}
 
   /**
-   * Has this thread, and all that it starts from now on, find a {@link ReplicatorProvider} with
+   * Sets the context class loader so that this thread, and the threads that it starts, find a {@link ReplicatorProvider} with
    * {@link ServiceLoader}.
    *
    * @throws StartFailedException if this distribution has none

@@ -28,8 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A daemon that is a node of a cluster. Each time it leads it has a broker, from then until it does
- * not any more; the node's thread begins and ends them. Any thread.
+ * A daemon that is a node of a cluster. Each period of leadership has its own broker, which the node's thread opens and closes. Any thread.
  *
  * <pre>
  *   ClusterNode ── begin ──▶ Life: opens its broker, which follows until this node leads,
@@ -87,12 +86,12 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   }
 
   /**
-   * Takes part from now on.
-   *
-   * @param started is run then
-   * @param beforeNanos when the start began
-   * @throws StartFailedException if that can't be; nothing is left open
-   */
+ * Starts the node and joins the cluster.
+ *
+ * @param started runs once the node has started
+ * @param beforeNanos when the start began
+ * @throws StartFailedException if the node cannot start; nothing is left open
+ */
   static ClusterMember start(
       ServerConfig config,
       StatusPages pages,
@@ -118,7 +117,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     return member;
   }
 
-  // ---- what it serves
+  // ---- serving clients
 
   @Override
   public int port() {

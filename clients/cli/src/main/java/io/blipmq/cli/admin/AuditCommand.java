@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** {@code blipmq audit}: who has changed what. */
+/** {@code blipmq audit}: prints the audit trail. */
 @Command(
     sortOptions = false,
     name = "audit",

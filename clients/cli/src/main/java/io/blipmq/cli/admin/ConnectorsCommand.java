@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import tools.jackson.databind.JsonNode;
 
-/** {@code blipmq connectors}: how the broker's bridges and webhooks are doing. */
+/** {@code blipmq connectors}: shows the status of bridges and webhooks. */
 @Command(
     name = "connectors",
     description = "Shows the status of bridges and webhooks.",

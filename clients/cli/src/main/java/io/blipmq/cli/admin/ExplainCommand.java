@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import tools.jackson.databind.JsonNode;
 
-/** {@code blipmq explain}: what is wrong, and what to do about it. */
+/** {@code blipmq explain}: prints the broker's findings and their remedies. */
 @Command(
     sortOptions = false,
     name = "explain",

@@ -14,7 +14,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Which dead letters of a group a command is about, and whether it only looks. */
+/** The options that select a group's dead letters, and {@code --dry-run}. */
 final class LetterOptions {
   @Mixin private GroupOptions group = new GroupOptions();
 
@@ -33,7 +33,7 @@ final class LetterOptions {
   @Option(names = "--dry-run", description = "Only show how many dead letters would be affected.")
   private boolean dryRun;
 
-  /** Resends or discards them, and says how many. */
+  /** Resends or discards the selected dead letters, and reports their number. */
   void deal(Blipmq blipmq, String how, String done) throws IOException {
     ObjectNode body = JsonNodeFactory.instance.objectNode();
     if (!letters.isEmpty()) {

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** {@code blipmq schedules}: lists recurring jobs, and deletes one. */
+/** {@code blipmq schedules}: lists, runs, pauses, resumes and deletes schedules. */
 @Command(
     sortOptions = false,
     name = "schedules",

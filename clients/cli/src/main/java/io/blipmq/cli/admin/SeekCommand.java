@@ -78,10 +78,10 @@ public final class SeekCommand implements Callable<Integer> {
   }
 
   private void move() {
-    // None of the group's messages comes here.
+    // With a prefetch of 0, this consumer receives none of the group's messages.
     SubscribeOptions options = SubscribeOptions.group(group.name()).withPrefetch(0);
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
-      // To subscribe would make a group that does not exist.
+      // Check first, because subscribing would create a missing group.
       if (!GroupOptions.exists(broker, group.pattern(), group.name())) {
         throw new BlipException.SubscriptionNotFound(
             "there is no " + group + "; see: blipmq stats");

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** {@code blipmq sessions}: lists the sessions of MQTT clients, and ends one. */
+/** {@code blipmq sessions}: lists and deletes MQTT sessions. */
 @Command(
     sortOptions = false,
     name = "sessions",

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
-/** {@code blipmq settings}: what the broker's configuration has come to. */
+/** {@code blipmq settings}: shows the broker's effective configuration. */
 @Command(
     sortOptions = false,
     name = "settings",

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code blipmq stats}: the figures of the broker or of one topic. */
+/** {@code blipmq stats}: shows the statistics of the broker or of one topic. */
 @Command(
     sortOptions = false,
     name = "stats",
@@ -65,7 +65,7 @@ public final class StatsCommand implements Callable<Integer> {
           settings.put(one, broker.topics().groupSettings(one.pattern(), one.name()));
         }
       } catch (BlipException e) {
-        // The group is gone, the key may not see it, or the broker is older. The figures remain.
+        // The group is gone, the key may not see it, or the broker is too old. Omit its settings.
       }
     }
     return settings;

@@ -23,9 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Figures as tables for people or as JSON for programs, with the same names in both. One thread.
- */
+/** Prints statistics as tables or as JSON, with the same names in both. One thread. */
 final class StatsReport {
   /** The broker's own group that tracks which dead letters have been resent. */
   private static final String RESENDING = "blip-resend";
@@ -48,7 +46,7 @@ final class StatsReport {
     new JsonWriter().beginObject().fields(StatsFields.of(stats)).endObject().writeLineTo(out);
   }
 
-  /** Prints a topic, with the settings of those of its groups that are in the map. */
+  /** Prints a topic and its subscriptions, including the group settings that the map contains. */
   void topic(TopicStats stats, Map<SubscriptionStats, GroupSettings> settings, boolean json)
       throws IOException {
     if (json) {
@@ -105,7 +103,7 @@ final class StatsReport {
     write(table.text(terminal));
   }
 
-  /** How far each group is behind, on all of its topics together. */
+  /** Prints the lag of each group, summed over all of its topics. */
   void groups(List<TopicStats> topics) throws IOException {
     Map<String, List<SubscriptionStats>> groups = new TreeMap<>();
     for (TopicStats topic : topics) {
@@ -139,7 +137,7 @@ final class StatsReport {
     return one.name() + " (" + (one.pattern().isEmpty() ? "MQTT session" : one.pattern()) + ")";
   }
 
-  /** Whether it is a user's and outlives its consumers; others have a number for a name. */
+  /** Returns whether the subscription is a user's group. Unnamed ones are called {@code #N}. */
   static boolean isGroup(SubscriptionStats subscription) {
     return !subscription.name().startsWith("#") && !subscription.name().equals(RESENDING);
   }

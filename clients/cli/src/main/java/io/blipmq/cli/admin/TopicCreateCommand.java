@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code blipmq topics create}: makes a topic. */
+/** {@code blipmq topics create}: creates a topic. */
 @Command(
     sortOptions = false,
     name = "create",

@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** What of a topic can be chosen when it is made, and changed later. */
+/** The flags shared by {@code topics create} and {@code topics alter}. */
 public final class TopicFlags {
   @Option(
       names = "--retain-messages",
@@ -94,7 +94,7 @@ public final class TopicFlags {
     }
   }
 
-  /** The settings that were chosen. */
+  /** Returns the topic settings given on the command line. */
   TopicSettings settings() {
     Map<String, String> chosen = new HashMap<>();
     settingFlags.forEach((name, flag) -> {
@@ -106,14 +106,14 @@ public final class TopicFlags {
     return TopicSettings.of(chosen);
   }
 
-  /** Changes the settings that were chosen; without any, it works with older brokers too. */
+  /** Applies the settings. Sends no request if there are none, so that older brokers still work. */
   static void change(BlipMQ broker, String topic, TopicSettings changes) {
     if (!changes.isEmpty()) {
       broker.admin().alterTopic(topic, changes);
     }
   }
 
-  /** A policy, or none of the topic's own. */
+  /** An overflow policy, or {@code DEFAULT} for the broker's. */
   public enum Overflow {
     DROP_OLDEST(OverflowPolicy.DROP_OLDEST),
     DROP_NEW(OverflowPolicy.DROP_NEW),
@@ -133,17 +133,14 @@ public final class TopicFlags {
     }
   }
 
-  /** Whether nothing was chosen. */
+  /** Returns whether no flag was given. */
   boolean isEmpty() {
     return Stream.of(messages, bytes, age, whenFull, ttl, capacity, overflow)
             .allMatch(Objects::isNull)
         && settings().isEmpty();
   }
 
-  /**
-   * Those options with what was chosen here instead. A retention without a limit in any part is the
-   * broker's default.
-   */
+  /** Returns the options with the given flags applied. A retention without any limit becomes the broker's default. */
   TopicOptions over(TopicOptions before) {
     Retention kept = before.retention().orElse(Retention.unlimited());
     Retention retention =

@@ -16,16 +16,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/**
- * A topic's options as words for people and as JSON, with the names of the HTTP interface.
- * Stateless.
- */
+/** Formats a topic's options as text and as JSON, with the names of the HTTP API. Stateless. */
 final class TopicOptionsReport {
   private static final String DEFAULT = "default";
 
   private TopicOptionsReport() {}
 
-  /** Says that a topic has these options now. */
+  /** Reports that a topic was created or altered, with its new options. */
   static void done(
       Blipmq blipmq, String topic, String what, TopicOptions options, TopicSettings changes)
       throws IOException {
@@ -49,7 +46,7 @@ final class TopicOptionsReport {
     blipmq.done(line, text.toString());
   }
 
-  /** All but the number of partitions. */
+  /** Returns the options as text, except for the number of partitions. */
   static Map<String, String> words(TopicOptions options) {
     Map<String, String> words = new LinkedHashMap<>();
     words.put("retention", options.retention().map(TopicOptionsReport::words).orElse(DEFAULT));

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** {@code blipmq topics purge}: takes a topic's messages away. */
+/** {@code blipmq topics purge}: deletes a topic's messages. */
 @Command(
     sortOptions = false,
     name = "purge",

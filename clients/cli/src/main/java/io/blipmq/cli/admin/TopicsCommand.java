@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** {@code blipmq topics}: lists the topics; its subcommands make, change and delete them. */
+/** {@code blipmq topics}: lists the topics; its subcommands create, change and delete them. */
 @Command(
     sortOptions = false,
     name = "topics",

@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code blipmq unsub}: makes the broker forget a named subscription. */
+/** {@code blipmq unsub}: deletes a group. */
 @Command(
     sortOptions = false,
     name = "unsub",

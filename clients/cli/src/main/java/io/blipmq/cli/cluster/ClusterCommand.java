@@ -23,7 +23,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code blipmq cluster}: who leads, and which nodes there are; changes both. */
+/** {@code blipmq cluster}: shows and changes the leader and the members. */
 @Command(
     sortOptions = false,
     name = "cluster",
@@ -103,7 +103,7 @@ public final class ClusterCommand implements Callable<Integer> {
     return exit;
   }
 
-  /** A single broker is no healthy cluster. Older nodes do not say, so it follows from the rest. */
+  /** A single broker does not count as a healthy cluster. Older nodes send no {@code healthy} member, so it is derived from the others. */
   private static boolean isHealthy(JsonNode cluster) {
     return cluster
         .path("healthy")
@@ -116,7 +116,7 @@ public final class ClusterCommand implements Callable<Integer> {
                     .noneMatch(node -> role(cluster, node).equals(NO_ANSWER)));
   }
 
-  /** Only the leader knows how far all others are. */
+  /** Returns the leader's view if it is reachable: only the leader knows every node's lag. */
   private JsonNode askLeader(JsonNode cluster) {
     String address = cluster.path("leader_address").asString("");
     if (address.isEmpty() || cluster.path("role").asString("").equals(LEADER)) {
@@ -184,7 +184,7 @@ public final class ClusterCommand implements Callable<Integer> {
         "leadership did not move within 10 s; see the log of " + before + " for the reason");
   }
 
-  /** Who leads; empty if nobody does, or says so at this moment. */
+  /** Returns the leader's name, or an empty string if there is none or the request fails. */
   private String leader() {
     try {
       return describe().path(LEADER).asString("");

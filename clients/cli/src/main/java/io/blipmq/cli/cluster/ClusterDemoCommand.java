@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code blipmq cluster demo}: three nodes on this machine, to see what happens when one dies. */
+/** {@code blipmq cluster demo}: runs three nodes on this machine, to demonstrate failover. */
 @Command(
     sortOptions = false,
     name = "demo",
@@ -111,7 +111,7 @@ public final class ClusterDemoCommand implements Callable<Integer> {
     return wanted;
   }
 
-  /** The command that starts a broker as the launcher does, which started this process. */
+  /** Returns the command line for a node, with the JVM flags that the launcher would use. */
   private static List<String> start(Path config) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -15,10 +15,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The nodes of {@code blipmq cluster demo}: says who leads, and starts whichever was killed again.
- * One thread.
- */
+/** Supervises the nodes of {@code blipmq cluster demo}: announces the leader, and restarts nodes that were killed. One thread. */
 final class DemoCluster {
   private static final long LOOK_NANOS = 20_000_000;
   private static final long LOOK_AT_LEADER_NANOS = 1_000_000_000;
@@ -29,23 +26,23 @@ final class DemoCluster {
   private final PrintStream out;
   private final Duration pause;
 
-  /** Those that have ended, and when. */
+  /** The nodes that have exited, with the time of their exit. */
   private final Map<DemoNode, Long> ended = new LinkedHashMap<>();
 
   private @Nullable DemoNode leader;
   private boolean hadLeader;
 
-  /** The process that led last. */
+  /** The process id of the most recent leader. */
   private long leaderId;
 
   private long leaderSeen;
   private long leaderLost;
 
   /**
-   * Nothing is started yet.
-   *
-   * @param pause how long a node that has ended stays away
-   */
+ * Creates the supervisor without starting any node.
+ *
+ * @param pause how long to wait before restarting a node
+ */
   DemoCluster(List<DemoNode> nodes, DemoGuard guard, PrintStream out, Duration pause) {
     this.nodes = List.copyOf(nodes);
     this.guard = guard;
@@ -54,10 +51,10 @@ final class DemoCluster {
   }
 
   /**
-   * Starts the nodes, and ends them when that is wanted.
-   *
-   * @param ready gets who leads first
-   */
+ * Starts the nodes, and stops them when an interruption is requested.
+ *
+ * @param ready called with the first leader
+ */
   void run(Interruption interruption, Consumer<DemoNode> ready) throws IOException {
     try {
       for (DemoNode node : nodes) {
@@ -124,7 +121,7 @@ final class DemoCluster {
       leaderLost = now;
     }
     Optional<DemoNode> found = alive().filter(DemoNode::leads).findFirst();
-    // The first one founds the cluster, and the others join it.
+    // The first node founds the cluster; wait until the others have joined it.
     if (found.isEmpty() || (!hadLeader && found.get().members() < nodes.size())) {
       return;
     }
@@ -144,7 +141,7 @@ final class DemoCluster {
   }
 
   private void end() {
-    // The wish to end may have interrupted this thread, which has to wait now.
+    // Clear the interrupt that requested the stop, so that this thread can wait for the nodes.
     boolean interrupted = Thread.interrupted();
     List<DemoNode> running = alive().toList();
     running.forEach(DemoNode::end);
@@ -160,7 +157,7 @@ final class DemoCluster {
     }
   }
 
-  /** Between empty lines, so that a person finds it in the log. */
+  /** Prints a notice between empty lines, so that it stands out from the nodes' logs. */
   private void tell(String words) {
     out.println("\n" + words + "\n");
   }

@@ -27,7 +27,7 @@ record DemoFolder(Path path) {
     return path.resolve(name(node) + ".toml");
   }
 
-  /** The ports of the nodes that are there; they know each other by them. */
+  /** Returns the ports of an existing demo. They cannot change, because nodes know each other by them. */
   Optional<DemoPorts> ports() throws IOException {
     if (!Files.exists(config(0))) {
       return Optional.empty();
@@ -39,7 +39,7 @@ record DemoFolder(Path path) {
     return Optional.of(new DemoPorts(Integer.parseInt(port.group(1))));
   }
 
-  /** Writes configurations as one would for three machines. */
+  /** Writes a configuration file for each node. */
   void write(DemoPorts ports) throws IOException {
     String nodes =
         IntStream.range(0, DemoPorts.NODES)

@@ -9,14 +9,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/**
- * A shell that outlives this process, and then ends the nodes and deletes their folder: also if the
- * terminal was closed, or this process was killed.
- */
+/** A shell that outlives this process, and then stops the nodes and deletes their folder. It does so even if the terminal is closed or this process is killed. */
 final class DemoGuard implements AutoCloseable {
-  /**
-   * Reads which processes there are, a line each time that changes, until nobody writes any more.
-   */
+  /** Reads the nodes' process ids, one line for each change, and cleans up at the end of input. */
   private static final String SCRIPT =
       """
       trap '' HUP INT TERM
@@ -36,10 +31,10 @@ final class DemoGuard implements AutoCloseable {
   }
 
   /**
-   * Begins to wait for the end.
-   *
-   * @param temporary a folder to delete then
-   */
+ * Starts the shell.
+ *
+ * @param temporary a folder to delete after the nodes have stopped
+ */
   static DemoGuard over(Optional<Path> temporary) throws IOException {
     String folder = temporary.map(Path::toString).orElse("");
     return new DemoGuard(
@@ -49,14 +44,14 @@ final class DemoGuard implements AutoCloseable {
             .start());
   }
 
-  /** These processes are there now, and no others. */
+  /** Replaces the list of processes that the shell will stop. */
   void watch(Collection<Long> processes) throws IOException {
     String line = processes.stream().map(String::valueOf).collect(Collectors.joining(" ")) + "\n";
     nodes.write(line.getBytes(StandardCharsets.UTF_8));
     nodes.flush();
   }
 
-  /** Waits until the folder is gone. */
+  /** Triggers the clean-up, and waits until it is complete. */
   @Override
   public void close() throws IOException {
     nodes.close();

@@ -19,12 +19,12 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
 
-/** A node of {@code blipmq cluster demo}: one process after the other. One thread. */
+/** A node of {@code blipmq cluster demo}. Each start creates a new process. One thread. */
 final class DemoNode {
-  /** Ctrl+C reaches all processes of a terminal; this one ends when it is told to. */
+  /** Ctrl+C reaches every process of a terminal, but only the demo should stop a node. */
   private static final String WITHOUT_CTRL_C = "trap '' HUP INT; exec \"$0\" \"$@\"";
 
-  /** Settings of the caller's own broker would go over the node's file. */
+  /** The only variables passed on; others could override the node's configuration file. */
   private static final Set<String> ENVIRONMENT = Set.of("PATH", "HOME", "TMPDIR", "TZ");
 
   private static final int PATIENCE_MILLIS = 500;
@@ -37,11 +37,11 @@ final class DemoNode {
   private @Nullable Process process;
 
   /**
-   * Not started yet.
-   *
-   * @param port the one for clients
-   * @param log gets what it writes, with its name in front
-   */
+ * Creates the node without starting it.
+ *
+ * @param port the port for clients
+ * @param log receives the node's output, with its name before each line
+ */
   DemoNode(String name, int port, List<String> command, PrintStream log) {
     this.name = name;
     this.port = port;
@@ -68,7 +68,7 @@ final class DemoNode {
     try (BufferedReader lines = from.inputReader()) {
       lines.lines().forEach(line -> log.println(name + "  " + line));
     } catch (UncheckedIOException | IOException e) {
-      // It has ended in the middle of a line.
+      // The process exited in the middle of a line.
     }
   }
 
@@ -87,7 +87,7 @@ final class DemoNode {
     return process != null && process.isAlive();
   }
 
-  /** Whether it answers clients itself, which only the leader does. */
+  /** Returns whether the node serves requests itself, which only the leader does. */
   boolean leads() {
     return !ask("stats").isMissingNode();
   }
@@ -97,7 +97,7 @@ final class DemoNode {
     return ask("cluster").path("nodes").size();
   }
 
-  /** Missing if it does not answer, or sends clients elsewhere. */
+  /** Sends a GET request. Returns a missing node if the request fails or is redirected. */
   private JsonNode ask(String what) {
     try {
       URL url = URI.create("http://127.0.0.1:" + port + HttpApi.path(what)).toURL();
@@ -117,12 +117,12 @@ final class DemoNode {
     }
   }
 
-  /** Asks it to end. */
+  /** Asks the process to shut down. */
   void end() {
     process().destroy();
   }
 
-  /** Waits until it has ended, and kills it if that takes too long. */
+  /** Waits until the process has exited, and kills it if that takes too long. */
   void await() throws InterruptedException {
     if (!process().waitFor(END_SECONDS, TimeUnit.SECONDS)) {
       process().destroyForcibly().waitFor();

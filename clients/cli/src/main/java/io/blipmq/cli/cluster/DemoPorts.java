@@ -12,19 +12,19 @@ import java.util.stream.IntStream;
 /**
  * Where the nodes of {@code blipmq cluster demo} listen. Nodes are numbered from 0.
  *
- * @param first the port for clients of the first node; the others follow it
+ * @param first the client port of the first node; the others use the next ports
  */
 record DemoPorts(int first) {
   static final int NODES = 3;
   private static final int USUAL = 7_878;
   private static final int HIGHEST = 60_000;
 
-  /** So that the usual ports are 7900 to 7902 between nodes, and 9090 to 9092 for metrics. */
+  /** These offsets give the usual ports: 7900 to 7902 between nodes, 9090 to 9092 for metrics. */
   private static final int TO_PEERS = 22;
 
   private static final int TO_METRICS = 1_212;
 
-  /** Those that are written in documentation, or the next ones that nobody uses. */
+  /** Returns the documented ports if they are free, and otherwise the next free ones. */
   static DemoPorts free() {
     return IntStream.iterate(USUAL, first -> first < HIGHEST, first -> first + NODES)
         .mapToObj(DemoPorts::new)
@@ -33,7 +33,7 @@ record DemoPorts(int first) {
         .orElseThrow(() -> new CommandException(ExitCode.FAILED, "no ports are free"));
   }
 
-  /** Those without which a node can't start. */
+  /** Returns the client and peer ports that are taken. A node can start without its metrics port. */
   List<Integer> inUse() {
     return IntStream.range(0, NODES)
         .flatMap(node -> IntStream.of(clients(node), peers(node)))
@@ -57,7 +57,7 @@ record DemoPorts(int first) {
     return first + node;
   }
 
-  /** Where the other nodes reach that one. */
+  /** Returns the port on which the other nodes reach this node. */
   int peers(int node) {
     return first + TO_PEERS + node;
   }

@@ -48,7 +48,7 @@ import tools.jackson.databind.JsonNode;
 public final class Blipmq implements Runnable {
   private static final String DEFAULT_ADDRESS = "127.0.0.1:" + ConnectOptions.DEFAULT_PORT;
 
-  /** How long commands that ask one question try to get a lost connection back. */
+  /** The reconnect limit for commands that send a single request. */
   public static final Duration SHORT = Duration.ofSeconds(5);
 
   private final Shell shell;
@@ -103,7 +103,7 @@ public final class Blipmq implements Runnable {
       scope = ScopeType.INHERIT,
       paramLabel = "DURATION",
       converter = Converters.Seconds.class,
-      defaultValue = "5s", // for a broker that is just starting; a person may wait so long
+      defaultValue = "5s", // long enough for a starting broker, short enough for a person
       description = "How long to try to reach the broker. Default: ${DEFAULT-VALUE}.")
   private Duration connectTimeout = Duration.ZERO;
 
@@ -155,7 +155,7 @@ public final class Blipmq implements Runnable {
     return debug;
   }
 
-  /** Whether there is somebody to tell what was done. */
+  /** Returns whether to report progress: on a terminal, or with {@code --verbose}. */
   public boolean talkative() {
     return verbose || shell.interactive();
   }
@@ -165,14 +165,14 @@ public final class Blipmq implements Runnable {
     return address != null;
   }
 
-  /** The key, where one is given. */
+  /** Returns the API key from {@code --api-key} or the environment. */
   public Optional<String> apiKey() {
     return Optional.ofNullable(apiKey != null ? apiKey : shell.variable("BLIPMQ_API_KEY"))
-        // The client removes what a file leaves around a key; bench needs the same key.
+        // Normalize it as the client does, because bench sends the key without the client.
         .flatMap(key -> ConnectOptions.to(address()).withApiKey(key).apiKey());
   }
 
-  /** Says what was done: to a program that asked for JSON, or to a person who is there. */
+  /** Reports a completed action: as JSON with {@code --json}, and otherwise through {@link #tell}. */
   public void done(JsonWriter object, String words) throws IOException {
     if (json()) {
       object.endObject().writeLineTo(shell.out());
@@ -181,7 +181,7 @@ public final class Blipmq implements Runnable {
     }
   }
 
-  /** Prints what a dry run found, or says what was done: the broker's answer or words. */
+  /** Reports the broker's answer. JSON and the result of a dry run go to standard output; anything else goes through {@link #tell}. */
   public void found(JsonNode answer, boolean dryRun, String words) throws IOException {
     if (json() || dryRun) {
       String line = json() ? answer.toString() : Printable.of(words);
@@ -202,7 +202,7 @@ public final class Blipmq implements Runnable {
                 : "blipmq: " + line);
   }
 
-  /** Tells a person who is there. */
+  /** Prints a notice on standard error, but only on a terminal or with {@code --verbose}. */
   public void tell(String words) {
     if (talkative()) {
       shell.err().println(Printable.of(words));
@@ -210,27 +210,28 @@ public final class Blipmq implements Runnable {
   }
 
   /**
-   * Connects as the options say; gives up on a lost connection after that long. From here on Ctrl+C
-   * interrupts the command.
-   */
+ * Connects with the global options. From here on, Ctrl+C interrupts the command.
+ *
+ * @param reconnectLimit how long to try to restore a lost connection
+ */
   public BlipMQ connect(Duration reconnectLimit) {
     shell.interruption().listen();
     notices = new ConnectionNotices(this, connectTimeout, reconnectLimit);
     return connector.apply(options().withReconnectLimit(reconnectLimit).withListener(notices));
   }
 
-  /** Which of the broker's hosts is connected. */
+  /** Returns the address of the node that the client is connected to. */
   public String connectedTo() {
     return notices == null ? address() : notices.connected();
   }
 
-  /** The broker's HTTP API, for what {@link BlipMQ} has no method for. */
+  /** Returns the broker's HTTP API, for operations that {@link BlipMQ} lacks. */
   public HttpApi api() {
     shell.interruption().listen();
     return new HttpApi(BrokerHttp.to(options()));
   }
 
-  /** The same of one node of a cluster. */
+  /** Returns the HTTP API of one node of a cluster. */
   public HttpApi api(String node) {
     return new HttpApi(BrokerHttp.to(options(node)));
   }

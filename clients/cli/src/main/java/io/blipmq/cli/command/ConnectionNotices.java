@@ -5,11 +5,7 @@ import io.blipmq.api.Units;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/**
- * Says on standard error that the broker is not there, and when it is back. A connection that was
- * made and lost is news to a log file, too; a broker that is just starting only to a person. On the
- * client's thread.
- */
+/** Reports on standard error when the broker is unreachable, and when it is back. A lost connection is reported even in scripts; the wait for the first connection only to a person. Runs on the client's thread. */
 final class ConnectionNotices implements Consumer<ConnectionEvent> {
   private final Blipmq blipmq;
   private final Duration connectTimeout;
@@ -24,7 +20,7 @@ final class ConnectionNotices implements Consumer<ConnectionEvent> {
     connected = blipmq.address();
   }
 
-  /** The host that is connected, or was last. Any thread. */
+  /** Returns the address of the current or most recent connection. Any thread. */
   String connected() {
     return connected;
   }
@@ -47,7 +43,7 @@ final class ConnectionNotices implements Consumer<ConnectionEvent> {
     }
   }
 
-  /** Not among errors that a program reads as JSON. */
+  /** With {@code --json}, scripts read standard error, so the notice is shown only to a person. */
   private void say(String words) {
     if (!blipmq.json()) {
       blipmq.warn(words);

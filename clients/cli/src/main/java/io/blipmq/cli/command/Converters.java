@@ -21,11 +21,11 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.TypeConversionException;
 
-/** Options that hold a duration, a size or a position, read as everywhere else. Stateless. */
+/** Parses durations, sizes and positions by the same rules as the configuration. Stateless. */
 public final class Converters {
   private Converters() {}
 
-  /** Sets what is read the same for all options of a type. */
+  /** Registers the default converters for durations and start positions. */
   public static void register(CommandLine command) {
     command.registerConverter(Duration.class, text -> convert(text, Units::duration));
     command.registerConverter(StartPosition.class, text -> convert(text, Converters::position));
@@ -49,7 +49,7 @@ public final class Converters {
     }
   }
 
-  /** Reads a size where the option's name says that it is one of bytes. */
+  /** Reads a size; a plain number means bytes. */
   public static final class Bytes implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {
@@ -103,7 +103,7 @@ public final class Converters {
     }
   }
 
-  /** What a shell offers to complete where a position belongs. */
+  /** The shell completions for a start position. */
   public static final class Positions implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
@@ -116,7 +116,7 @@ public final class Converters {
     return text.matches("[^a-zA-Z]+") && number.matches("\\d+") ? number + unit : text;
   }
 
-  /** A time without a zone is one of this machine's. */
+  /** Reads a start position; a time without a zone is local. */
   private static StartPosition position(String text) {
     return StartPosition.parse(text, ZoneId.systemDefault());
   }

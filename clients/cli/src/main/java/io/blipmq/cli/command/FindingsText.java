@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Locale;
 import tools.jackson.databind.JsonNode;
 
-/** What the broker has found out about itself, for people. Stateless. */
+/** Formats the report of {@code explain} as text. Stateless. */
 public final class FindingsText {
   private static final int WIDTH = 80;
   private static final String INDENT = "  ";
 
   private FindingsText() {}
 
-  /** Whether something does not work. */
+  /** Returns whether any finding has the severity error. */
   public static boolean hasError(JsonNode report) {
     for (JsonNode finding : report.path("findings")) {
       if (finding.path("severity").asString("").equals("error")) {
@@ -24,10 +24,10 @@ public final class FindingsText {
   }
 
   /**
-   * A report as paragraphs.
-   *
-   * @param whole whether it is about the whole broker, which is well if there is nothing to say
-   */
+ * Formats a report as paragraphs.
+ *
+ * @param whole whether it covers the whole broker; an empty report then lists the checks that passed
+ */
   public static String of(JsonNode report, boolean whole) {
     StringBuilder text = new StringBuilder();
     for (JsonNode finding : report.path("findings")) {
@@ -60,7 +60,7 @@ public final class FindingsText {
     }
   }
 
-  /** Words in lines that are no longer than that, but for a word that is. */
+  /** Wraps text at a width. A longer word gets a line of its own. */
   public static List<String> wrapped(String words, int width) {
     List<String> lines = new ArrayList<>();
     StringBuilder line = new StringBuilder();

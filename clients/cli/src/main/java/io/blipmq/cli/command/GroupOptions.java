@@ -36,9 +36,9 @@ public final class GroupOptions {
   }
 
   /**
-   * Whether there is such a group.
+   * Returns whether the group exists.
    *
-   * @throws BlipException.TopicNotFound if there is not even the topic
+   * @throws BlipException.TopicNotFound if the topic does not exist
    */
   public static boolean exists(BlipMQ broker, String pattern, String name) {
     List<TopicStats> topics =
@@ -55,14 +55,14 @@ public final class GroupOptions {
     return "group " + name + " of " + pattern;
   }
 
-  /** What the HTTP API has below it. */
+  /** Returns a path of the HTTP API below this group. */
   public String path(String... segments) {
     return Stream.of(segments)
         .collect(
             Collectors.joining("/", HttpApi.path("topics", pattern, "groups", name) + "/", ""));
   }
 
-  /** Begins an object that says what was done with it. */
+  /** Begins a JSON object with the topic and the group. */
   public JsonWriter json() {
     return new JsonWriter().beginObject().name("topic").value(pattern).name("group").value(name);
   }

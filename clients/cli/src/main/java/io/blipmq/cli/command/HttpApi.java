@@ -22,8 +22,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The broker's HTTP API as the administrative commands use it: JSON in, JSON out. What the broker
- * refuses is the {@link BlipException} that the Java client would throw.
+ * The broker's HTTP API as the administrative commands use it: JSON in, JSON out. A refused request throws the {@link BlipException} that the Java client would throw.
  */
 public final class HttpApi {
   private static final String ROOT = "/api/v1/";
@@ -44,7 +43,7 @@ public final class HttpApi {
     return path.toString();
   }
 
-  /** The same with parameters, in the order of the map. */
+  /** Appends query parameters to a path, in the order of the map. */
   public static String query(String path, Map<String, String> parameters) {
     return parameters.isEmpty()
         ? path
@@ -57,10 +56,7 @@ public final class HttpApi {
     return send("GET", path, Optional.empty());
   }
 
-  /**
-   * All elements of a list that comes in pages. Each page is fetched when the one before it has
-   * been used; a failure is then an {@link UncheckedIOException}.
-   */
+  /** Returns all elements of a paged list. Pages are fetched lazily, so iteration may throw an {@link UncheckedIOException}. */
   public Iterable<JsonNode> list(String member, String path) {
     return () ->
         Stream.iterate(
@@ -111,7 +107,7 @@ public final class HttpApi {
     return accepted(http.send(method, path, json));
   }
 
-  /** The same without a body and with further headers. */
+  /** Sends a request with extra headers and no body; the caller reads the answer. */
   public HttpURLConnection http(String method, String path, Map<String, String> headers)
       throws IOException {
     return accepted(http.send(method, path, headers, Optional.empty()));

@@ -5,7 +5,7 @@ import io.blipmq.cli.shell.Shell;
 import io.blipmq.journal.tool.Progress;
 import java.util.Locale;
 
-/** A line that tells a person how far something is, a few times a second; gone once it is over. */
+/** A progress line on a terminal. It is updated a few times a second, and erased at the end. */
 public final class ProgressLine implements Progress, AutoCloseable {
   private static final long REPORT_NANOS = 200_000_000;
 

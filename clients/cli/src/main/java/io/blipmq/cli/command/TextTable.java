@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Rows of cells in columns as wide as their widest cell; the first is set left, numbers right.
+ * A text table. The first column is aligned left, and the others right.
  * Control characters in cells are escaped, so that each row is one line.
  */
 public final class TextTable {
@@ -22,7 +22,7 @@ public final class TextTable {
     rows.add(heads);
   }
 
-  /** Sets the last column left and leaves it unpadded, for sentences. */
+  /** Aligns the last column left and leaves it unpadded, for sentences. */
   public TextTable endingInText() {
     endsInText = true;
     return this;
@@ -41,7 +41,7 @@ public final class TextTable {
         : String.format(Locale.ROOT, value < 10 ? "%.1f%c" : "%.0f%c", value, UNITS.charAt(unit));
   }
 
-  /** Adds a row with as many cells as there are heads. */
+  /** Adds a row, which must have one cell for each heading. */
   public void row(Object... cells) {
     String[] texts = new String[cells.length];
     for (int i = 0; i < cells.length; i++) {
@@ -86,7 +86,7 @@ public final class TextTable {
     return text.toString();
   }
 
-  /** That of the widest cell of a column which is not wider than that. */
+  /** Returns the width of a column's widest cell, ignoring cells wider than the limit. */
   private int width(int column, int most) {
     return rows.stream()
         .mapToInt(row -> row[column].length())

@@ -1,5 +1,5 @@
 /**
- * What the commands share: the global options, the ways to the broker, and tables.
+ * What the commands share: the global options, the connections to the broker, and tables.
  *
  * <pre>
  *   Blipmq (options of all commands) ─┬─▶ BlipMQ     the native protocol

@@ -22,8 +22,7 @@ import java.util.concurrent.TimeoutException;
  *   printed ──add──▶ waiting ──send──▶ under way ──the broker's answer──▶ safe
  * </pre>
  *
- * <p>What is waiting or under way is what comes again if the broker is killed: never more than the
- * window, because the receiver takes no more than {@link #awaitRoom()} allows.
+ * <p>Deliveries that are waiting or under way are redelivered if the broker is killed. They never exceed the window, because the receiver takes no more than {@link #awaitRoom()} allows.
  */
 final class AckBatcher {
   private final Consumer consumer;
@@ -53,7 +52,7 @@ final class AckBatcher {
     return window - underWayCount - waiting.size();
   }
 
-  /** The room, once there is some. A full window must have been sent. */
+  /** Waits until the window has room, and returns it. If it is full, call {@link #send} first. */
   int awaitRoom() throws InterruptedException {
     while (room() == 0) {
       var _ = awaitOldest(Long.MAX_VALUE);
@@ -61,13 +60,13 @@ final class AckBatcher {
     return room();
   }
 
-  /** Acknowledges what was added; call it once that has left this process. */
+  /** Acknowledges the added deliveries. Call it only after their output has been flushed. */
   void send() throws InterruptedException {
     if (waiting.isEmpty()) {
       return;
     }
     while (!underWay.isEmpty() && underWay.getFirst().answer().isDone()) {
-      // A failure means that those messages come again, to whoever reads then.
+      // Ignore a failure: the broker then redelivers those messages.
       var _ = awaitOldest(Long.MAX_VALUE);
     }
     List<Delivery> batch = waiting;
@@ -77,10 +76,10 @@ final class AckBatcher {
   }
 
   /**
-   * Waits for the answers to what is under way.
-   *
-   * @return why some of it was not taken by the broker in time, or empty
-   */
+ * Waits until the broker has answered all acknowledgements.
+ *
+ * @return the first failure or timeout, or empty
+ */
   Optional<Throwable> await(Duration atMost) throws InterruptedException {
     long deadline = System.nanoTime() + atMost.toNanos();
     Optional<Throwable> failure = Optional.empty();

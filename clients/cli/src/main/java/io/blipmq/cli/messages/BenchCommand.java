@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code blipmq bench}: loads a broker, and says how it bore that. */
+/** {@code blipmq bench}: puts load on a broker, and reports throughput and latency. */
 @Command(
     sortOptions = false,
     name = "bench",
@@ -207,7 +207,7 @@ public final class BenchCommand implements Callable<Integer> {
     return runOwn();
   }
 
-  /** Scripts of earlier releases keep running, and are told what has changed. */
+  /** Accepts options of earlier releases with a warning, so that old scripts keep running. */
   private void acceptFormerOptions() {
     if (formerBatch != null) {
       blipmq.warn("--batch has no effect");

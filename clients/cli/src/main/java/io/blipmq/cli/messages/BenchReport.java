@@ -8,7 +8,7 @@ import java.util.Formatter;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
-/** The figures of a load, for people and for programs. */
+/** Formats the result of a benchmark as text or JSON. */
 final class BenchReport {
   private static final double[] PERCENTILES = {50, 95, 99, 99.9};
 
@@ -20,7 +20,7 @@ final class BenchReport {
     this.result = result;
   }
 
-  /** What was done, in one line. */
+  /** Describes the benchmark's plan in one line. */
   String title() {
     Plan.Shape shape = plan.shape();
     return String.format(
@@ -87,7 +87,6 @@ final class BenchReport {
         : Double.toString(percentile);
   }
 
-  /** One object. */
   JsonWriter json() {
     Plan.Shape shape = plan.shape();
     JsonWriter json = new JsonWriter().beginObject();

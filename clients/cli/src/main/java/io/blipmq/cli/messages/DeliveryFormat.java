@@ -51,7 +51,7 @@ public enum DeliveryFormat {
   /**
    * Writes a delivery.
    *
-   * @param line room to build a line in, the same one for every call
+   * @param line a reusable buffer for building the line
    */
   abstract void write(Delivery delivery, JsonWriter line, OutputStream out) throws IOException;
 

@@ -24,13 +24,13 @@ import java.util.Optional;
  * that dies loses nothing.
  */
 final class DeliveryPrinter {
-  /** The most messages taken, printed and acknowledged at a time. */
+  /** The maximum number of messages that are received, printed and acknowledged together. */
   static final int BATCH = 512;
 
   /** How long the last acknowledgements may take. */
   static final Duration GRACE = Duration.ofSeconds(10);
 
-  /** Not zero: for a program that polls, the client fetches ahead and keeps what it has. */
+  /** Not zero, which would make the client treat this as polling and fetch ahead. */
   private static final Duration AT_ONCE = Duration.ofNanos(1);
 
   private static final int BUFFER_BYTES = 64 * 1024;
@@ -61,8 +61,7 @@ final class DeliveryPrinter {
   }
 
   /**
-   * Prints messages until there were that many, or none came for that long, or an interruption is
-   * requested, and then waits for the last acknowledgements.
+   * Prints messages until {@code count} are printed, none arrives within {@code patience}, or an interruption is requested. Then waits for the last acknowledgements.
    *
    * @return how many messages were printed
    * @throws CommandException if the broker did not take the last acknowledgements

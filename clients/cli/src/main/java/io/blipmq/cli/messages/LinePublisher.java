@@ -31,7 +31,7 @@ final class LinePublisher {
   /** How many lines may be unconfirmed. */
   static final int WINDOW = 16 * 1024;
 
-  /** How long confirms are waited for once an interruption has asked for the end. */
+  /** How long to wait for confirmations after an interruption. */
   static final Duration GRACE = Duration.ofSeconds(10);
 
   private final Topic topic;
@@ -52,14 +52,14 @@ final class LinePublisher {
   }
 
   /**
-   * What became of the lines.
-   *
-   * @param sent how many were handed to the broker
-   * @param confirmed how many of them it confirmed
-   * @param firstFailed the number of the first that was not confirmed, 0 if all were
-   * @param failure why not, or why no more lines were read
-   * @param nanos how long it took
-   */
+ * The result of publishing.
+ *
+ * @param sent the number of lines sent to the broker
+ * @param confirmed the number of lines that the broker confirmed
+ * @param firstFailed the line number of the first unconfirmed line, or 0
+ * @param failure why that line failed, or why reading stopped
+ * @param nanos the elapsed time
+ */
   record Outcome(
       long sent, long confirmed, long firstFailed, Optional<Throwable> failure, long nanos) {}
 
@@ -74,7 +74,7 @@ final class LinePublisher {
         send(lines);
       }
     } catch (InterruptedException e) {
-      // Requested below, or by whoever raised the interruption.
+      // Stop sending; the confirmations are still awaited below.
     } catch (IOException | CommandException e) {
       if (!interruption.requested()) {
         failure = Optional.of(e);
@@ -110,7 +110,7 @@ final class LinePublisher {
     }
   }
 
-  /** Counts futures from the oldest to the first that is not done. */
+  /** Settles completed futures in order, up to the first incomplete one. */
   private void settleWhatIsDone() {
     while (settled < sent && window.get(slot(settled)).isDone()) {
       settleOldest();
@@ -167,7 +167,7 @@ final class LinePublisher {
         var _ = future.get(left, TimeUnit.NANOSECONDS);
       }
     } catch (ExecutionException | TimeoutException e) {
-      // The future itself tells when it is settled.
+      // The caller reads the outcome from the future.
     }
   }
 

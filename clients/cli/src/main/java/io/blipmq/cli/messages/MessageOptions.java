@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options of what is published, the same for {@code pub} and {@code pubfile}. */
+/** The options shared by {@code pub} and {@code pubfile}. */
 final class MessageOptions {
   @Mixin private MessageFields fields = new MessageFields();
 

@@ -32,19 +32,19 @@ final class ReaderPace {
   private double batch = MIN_BATCH;
   private boolean hasRead;
 
-  /** Without a pipe, every batch may have the largest size. */
+  /** Creates the pace. Without a pipe, every batch has the maximum size. */
   ReaderPace(@Nullable Pipe pipe, int maxBatch, LongSupplier clock) {
     this.pipe = pipe;
     this.maxBatch = maxBatch;
     this.clock = clock;
   }
 
-  /** The most messages to print before {@link #await}. */
+  /** Returns how many messages may be printed before {@link #await}. */
   int batch() {
     return pipe == null ? maxBatch : (int) Math.max(1, batch);
   }
 
-  /** The time to give to {@link #await}. */
+  /** Returns the current time, on the clock that {@link #await} uses. */
   long now() {
     return clock.getAsLong();
   }

@@ -7,9 +7,9 @@ import java.util.List;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads {@code --partition}: a way to choose it, or its number. */
+/** Reads {@code --partition}: a routing strategy or a partition number. */
 final class RoutingConverter implements ITypeConverter<Routing> {
-  /** What a shell offers to complete. */
+  /** The shell completions. */
   static final class Words implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {

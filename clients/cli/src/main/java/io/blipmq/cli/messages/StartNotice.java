@@ -12,24 +12,24 @@ import io.blipmq.cli.command.GroupOptions;
 import java.util.List;
 
 /**
- * Tells a person who sees no message yet where a subscription starts.
+ * Explains where a subscription starts, for a person who sees no message yet.
  *
- * @param group what there is to say of the group, with a comma; empty without one
- * @param isNew whether subscribing makes the group
+ * @param group a description of the group that ends in a comma; empty without a group
+ * @param isNew whether subscribing creates the group
  */
 record StartNotice(String pattern, SubscribeOptions options, String group, boolean isNew) {
   private static final StartPosition LATEST = new StartPosition.Latest();
 
-  /** What to say of a subscription that is about to be made. */
+  /** Returns the notice for a subscription that is about to be opened. */
   static String of(BlipMQ broker, String pattern, SubscribeOptions options) {
     StartNotice notice = before(broker, pattern, options);
-    // Without credit, because messages of QoS 0 count as read once they are on their way.
+    // Use a prefetch of 0, because QoS 0 messages count as read as soon as they are sent.
     try (Consumer looking = broker.subscribe(pattern, options.withPrefetch(0))) {
       return notice.text(looking);
     }
   }
 
-  /** Looks for the group before subscribing makes it. */
+  /** Checks whether the group exists, before subscribing creates it. */
   private static StartNotice before(BlipMQ broker, String pattern, SubscribeOptions options) {
     if (options.group().isEmpty()) {
       return new StartNotice(pattern, options, "", false);
@@ -42,7 +42,7 @@ record StartNotice(String pattern, SubscribeOptions options, String group, boole
     } catch (BlipException.TopicNotFound e) {
       return new StartNotice(pattern, options, "new topic and group, ", true);
     } catch (BlipException.NotPermitted e) {
-      // This key may read and not look around, so it is not known whether the group is new.
+      // This key may read but not list groups, so it is unknown whether the group is new.
     }
     return new StartNotice(pattern, options, "group " + name + ", ", false);
   }

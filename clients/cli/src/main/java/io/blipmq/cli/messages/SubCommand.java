@@ -175,7 +175,7 @@ public final class SubCommand implements Callable<Integer> {
   private long print(Consumer consumer, SubscribeOptions options)
       throws IOException, InterruptedException {
     if (consumer instanceof WorkTracker<?> tracker) {
-      // A write that waits for a slow reader is no failed attempt, however long it takes.
+      // Waiting for a slow reader must not count as a failed attempt, however long it takes.
       tracker.extendUpTo(FOR_EVER);
     }
     Shell shell = blipmq.shell();
@@ -199,7 +199,7 @@ public final class SubCommand implements Callable<Integer> {
     return consumer;
   }
 
-  /** Only a group has other consumers, and a count already limits what this one takes. */
+  /** Paces only a member of a group without {@code --count}, which already limits what it takes. */
   private ReaderPace pace() {
     boolean shares = group != null && count == Long.MAX_VALUE;
     Pipe pipe = shares && blipmq.shell().rawOut() instanceof Pipe out ? out : null;
@@ -255,7 +255,11 @@ public final class SubCommand implements Callable<Integer> {
     return new ParameterException(spec.commandLine(), text);
   }
 
-  /** Whoever read standard output has seen enough, as in {@code blipmq sub demo | head -1}. */
+  /**
+ * Returns whether the reader of standard output has exited, as in {@code sub demo
+ *
+ * <p>head -1}.
+ */
   public static boolean isClosedPipe(IOException error) {
     String message = error.getMessage();
     return message != null && message.contains("Broken pipe");

@@ -23,7 +23,7 @@ final class TextNotice {
     this.blipmq = blipmq;
   }
 
-  /** Looks at the current line: at all of the first one, and at the end of the others. */
+  /** Checks the whole first line, and later lines only if they end in a carriage return. */
   void check(Lines line) {
     int end = line.start() + line.length();
     if (warned || (line.number() > 1 && (line.length() == 0 || line.array()[end - 1] != '\r'))) {

@@ -1,6 +1,6 @@
 package io.blipmq.cli.shell;
 
-/** Why a command ends early, in words that say what to do, and what the process ends with. */
+/** Ends a command early, with an exit code and a message that says what to do. */
 public final class CommandException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -101,7 +101,7 @@ public record Failure(int exitCode, String name, int code, String text) {
     };
   }
 
-  /** What to do on the command line, where the error itself does not say it. */
+  /** Returns advice for the command line, unless the error's message already contains it. */
   private static String hint(BlipException error) {
     String text = String.valueOf(error.getMessage());
     return switch (error.code()) {

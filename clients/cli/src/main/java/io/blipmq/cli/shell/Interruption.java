@@ -3,10 +3,7 @@ package io.blipmq.cli.shell;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 
-/**
- * A wish from outside that the running command come to its end. Raised by any thread, seen by the
- * thread that runs the command: it is interrupted, and {@link #requested()} stays true.
- */
+/** A request to stop the running command. Any thread may raise it. The command's thread is then interrupted, and {@link #requested()} stays true. */
 public final class Interruption {
   private static final int SIGINT = 2;
   private static final int SIGTERM = 15;
@@ -26,20 +23,17 @@ public final class Interruption {
     this.onCtrlC = onCtrlC;
   }
 
-  /** One that signals raise, once {@link #listen()} was called. */
+  /** Creates an interruption that signals raise after {@link #listen()} has been called. */
   public static Interruption bySignals(Thread target, Runnable onCtrlC) {
     return new Interruption(target, true, onCtrlC);
   }
 
-  /** One that only {@link #raise} raises. */
+  /** Creates an interruption that only {@link #raise} raises. */
   public static Interruption byHand(Thread target) {
     return new Interruption(target, false, () -> {});
   }
 
-  /**
-   * Takes SIGINT and SIGTERM over from the JVM, which would end the process in the middle of a
-   * line. Where the platform does not let it, they keep doing that.
-   */
+  /** Handles SIGINT and SIGTERM instead of the JVM, which would exit in the middle of a line. If the platform does not allow that, the JVM's handlers stay. */
   public void listen() {
     if (bySignals) {
       listen("INT", SIGINT);
@@ -47,29 +41,29 @@ public final class Interruption {
     }
   }
 
-  /** Asks for the end also when the reader of standard output is gone. */
+  /** Also requests a stop when the reader of standard output exits. */
   public void listenToReader() {
     if (bySignals) {
       ReaderWatch.start(this);
     }
   }
 
-  /** Whether the command should come to its end. */
+  /** Returns whether the command should stop. */
   public boolean requested() {
     return signal != 0;
   }
 
-  /** Whether it was asked for because nobody reads standard output any more. */
+  /** Returns whether the stop was requested because the reader of standard output has exited. */
   public boolean withoutReader() {
     return signal == SIGPIPE;
   }
 
-  /** What a shell expects of a process that a signal ended. */
+  /** Returns the exit code that a shell expects for the signal. */
   public int exitCode() {
     return ExitCode.SIGNAL_BASE + signal;
   }
 
-  /** The first time interrupts the command, the second time ends the process. */
+  /** Interrupts the command on the first call, and halts the process on the second. */
   public synchronized void raise(int number) {
     if (number == SIGINT) {
       onCtrlC.run();
@@ -94,7 +88,7 @@ public final class Interruption {
     var _ = Thread.interrupted();
   }
 
-  /** By reflection: javac warns of {@code sun.misc.Signal} in a way that cannot be silenced. */
+  /** Uses reflection, because javac's warning about {@code sun.misc.Signal} cannot be suppressed. */
   private void listen(String name, int number) {
     try {
       Class<?> signalType = Class.forName("sun.misc.Signal");

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * A stream of bytes as lines: what is between two line feeds, byte for byte, so that a carriage
+ * Splits a stream of bytes at line feeds. Lines keep their exact bytes, so a carriage
  * return before the line feed belongs to the line. An empty line is a line of no bytes; the last
  * one need not end in a line feed. One thread.
  *
@@ -67,7 +67,7 @@ public final class Lines {
     return lineLength;
   }
 
-  /** Which line this is, from 1. */
+  /** Returns the number of the current line, counted from 1. */
   public long number() {
     return number;
   }

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** An output stream that knows how much of what it was given is still waiting for its reader. */
+/** An output stream that knows how many of its bytes the reader has not yet read. */
 public interface Pipe {
   /** The number of bytes that were written and not yet read. */
   int unread() throws IOException;
@@ -23,7 +23,7 @@ public interface Pipe {
 
   /** Standard output, if it is a pipe. */
   final class StandardOutput extends FileOutputStream implements Pipe {
-    /** Only asked what is available, which Linux answers for either end of a pipe. */
+    /** Used only for {@code available()}, which Linux answers for either end of a pipe. */
     private final FileInputStream contents = new FileInputStream(FileDescriptor.out);
 
     StandardOutput() {

@@ -14,7 +14,7 @@ final class PrintableOutput extends OutputStream {
   private final OutputStream terminal;
   private final ByteArrayOutputStream printable = new ByteArrayOutputStream();
 
-  /** The bytes so far of a character of two or three bytes; no longer one is unsafe. */
+  /** The bytes so far of a multi-byte character. No unsafe character has more than three. */
   private final byte[] pending = new byte[3];
 
   private int pendingBytes;

@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Notices that nobody reads standard output any more, as in {@code blipmq sub demo | head -1},
- * where the next write, which would fail, may never come. One daemon thread that waits in the
- * system call {@code poll}, because Java itself can only ask a pipe by writing to it.
+ * Detects that the reader of standard output has exited, as in {@code blipmq sub demo | head -1},
+ * where there may never be another write that could fail. A daemon thread waits in the
+ * system call {@code poll}, because Java itself can only test a pipe by writing to it.
  *
  * <pre>
  *   struct pollfd   0    4       6        8
@@ -34,12 +34,12 @@ final class ReaderWatch {
   private static final int POLLHUP = 16;
   private static final int FOR_EVER = -1;
 
-  /** Commands that are over sooner need not load what calls into C. */
+  /** The watch starts late, so that short commands need not load the foreign function API. */
   private static final long FIRST_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
   private ReaderWatch() {}
 
-  /** Raises SIGPIPE there once the reader of standard output is gone; only if that is a pipe. */
+  /** If standard output is a pipe, raises SIGPIPE on the interruption when its reader exits. */
   static void start(Interruption interruption) {
     if (Pipe.isStandardOutput()) {
       Thread.ofPlatform()
@@ -54,8 +54,8 @@ final class ReaderWatch {
     }
   }
 
-  /** Waits; false if the system does not tell. */
-  @SuppressWarnings("restricted") // poll is called as poll(2) has it; the manifest allows it
+  /** Waits until the reader has exited. Returns false if the system cannot report that. */
+  @SuppressWarnings("restricted") // the signature matches poll(2); the manifest allows it
   private static boolean awaitNoReader() {
     try (Arena arena = Arena.ofConfined()) {
       Linker linker = Linker.nativeLinker();
@@ -65,7 +65,7 @@ final class ReaderWatch {
               FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
       MemorySegment stdout = arena.allocate(POLLFD_BYTES, JAVA_INT.byteAlignment());
       stdout.set(JAVA_INT, 0, STDOUT);
-      stdout.set(JAVA_SHORT, EVENTS_AT, (short) 0); // errors are told without being asked for
+      stdout.set(JAVA_SHORT, EVENTS_AT, (short) 0); // poll always reports errors and hang-ups
       int ready = (int) poll.invokeExact(stdout, 1L, FOR_EVER);
       return ready == 1 && (stdout.get(JAVA_SHORT, REVENTS_AT) & (POLLERR | POLLHUP)) != 0;
     } catch (Throwable e) {

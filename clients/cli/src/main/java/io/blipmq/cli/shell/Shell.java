@@ -49,7 +49,7 @@ public record Shell(
         err,
         interactive,
         name -> name == null ? null : System.getenv(name),
-        // The terminal has written ^C, and leaves what comes next on that line.
+        // The terminal has echoed ^C without a line feed.
         Interruption.bySignals(Thread.currentThread(), interactive ? err::println : () -> {}));
   }
 
@@ -64,10 +64,7 @@ public record Shell(
     return value == null || value.isEmpty() ? null : value;
   }
 
-  /**
-   * Whether a descriptor is a terminal. Asked of /proc, because the JDK's Console tells only of
-   * standard input and output together, and takes long to load.
-   */
+  /** Returns whether a file descriptor is a terminal. Uses /proc, because the JDK's Console is slow to load and reports only on standard input and output together. */
   private static boolean isTerminal(int descriptor) {
     try {
       String device = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor)).toString();

@@ -14,7 +14,7 @@ public final class Stty {
 
   private Stty() {}
 
-  /** What stty answers for the terminal that is standard input; empty if it fails. */
+  /** Runs stty on the terminal of standard input, and returns its output, or empty if it fails. */
   public static Optional<String> run(String... arguments) {
     List<String> command = Stream.concat(Stream.of("stty"), Stream.of(arguments)).toList();
     try {

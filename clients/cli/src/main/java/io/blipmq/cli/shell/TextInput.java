@@ -30,7 +30,7 @@ public final class TextInput extends InputStream {
   private boolean ended;
   private @Nullable CommandException failure;
 
-  /** Reads in that encoding; without one, in the Unicode encoding that the first bytes show. */
+  /** Reads in the given encoding, or else in the Unicode encoding detected from the first bytes. */
   public TextInput(InputStream in, @Nullable Charset charset) {
     this.in = in;
     this.decoder = charset == null ? null : charset.newDecoder();
@@ -68,7 +68,7 @@ public final class TextInput extends InputStream {
     return true;
   }
 
-  /** A first line of UTF-8 may be shorter than a head, and must not wait for the second. */
+  /** Returns whether the encoding can be detected. A short first line in ASCII is enough, so that it does not wait for the second. */
   private boolean showsEncoding() {
     int length = undecoded.position();
     return ended

@@ -70,10 +70,10 @@ public final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  /** False if it broke off, but has come further than before. */
+  /** Downloads the backup. Returns false if the connection was lost after some progress. */
   private boolean isDone(BackupDownload download) throws IOException {
     long before = download.loaded();
-    // Says what is wrong with the address or the key, and waits for a broker that is starting.
+    // Connecting reports a wrong address or key, and waits for a broker that is starting.
     try (BlipMQ _ = blipmq.connect(Blipmq.SHORT)) {
       download.run(
           new RemoteBackup(blipmq.api(), blipmq.shell().interruption()),

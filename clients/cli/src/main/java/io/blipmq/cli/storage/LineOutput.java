@@ -7,10 +7,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/**
- * Many lines on their way to standard output, which gets them in large pieces and never a part of
- * one, unless the process is killed. One thread.
- */
+/** Buffers lines for standard output. It is flushed on close, so the output ends with a whole line unless the process is killed. One thread. */
 final class LineOutput implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 * 1024;
 
@@ -29,7 +26,7 @@ final class LineOutput implements AutoCloseable {
     }
   }
 
-  /** Prints text that ends its last line. */
+  /** Prints text, which must end with a line feed. */
   void print(String text) {
     try {
       out.write(text.getBytes(StandardCharsets.UTF_8));

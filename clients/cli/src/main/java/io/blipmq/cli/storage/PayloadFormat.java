@@ -4,11 +4,11 @@ import java.util.Locale;
 
 /** How {@code wal dump} shows payloads. */
 public enum PayloadFormat {
-  /** Not at all. */
+  /** Omits the payload. */
   NONE,
-  /** As UTF-8; bytes that are not are replaced. */
+  /** Shows it as UTF-8, with invalid bytes replaced. */
   TEXT,
-  /** Byte for byte. */
+  /** Shows the exact bytes in base64. */
   BASE64;
 
   @Override

@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 
-/** A record as an object of one line. One thread. */
+/** Formats a journal record as one line of JSON. One thread. */
 final class RecordJson {
   private final PayloadFormat format;
   private final JsonWriter line = new JsonWriter();
@@ -20,7 +20,7 @@ final class RecordJson {
     this.format = format;
   }
 
-  /** The line, without its end; the same buffer each time. */
+  /** Returns the line without a line feed. The buffer is reused by the next call. */
   JsonWriter of(FoundRecord found, RecordDescription record) {
     line.clear().beginObject().name("id").value(found.id());
     line.name("type").value(record.type().toString());
@@ -59,7 +59,7 @@ final class RecordJson {
     line.endArray();
   }
 
-  /** The payload in that format, if it is shown at all. */
+  /** Writes the payload, unless the format omits it. */
   static void payload(Message message, PayloadFormat format, JsonWriter line) {
     if (format != PayloadFormat.NONE) {
       message.readPayload((array, start, length) ->
@@ -72,7 +72,7 @@ final class RecordJson {
     }
   }
 
-  /** What a message has beside its payload. */
+  /** Writes all fields of a message except its payload. */
   static void message(Message message, JsonWriter line) {
     line.message(message);
     if (message.ttlMillis() > 0) {

@@ -7,7 +7,7 @@ import io.blipmq.journal.tool.RecordDescription;
 import io.blipmq.wire.JsonWriter;
 import java.util.Locale;
 
-/** A record as a line for people, with a further one for each message if payloads are shown. */
+/** Formats a journal record as a line of text, plus one for each message if payloads are shown. */
 final class RecordPrinter {
   private final PayloadFormat format;
 
@@ -28,7 +28,7 @@ final class RecordPrinter {
     return text.toString();
   }
 
-  /** In the form of JSON, so that it stays on its line whatever is in it. */
+  /** Uses JSON, so that any content stays on one line. */
   private String message(Message message) {
     var line = new JsonWriter();
     line.beginObject();

@@ -49,7 +49,7 @@ public final class RemoteBackup implements BackupSource {
     return new Snapshot(begun.path("backup").asString(), files);
   }
 
-  /** Tells a failure of the connection from those of files here. */
+  /** Converts network errors, so that callers can tell them from errors of local files. */
   private static <T> T remote(Call<T> call) {
     try {
       return call.send();

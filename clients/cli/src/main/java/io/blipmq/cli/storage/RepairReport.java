@@ -10,7 +10,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
-/** What a repair does or would do, step by step. One thread. */
+/** Prints the steps of a repair, planned or applied. One thread. */
 final class RepairReport {
   private final OutputStream out;
   private final boolean json;

@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code blipmq restore}: a backup becomes the journal of a broker that does not run. */
+/** {@code blipmq restore}: restores a stopped broker's journal from a backup. */
 @Command(
     sortOptions = false,
     name = "restore",

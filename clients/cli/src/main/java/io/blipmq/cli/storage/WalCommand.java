@@ -5,7 +5,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code blipmq wal}: looks into a journal that no broker holds. */
+/** {@code blipmq wal}: inspects a journal that no broker is using. */
 @Command(
     sortOptions = false,
     name = "wal",

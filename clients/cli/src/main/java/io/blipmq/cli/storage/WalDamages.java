@@ -8,7 +8,7 @@ import io.blipmq.journal.tool.OfflineFolder;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** Says what could not be read on the way, so that nobody takes a part for the whole. */
+/** Reports unreadable ranges, so that partial output is not mistaken for the whole journal. */
 final class WalDamages {
   private static final int MOST_LINES = 10;
 
@@ -23,7 +23,7 @@ final class WalDamages {
 
   void add(DamagedStretch stretch) {
     if (stretch.kind() == DamagedStretch.Kind.HEADER) {
-      return; // Its records can be read all the same.
+      return; // The segment's records are still readable.
     }
     count++;
     if (count <= MOST_LINES) {
@@ -41,7 +41,7 @@ final class WalDamages {
     }
   }
 
-  /** 0 if everything could be read. */
+  /** Returns 0 if everything could be read. */
   int exitCode() {
     return count == 0 ? ExitCode.OK : ExitCode.FAILED;
   }

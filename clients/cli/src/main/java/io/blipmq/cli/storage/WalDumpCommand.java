@@ -90,7 +90,7 @@ public final class WalDumpCommand implements Callable<Integer> {
     }
   }
 
-  /** Prints what is asked for. */
+  /** Prints the records that match the options. */
   private final class Records implements RecordVisitor {
     private final LineOutput out;
     private final WalDamages damages;

@@ -37,7 +37,7 @@ final class WalFolder {
       }
       return journal;
     } catch (FileSystemException e) {
-      throw e; // has its own words, as any file's
+      throw e; // Failure already has a message for these
     } catch (IOException e) {
       if (blipmq.shell().interruption().requested()) {
         throw e;
@@ -46,24 +46,24 @@ final class WalFolder {
     }
   }
 
-  /** What may refuse a folder, with a message for the operator. */
+  /** An operation that opens a folder, and may fail with a message for the operator. */
   @FunctionalInterface
   interface Opening<T> {
     T open() throws IOException;
   }
 
-  /** Opens a folder; its refusal ends the command. */
+  /** Opens a folder, and converts a failure into a {@link CommandException}. */
   static <T> T opened(Opening<T> opening) throws IOException {
     try {
       return opening.open();
     } catch (FileSystemException e) {
-      throw e; // has its own words, as any file's
+      throw e; // Failure already has a message for these
     } catch (IOException e) {
       throw new CommandException(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
     }
   }
 
-  /** Tells a person how far it is. */
+  /** Returns a progress line for work on this folder. */
   Progress progress(Blipmq blipmq, String what) {
     return new ProgressLine(blipmq, what + " " + path);
   }

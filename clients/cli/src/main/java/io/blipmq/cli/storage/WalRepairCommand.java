@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code blipmq wal repair}: mends a journal. */
+/** {@code blipmq wal repair}: plans or applies the repair of a journal. */
 @Command(
     sortOptions = false,
     name = "repair",
@@ -66,8 +66,8 @@ public final class WalRepairCommand implements Callable<Integer> {
 
   private int repair() throws IOException {
     blipmq.shell().interruption().listen();
-    // In a thread of its own: this one is interrupted by Ctrl+C, and a file that an interrupted
-    // thread uses is closed in the middle of a write.
+    // Repair on a separate thread. Ctrl+C interrupts this one, which would close a file in the
+    // middle of a write.
     var work = new FutureTask<>(this::openAndMend);
     var _ = Thread.ofPlatform().name("blipmq-repair").start(work);
     return result(work);
@@ -103,7 +103,7 @@ public final class WalRepairCommand implements Callable<Integer> {
       try {
         return work.get();
       } catch (InterruptedException e) {
-        // The work sees it too, and ends behind the step that it is at.
+        // The repair thread checks the interruption too, and stops after its current step.
       } catch (ExecutionException e) {
         switch (e.getCause()) {
           case IOException cause -> throw cause;

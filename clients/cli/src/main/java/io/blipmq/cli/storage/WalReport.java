@@ -19,9 +19,9 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What was found in a journal's folder, as text for people or JSON for programs. One thread. */
+/** Prints the inspection of a journal as text or JSON. One thread. */
 final class WalReport {
-  /** More lines than that of one kind are counted for people. */
+  /** The text report counts any further lines of a kind instead of printing them. */
   private static final int MOST_LINES = 100;
 
   private final OutputStream out;
@@ -94,7 +94,7 @@ final class WalReport {
     }
   }
 
-  /** Findings about files that are not among the segments: missing, or not to be believed. */
+  /** Returns the findings about files that were not read, because they are missing or invalid. */
   private static List<Finding> elsewhere(Inspection inspection) {
     Set<Long> read =
         inspection.segments().stream().map(SegmentSummary::segment).collect(Collectors.toSet());

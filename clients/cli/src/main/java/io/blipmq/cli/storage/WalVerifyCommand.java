@@ -11,7 +11,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code blipmq wal verify}: whether a journal is as it was written. */
+/** {@code blipmq wal verify}: checks a journal for damage. */
 @Command(
     sortOptions = false,
     name = "verify",

@@ -9,11 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 
-/**
- * The whole terminal, as one page that is painted again and again. {@link #close} leaves the
- * terminal as it was, and runs also when the process is told to end. Keys arrive one by one and are
- * not echoed; Ctrl+C is a signal as ever.
- */
+/** Full-screen mode of the terminal. {@link #close} restores the terminal, and so does a shutdown hook. Keys arrive one by one without echo; Ctrl+C remains a signal. */
 final class FullScreen implements AutoCloseable {
   static final int UP = -1;
   static final int DOWN = -2;
@@ -40,10 +36,10 @@ final class FullScreen implements AutoCloseable {
     this.before = before;
   }
 
-  /** Takes the terminal over; empty if standard input and output are none. */
+  /** Enters full-screen mode. Returns empty unless standard input and output are a terminal. */
   static Optional<FullScreen> open(Shell shell) throws IOException {
     Optional<String> before = shell.terminal() ? Stty.run("-g") : Optional.empty();
-    // Without Ctrl+Z, which would leave the page to the shell.
+    // Disable Ctrl+Z, which would return to the shell in full-screen mode.
     if (before.isEmpty() || Stty.run("-icanon", "-echo", "susp", "undef").isEmpty()) {
       return Optional.empty();
     }
@@ -70,7 +66,7 @@ final class FullScreen implements AutoCloseable {
     write(page.append(REST_OF_PAGE).toString());
   }
 
-  /** Tells of each key, from a thread of its own. */
+  /** Starts a thread that adds an event for each key. */
   void readKeys(Queue<TopEvent> events) {
     Thread reader =
         new Thread(
@@ -81,7 +77,7 @@ final class FullScreen implements AutoCloseable {
                   keys(new String(buffer, 0, length, StandardCharsets.UTF_8), events);
                 }
               } catch (IOException e) {
-                // The terminal is gone, and its end is told by a signal.
+                // The terminal is gone; a signal will end the command.
               }
             },
             "blipmq-keys");
@@ -89,7 +85,7 @@ final class FullScreen implements AutoCloseable {
     reader.start();
   }
 
-  /** What was typed; a terminal sends the few bytes of an arrow at once. */
+  /** Decodes input into keys. A terminal sends all bytes of an arrow key in one read. */
   static void keys(String typed, Queue<TopEvent> events) {
     switch (typed) {
       case "\u001b[A", "\u001bOA" -> events.add(new TopEvent.Typed(UP));
@@ -113,14 +109,14 @@ final class FullScreen implements AutoCloseable {
     try {
       write(LEAVE_PAGE);
     } catch (IOException e) {
-      // Nobody sees it any more.
+      // The terminal is gone.
     }
     Stty.run(before);
   }
 
   @Override
   public void close() {
-    // Ctrl+C has interrupted this thread, and stty is still to be waited for.
+    // Clear the interrupt of Ctrl+C, so that this thread can wait for stty.
     boolean interrupted = Thread.interrupted();
     Runtime.getRuntime().removeShutdownHook(atExit);
     restore();

@@ -2,7 +2,7 @@ package io.blipmq.cli.top;
 
 /** A line of a full screen. */
 record StyledLine(Style style, String text) {
-  /** How it looks; the codes are those that every terminal knows. */
+  /** The style of a line, with ANSI codes that every terminal supports. */
   enum Style {
     PLAIN("0"),
     BOLD("1"),
@@ -22,12 +22,12 @@ record StyledLine(Style style, String text) {
     return new StyledLine(Style.PLAIN, text);
   }
 
-  /** As a terminal gets it, cut off at its edge; a bar goes on to there. */
+  /** Returns the line with its ANSI codes, cut to the width. A bar is padded to the width. */
   String painted(int width) {
     int shown = text.codePointCount(0, text.length());
     String line = shown <= width ? text : text.substring(0, text.offsetByCodePoints(0, width));
     String rest = style == Style.BAR ? " ".repeat(Math.max(0, width - shown)) : "";
-    // Behind the last column, the cursor is still in it, and would clear that.
+    // After a full line, the cursor is still on the last column, and clearing would erase it.
     String clear = shown + rest.length() < width ? "\u001b[0m\u001b[K" : "\u001b[0m";
     return "\u001b[0;" + style.code + "m" + line + rest + clear;
   }

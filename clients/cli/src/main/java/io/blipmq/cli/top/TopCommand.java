@@ -66,7 +66,7 @@ public final class TopCommand implements Callable<Integer> {
         run(view, feed, full, events);
       }
     } catch (InterruptedException e) {
-      // Ctrl+C is a way to leave it.
+      // Ctrl+C is a normal way to quit.
     }
     return ExitCode.OK;
   }

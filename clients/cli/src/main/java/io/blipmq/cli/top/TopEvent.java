@@ -2,10 +2,10 @@ package io.blipmq.cli.top;
 
 /** Something that changes what {@code blipmq top} shows. */
 sealed interface TopEvent {
-  /** New figures have come. */
+  /** New statistics have arrived. */
   record Arrived(TopFigures figures) implements TopEvent {}
 
-  /** None come for now. */
+  /** The statistics could not be fetched. */
   record Failed(String reason) implements TopEvent {}
 
   /**

@@ -16,10 +16,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
 
-/**
- * Follows the broker's figures, on a thread of its own, and connects again when that ends. Each of
- * its live events, one a second, brings the rest along.
- */
+/** Follows the broker's live statistics on its own thread, and reconnects if the stream ends. For each event, one a second, it also fetches the groups, the findings and the broker's details. */
 final class TopFeed implements AutoCloseable {
   private static final long RETRY_NANOS = 1_000_000_000;
   private static final String DATA = "data: ";
@@ -32,11 +29,11 @@ final class TopFeed implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * What is shown.
-   *
-   * @param prefix what the names of topics begin with
-   * @param byName whether they are in the order of their names, or the busiest are first
-   */
+ * Selects the statistics to fetch.
+ *
+ * @param prefix the prefix of topic names
+ * @param byName whether to sort by name, or else by activity
+ */
   record Question(String prefix, boolean byName) {
     private static final String LIMIT = "200";
 
@@ -64,7 +61,7 @@ final class TopFeed implements AutoCloseable {
     thread.start();
   }
 
-  /** The figures of this moment. */
+  /** Fetches the current statistics once. */
   TopFigures once() throws IOException {
     HttpURLConnection connection = api.http("GET", question.topics(), Optional.empty());
     try (BufferedReader lines = lines(connection)) {
@@ -74,7 +71,7 @@ final class TopFeed implements AutoCloseable {
     }
   }
 
-  /** From now on something else is shown. */
+  /** Changes the selection, and reconnects if it differs. */
   void ask(Question changed) {
     if (!changed.equals(question)) {
       question = changed;
@@ -119,7 +116,7 @@ final class TopFeed implements AutoCloseable {
         known(HttpApi.path("broker")));
   }
 
-  /** What not every broker tells: an older one, or one in a program that listens. */
+  /** Fetches a resource that older and embedded brokers lack; returns a missing node for them. */
   private JsonNode known(String path) throws IOException {
     try {
       return api.get(path);

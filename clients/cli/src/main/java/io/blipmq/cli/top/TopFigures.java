@@ -4,12 +4,12 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * What the broker has said of itself, each as its HTTP API has it.
+ * The broker's statistics, as its HTTP API returns them.
  *
- * @param live the figures of this second
+ * @param live the statistics of this second
  * @param groups a page of groups
- * @param findings what is wrong
- * @param broker version, journal and the like
+ * @param findings the report of {@code explain}
+ * @param broker the version, the journal and other details
  */
 record TopFigures(JsonNode live, JsonNode groups, JsonNode findings, JsonNode broker) {
   String json() {

@@ -9,15 +9,11 @@ import java.util.List;
 import java.util.Locale;
 import tools.jackson.databind.JsonNode;
 
-/**
- * A table that fits a screen: the names take what the numbers leave, and a name too long loses its
- * middle. Immutable.
- */
+/** A table that fits the screen's width. Names get the space that the numbers leave, and long ones are shortened in the middle. Immutable. */
 record TopTable(String title, List<String> heads, List<Row> rows) {
   private static final int NUMBER = 10;
   private static final int LEAST_NAME = 12;
 
-  /** One line of it. */
   record Row(Style style, String name, List<String> numbers) {}
 
   static TopTable topics(JsonNode topics, String order) {
@@ -80,7 +76,7 @@ record TopTable(String title, List<String> heads, List<Row> rows) {
     return line.toString();
   }
 
-  /** What tells names apart is at their ends. */
+  /** Removes the middle of a long name, because names usually differ at their ends. */
   private static String shortened(String name, int width) {
     if (name.length() <= width) {
       return name;
@@ -89,7 +85,7 @@ record TopTable(String title, List<String> heads, List<Row> rows) {
     return name.substring(0, width - 1 - half) + "…" + name.substring(name.length() - half);
   }
 
-  /** How full something is; a limit of 0 is none. */
+  /** Returns a usage bar. A limit of 0 means unlimited. */
   static String meter(long used, long limit, int width) {
     if (limit <= 0) {
       return TextTable.bytes(used);

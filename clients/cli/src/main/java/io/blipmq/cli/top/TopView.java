@@ -12,10 +12,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
-/**
- * What {@code blipmq top} shows: a head with the broker's figures, and below it topics, groups, or
- * what is wrong. Knows nothing of a terminal. One thread.
- */
+/** Renders {@code blipmq top}: a header with the broker's statistics, followed by topics, groups or findings. It does not access the terminal. One thread. */
 final class TopView {
   private static final int MOST_FINDINGS = 3;
   private static final String KEYS =
@@ -60,7 +57,7 @@ final class TopView {
 
   // ---- keys
 
-  /** A key was pressed; false if that is the end. */
+  /** Handles a key. Returns false if the key quits. */
   boolean type(int key) {
     if (typed != null) {
       edit(typed, key);
@@ -110,7 +107,7 @@ final class TopView {
 
   // ---- lines
 
-  /** All there is, for where there is no terminal. */
+  /** Returns the header, topics and groups as plain text, for output that is not a terminal. */
   String text() {
     StringBuilder text = new StringBuilder();
     for (StyledLine line : head(80)) {
@@ -123,7 +120,7 @@ final class TopView {
     return text.toString();
   }
 
-  /** A page of at most that many lines. */
+  /** Returns the current page, fitted to the screen's width and height. */
   List<StyledLine> lines(int width, int most) {
     height = most;
     List<StyledLine> lines = new ArrayList<>(head(width));
@@ -208,7 +205,7 @@ final class TopView {
                 each);
   }
 
-  /** The worst of what is wrong, in a line each. */
+  /** Adds the most severe findings, one line each. */
   private static void findings(JsonNode report, int width, List<StyledLine> lines) {
     int count = report.path("findings").size();
     if (count == 0) {
@@ -233,7 +230,7 @@ final class TopView {
     };
   }
 
-  /** The heads of a table, and its rows. */
+  /** Returns a page's heading line and rows. */
   private List<StyledLine> rows(Page which, int width) {
     TopFigures now = figures;
     if (now == null) {
