@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Parses the usual forms of {@code blipmq start} without picocli. Picocli's class files are too old for the JVM's start-up cache, so loading it and all commands would take most of the start-up time. Any other arguments, including mistakes and {@code --help}, are left to {@link StartCommand}, which behaves identically.
+ * Parses the usual forms of {@code blipmq start} without picocli. Picocli's class files are too old
+ * for the JVM's start-up cache, so loading it and all commands would take most of the start-up
+ * time. Any other arguments, including mistakes and {@code --help}, are left to {@link
+ * StartCommand}, which behaves identically.
  *
  * @param config the file given with {@code --config}
  * @param settings the configuration keys that {@code --port} and {@code --addr} set

@@ -9,7 +9,10 @@ import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/** Lays out help pages: the description, the command's own options, then notes and examples. Global options appear only on the page of {@code blipmq} itself. Stateless. */
+/**
+ * Lays out help pages: the description, the command's own options, then notes and examples. Global
+ * options appear only on the page of {@code blipmq} itself. Stateless.
+ */
 final class HelpPages {
   private static final List<String> SECTIONS =
       List.of(

@@ -16,7 +16,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code blipmq start}: runs the broker in the foreground. The global options are meant for clients, so this command maps each one to a broker setting or refuses it. */
+/**
+ * {@code blipmq start}: runs the broker in the foreground. The global options are meant for
+ * clients, so this command maps each one to a broker setting or refuses it.
+ */
 @Command(
     sortOptions = false,
     name = "start",

@@ -19,7 +19,11 @@ import org.slf4j.helpers.NOPMDCAdapter;
 import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
-/** Logging for short-lived commands: warnings go to standard error, one line each. The daemon uses Logback, which takes longer to load than such a command runs. A system property selects the provider, and must be set before the first logger is created. Any thread. */
+/**
+ * Logging for short-lived commands: warnings go to standard error, one line each. The daemon uses
+ * Logback, which takes longer to load than such a command runs. A system property selects the
+ * provider, and must be set before the first logger is created. Any thread.
+ */
 public final class StderrLogging implements SLF4JServiceProvider {
   private static final String LEVEL = "blipmq.log.level";
 

@@ -17,7 +17,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The console's logins: a browser presents an API key, and gets a cookie. The cookie stands for the key's principal while the key is valid, within the console's restrictions. It is not accepted as an API key, because other protocols do not apply those restrictions. Sessions are lost when the broker stops. Any thread. */
+/**
+ * The console's logins: a browser presents an API key, and gets a cookie. The cookie stands for the
+ * key's principal while the key is valid, within the console's restrictions. It is not accepted as
+ * an API key, because other protocols do not apply those restrictions. Sessions are lost when the
+ * broker stops. Any thread.
+ */
 final class BrowserSessions implements Authenticator {
   private static final int RANDOM_BYTES = 24;
   private static final Duration LIFE = Duration.ofHours(12);
@@ -112,7 +117,9 @@ final class BrowserSessions implements Authenticator {
     }
   }
 
-  /** Issues a cookie for the request's API key. A broker without keys accepts only local browsers. */
+  /**
+   * Issues a cookie for the request's API key. A broker without keys accepts only local browsers.
+   */
   void login(Exchange exchange) {
     if (!keys.required() && !exchange.isLocal()) {
       throw new BlipException.NotPermitted(

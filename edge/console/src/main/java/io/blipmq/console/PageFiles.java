@@ -21,7 +21,10 @@ import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the console's files. Their paths contain a digest that the build computes over all of them, so browsers cache them for ever and revalidate only the page. Any thread. */
+/**
+ * Serves the console's files. Their paths contain a digest that the build computes over all of
+ * them, so browsers cache them for ever and revalidate only the page. Any thread.
+ */
 final class PageFiles {
   /** The property for development: a folder from which files are read on every request. */
   private static final String FOLDER = "blipmq.console.folder";

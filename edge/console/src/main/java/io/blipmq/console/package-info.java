@@ -1,6 +1,7 @@
 /**
- * The web console. Its files are in {@code src/main/resources}: modules and styles as browsers
- * read them, with no build step. The page uses the HTTP API and nothing else; this package serves its files, and exchanges an API key for a cookie.
+ * The web console. Its files are in {@code src/main/resources}: modules and styles as browsers read
+ * them, with no build step. The page uses the HTTP API and nothing else; this package serves its
+ * files, and exchanges an API key for a cookie.
  *
  * <pre>
  *   browser ── GET /console/… ──────────▶ PageFiles

@@ -22,7 +22,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A server, either the daemon or embedded in a program. It consists of the status pages, which run for its whole lifetime, and a broker with its listeners. Any thread may start or close it. */
+/**
+ * A server, either the daemon or embedded in a program. It consists of the status pages, which run
+ * for its whole lifetime, and a broker with its listeners. Any thread may start or close it.
+ */
 public final class BlipServer implements AutoCloseable {
   private final StatusPages pages;
   private final Optional<Gateway> status;
@@ -39,10 +42,12 @@ public final class BlipServer implements AutoCloseable {
   }
 
   /**
- * Opens the journal, the broker and the listeners, and starts serving. If the metrics port is in use, it starts without metrics.
- *
- * @throws StartFailedException if one of them cannot be opened. Nothing is left open, and no journal is created if a listener is the cause.
- */
+   * Opens the journal, the broker and the listeners, and starts serving. If the metrics port is in
+   * use, it starts without metrics.
+   *
+   * @throws StartFailedException if one of them cannot be opened. Nothing is left open, and no
+   *     journal is created if a listener is the cause.
+   */
   public static BlipServer start(ServerConfig config) throws StartFailedException {
     return start(config, () -> {});
   }
@@ -158,7 +163,11 @@ public final class BlipServer implements AutoCloseable {
     return status.stream().mapToInt(Gateway::port).findFirst();
   }
 
-  /** Shuts down gracefully. It refuses new connections and publishes, waits the configured time for deliveries in flight, closes all connections, and then syncs and closes the journal. Idempotent; a second call does not wait for the first. */
+  /**
+   * Shuts down gracefully. It refuses new connections and publishes, waits the configured time for
+   * deliveries in flight, closes all connections, and then syncs and closes the journal.
+   * Idempotent; a second call does not wait for the first.
+   */
   @Override
   public void close() {
     if (closing.compareAndSet(false, true)) {

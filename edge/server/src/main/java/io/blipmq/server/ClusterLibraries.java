@@ -13,9 +13,8 @@ import java.util.List;
 import java.util.ServiceLoader;
 
 /**
- * Loads the consensus libraries. They are as large as all others together, so they are not on
- * the daemon's class path but in a folder beside it, from which only a node of a cluster loads
- * them.
+ * Loads the consensus libraries. They are as large as all others together, so they are not on the
+ * daemon's class path but in a folder beside it, from which only a node of a cluster loads them.
  *
  * <p>So all brokers have the same class path and one start-up cache fits them all; the JVM would
  * check every further jar at each start. The launcher cannot add them without reading the
@@ -26,8 +25,8 @@ final class ClusterLibraries {
   private ClusterLibraries() {}
 
   /**
-   * Sets the context class loader so that this thread, and the threads that it starts, find a {@link ReplicatorProvider} with
-   * {@link ServiceLoader}.
+   * Sets the context class loader so that this thread, and the threads that it starts, find a
+   * {@link ReplicatorProvider} with {@link ServiceLoader}.
    *
    * @throws StartFailedException if this distribution has none
    */

@@ -28,7 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A daemon that is a node of a cluster. Each period of leadership has its own broker, which the node's thread opens and closes. Any thread.
+ * A daemon that is a node of a cluster. Each period of leadership has its own broker, which the
+ * node's thread opens and closes. Any thread.
  *
  * <pre>
  *   ClusterNode ── begin ──▶ Life: opens its broker, which follows until this node leads,
@@ -86,12 +87,12 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   }
 
   /**
- * Starts the node and joins the cluster.
- *
- * @param started runs once the node has started
- * @param beforeNanos when the start began
- * @throws StartFailedException if the node cannot start; nothing is left open
- */
+   * Starts the node and joins the cluster.
+   *
+   * @param started runs once the node has started
+   * @param beforeNanos when the start began
+   * @throws StartFailedException if the node cannot start; nothing is left open
+   */
   static ClusterMember start(
       ServerConfig config,
       StatusPages pages,
@@ -139,7 +140,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     LOG.info("event=node_stopped node={}", config.node());
   }
 
-  // ---- what it leads
+  // ---- leadership
 
   @Override
   public ClusterNode.Life begin(MessageLog log, Journal local) {
@@ -167,7 +168,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     return ports.relayed(socket, members.stream().map(Member::host).toList());
   }
 
-  /** A broker that serves. */
+  /** The broker of one period of leadership. */
   private final class Lead implements ClusterNode.Life {
     private final Life life;
 
@@ -189,7 +190,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     }
   }
 
-  // ---- what it knows
+  // ---- cluster state
 
   private Optional<String> leaderAddress() {
     ClusterNode current = node;
@@ -201,7 +202,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     return current == null ? Map.of() : current.clientAddresses();
   }
 
-  /** The leader's port between nodes. */
+  /** Returns the address at which the other nodes reach the leader. */
   private Optional<String> leaderNode() {
     return Optional.ofNullable(node)
         .map(ClusterNode::standing)

@@ -12,14 +12,14 @@ import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Whether the journal's disk has room for more.
+ * Reports when the journal's disk is almost full.
  *
- * @param enough how much has to be free on a disk of so many bytes
+ * @param enough the required free bytes, given the disk's size
  */
 record DiskCheck(Path journal, LongUnaryOperator enough) implements Check {
   private static final long ENOUGH = 1L << 30;
 
-  /** A gigabyte is enough, and on a small disk a tenth of it. */
+  /** Requires 1 GiB of free space, or a tenth of a small disk. */
   DiskCheck(Path journal) {
     this(journal, total -> Math.min(ENOUGH, total / 10));
   }
@@ -45,7 +45,7 @@ record DiskCheck(Path journal, LongUnaryOperator enough) implements Check {
                 "Free up disk space, or limit the journal's size with wal.max_bytes."));
       }
     } catch (IOException e) {
-      // Whether the journal can be used is its own check.
+      // Another check reports a journal that cannot be used.
     }
   }
 }

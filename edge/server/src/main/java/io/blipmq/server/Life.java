@@ -29,8 +29,8 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
- * A broker with the listeners of its clients, from the reading of its journal to its end. Begun and
- * ended by any thread, but by one at a time.
+ * A running broker with its listeners and connectors, from recovery to shutdown. Any thread may
+ * start or stop it, but only one at a time.
  */
 final class Life implements BlipServer.Serving {
   private static final Logger LOG = Logger.of(Life.class);
@@ -52,10 +52,10 @@ final class Life implements BlipServer.Serving {
   }
 
   /**
-   * What the process has, whatever becomes of its broker.
+   * The parts of the process that outlive a broker.
    *
-   * @param statusPort where its pages are served; empty if they are not
-   * @param entrance how clients come in
+   * @param statusPort the port of the status pages; empty if they are off
+   * @param entrance opens the listeners for clients
    * @param cluster empty for a single node
    */
   record Surroundings(
@@ -69,30 +69,29 @@ final class Life implements BlipServer.Serving {
   /** Opens the listeners for clients. */
   @FunctionalInterface
   interface Entrance {
-    /** Does as {@link Gateway#start(GatewayConfig, Broker, Authenticator, List)}. */
+    /** Opens them like {@link Gateway#start(GatewayConfig, Broker, Authenticator, List)}. */
     Gateway open(GatewayConfig config, Broker broker, Authenticator authenticator, List<Route> more)
         throws IOException;
   }
 
   /**
-   * What is kept.
+   * The broker's storage.
    *
-   * @param log what the broker writes to, and closes with itself
-   * @param journal this machine's part of it
+   * @param log the log that the broker writes to, and closes when it closes
+   * @param journal the local journal behind that log
    */
   record Storage(Optional<MessageLog> log, Optional<Journal> journal) {
-    /** That of a single node. */
+    /** Returns the storage of a single node, whose log is its journal. */
     static Storage of(Optional<Journal> journal) {
       return new Storage(journal.map(MessageLog.class::cast), journal);
     }
   }
 
   /**
-   * Reads the log and lets clients in.
+   * Recovers the broker from its log, and opens the listeners.
    *
-   * @param recovered is run when the log has been read, before there is anything to lose
-   * @throws StartFailedException if that can't be; the log is closed then, unless it was what could
-   *     not be read
+   * @param recovered runs after the log has been read, and before any client can connect
+   * @throws StartFailedException if a step fails; the log is then closed, unless reading it failed
    */
   static Life begin(Surroundings process, Storage storage, Runnable recovered)
       throws StartFailedException {
@@ -154,7 +153,7 @@ final class Life implements BlipServer.Serving {
     }
   }
 
-  /** What can be wrong with the daemon beside its broker. */
+  /** Returns the daemon's own checks for {@code explain}. */
   private static List<Check> checks(Surroundings process, Keys keys, Gateway gateway) {
     ServerConfig config = process.config();
     Optional<InetSocketAddress> missing =
@@ -180,10 +179,10 @@ final class Life implements BlipServer.Serving {
   }
 
   /**
-   * Says in the log what has begun.
+   * Logs the start.
    *
-   * @param sinceNanos when that was
-   * @param advice whether to add the first steps with the command line
+   * @param sinceNanos when the start began
+   * @param advice whether to suggest first commands
    */
   void report(OptionalInt statusPort, long sinceNanos, boolean advice) {
     StartReport report = new StartReport(config, keys, broker, gateway, statusPort);
@@ -195,14 +194,14 @@ final class Life implements BlipServer.Serving {
     }
   }
 
-  /** What the broker has read at its start. */
+  /** Returns the statistics of the broker's recovery. */
   Broker.Recovered recovered() {
     return broker.recovered();
   }
 
   /**
-   * Ends as if the process had crashed: connections are closed without a farewell, and nobody is
-   * told anything any more. Any thread, also while it is being closed.
+   * Stops as if the process had crashed: connections are closed at once, and pending requests get
+   * no answer. Any thread, even during {@link #close}.
    */
   void abandon() {
     gateway.abort();
@@ -210,7 +209,7 @@ final class Life implements BlipServer.Serving {
     endConnectors();
   }
 
-  /** They wait for requests on their way, which count as in flight. */
+  /** Closes the connectors on another thread, because they wait for their requests in flight. */
   private void endConnectors() {
     Thread.ofVirtual().name("blipmq-connectors-end").start(connectors::close);
   }

@@ -12,11 +12,11 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Whether the daemon listens as it should.
+ * Reports missing metrics, and listeners that are open to everyone.
  *
- * @param clients where clients come in
- * @param keysRequired whether they need an API key
- * @param missing where the pages for monitoring should be and are not
+ * @param clients the addresses for clients
+ * @param keysRequired whether clients need an API key
+ * @param missing the metrics address, if it could not be opened
  */
 record ListenerCheck(
     List<InetSocketAddress> clients,

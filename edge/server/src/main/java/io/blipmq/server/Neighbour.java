@@ -7,7 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
-/** Whoever listens where this broker was to. */
+/** Identifies the program that already listens on this broker's address. */
 final class Neighbour {
   private static final int MILLIS = 1_000;
   private static final int MOST_BYTES = 1_024;
@@ -16,7 +16,7 @@ final class Neighbour {
 
   private Neighbour() {}
 
-  /** Whether it is a broker too; one that speaks only TLS is not recognized. */
+  /** Returns whether a BlipMQ broker listens there. One that requires TLS is not recognized. */
   static boolean isBroker(InetSocketAddress address) {
     InetAddress host = address.getAddress();
     try (Socket socket = new Socket()) {

@@ -4,7 +4,7 @@ import io.blipmq.api.spi.Logger;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** What a start has opened so far: closed in reverse, unless the start succeeds. One thread. */
+/** Closes the resources of a failed start in reverse order. One thread. */
 final class Opened implements AutoCloseable {
   private static final Logger LOG = Logger.of(Opened.class);
 
@@ -14,7 +14,7 @@ final class Opened implements AutoCloseable {
     resources.push(resource);
   }
 
-  /** Everything stays open. */
+  /** Marks the start as successful, so that the resources stay open. */
   void keep() {
     resources.clear();
   }

@@ -15,29 +15,29 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The daemon's process: from a configuration to an exit code. */
+/** The daemon's entry point: loads the configuration, runs the server, and returns an exit code. */
 public final class ServerMain {
-  /** Ended in order. */
+  /** The daemon shut down cleanly. */
   public static final int OK = 0;
 
-  /** Could not start: the port, the journal, the permissions. */
+  /** The daemon could not start, for example because of its port, journal or permissions. */
   public static final int FAILED = 1;
 
   /** The configuration is wrong. */
   public static final int USAGE = 2;
 
-  /** The variables that may name the file; the first one that is set does. */
+  /** The variables that may name the configuration file; the first that is set wins. */
   private static final List<String> CONFIG = List.of("BLIPMQ_CONFIG", "CONFIG");
 
   private ServerMain() {}
 
   /**
-   * Runs the daemon until a signal ends it. What prevents that is said on standard error.
+   * Runs the daemon until a signal ends it. Start-up errors go to standard error.
    *
    * @param configFile a TOML or YAML file; without one, the variable {@code BLIPMQ_CONFIG} or
    *     {@code CONFIG} may name it
    * @param environment the process's variables
-   * @param options settings that go over both, by path: {@code server.port}
+   * @param options values that override both, by key path, such as {@code server.port}
    * @return the exit code
    */
   public static int run(
@@ -47,8 +47,8 @@ public final class ServerMain {
   }
 
   /**
-   * Checks the configuration and what it refers to, and starts nothing. Says what is wrong on
-   * standard error, or that nothing is on standard output.
+   * Checks the configuration and what it refers to, and starts nothing. Problems go to standard
+   * error, and a confirmation to standard output.
    *
    * @return the exit code
    */

@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Tries what a start needs beyond the configuration, without serving a client or changing a
+ * Checks the ports, files and journal that a start needs, without serving a client or changing a
  * message. A broker that already runs on this journal or port is only a warning: the check usually
  * comes before its restart.
  */
@@ -115,7 +115,7 @@ final class StartCheck {
                   + " is not a valid host name; use letters, digits, dots and hyphens");
         }
         InetSocketAddress address = new InetSocketAddress(own.getHost(), own.getPort());
-        // A node waits for its own name to be known.
+        // An unresolved name is no error: a node waits until its own name resolves.
         if (!address.isUnresolved()) {
           bind(address, "cluster", true);
         }
@@ -123,7 +123,9 @@ final class StartCheck {
     }
   }
 
-  /** Makes the groups of the webhooks in a broker without a journal, which nobody can reach. */
+  /**
+   * Checks the connectors' TLS files, and tries each webhook's group on a private in-memory broker.
+   */
   private void connectors() throws StartFailedException {
     for (BridgeEntry entry : config.connectors().bridges()) {
       BridgeOptions bridge = entry.options();
@@ -218,7 +220,9 @@ final class StartCheck {
     }
   }
 
-  /** Goes by the process id in the lock file: trying the lock could make a real start fail. */
+  /**
+   * Checks the process id in the lock file, because taking the lock could make a real start fail.
+   */
   private static boolean isInUse(JournalConfig journal) {
     try {
       return ProcessHandle.of(Long.parseLong(Files.readString(lockFile(journal)).strip()))

@@ -17,7 +17,7 @@ public final class StartFailedException extends Exception {
     super(message, cause);
   }
 
-  /** The listeners for clients can't be opened. */
+  /** Returns the exception for client listeners that cannot be opened. */
   static StartFailedException cannotOpen(GatewayConfig gateway, Exception e) {
     if (!(e instanceof CannotListenException listen)) {
       return new StartFailedException(String.valueOf(e.getMessage()), e);
@@ -26,7 +26,7 @@ public final class StartFailedException extends Exception {
     return cannotListen(listen.address(), own ? "server" : "listener", listen);
   }
 
-  /** Nobody can listen there; {@code table} is the one that the address is configured in. */
+  /** Returns the exception for a failed bind; {@code table} is where the address is configured. */
   static StartFailedException cannotListen(InetSocketAddress address, String table, IOException e) {
     String where = StartReport.text(address);
     if (isInUse(e) && Neighbour.isBroker(address)) {

@@ -19,14 +19,14 @@ import java.util.OptionalInt;
 import java.util.stream.Collectors;
 
 /**
- * What the log says about a start: one event for programs, and in sentences what a person wants to
- * know, which is whether the journal is the one they meant, and what to try first.
+ * Logs a start: one event for programs, and sentences that tell a person which journal was opened
+ * and what to try first.
  */
 record StartReport(
     ServerConfig config, Keys keys, Broker broker, Gateway gateway, OptionalInt httpPort) {
   private static final Logger LOG = Logger.of(StartReport.class);
 
-  /** How the launcher was called. */
+  /** The command name by which the launcher was called. */
   private static final String COMMAND =
       ShellCommand.quote(System.getProperty("blipmq.command", "blipmq"));
 
@@ -84,7 +84,7 @@ record StartReport(
     }
   }
 
-  /** The same for a node of a cluster, which has no broker yet. */
+  /** Logs the start of a cluster node, which has no broker yet. */
   static void writeMember(
       ServerConfig config, ClusterConfig cluster, OptionalInt statusPort, long tookMillis) {
     LOG.info(
@@ -160,7 +160,7 @@ record StartReport(
     LOG.info("and in a third one: {}{} pub demo hello{}", key, COMMAND, where);
   }
 
-  /** Who can connect to one of these. */
+  /** Describes who can reach these addresses. */
   static String audience(List<InetSocketAddress> addresses) {
     List<String> open =
         addresses.stream()
@@ -170,7 +170,7 @@ record StartReport(
     return open.isEmpty() ? "on this machine" : "who reaches " + String.join(" or ", open);
   }
 
-  /** What a command on this machine needs to find the broker; empty if it looks there anyway. */
+  /** Returns the {@code --addr} option that a local command needs, or empty for the default. */
   static String addressOption(InetSocketAddress address) {
     if (!isLocalhost(address)) {
       return " --addr " + text(address);
@@ -178,7 +178,9 @@ record StartReport(
     return address.getPort() == DEFAULT_PORT ? "" : " --addr localhost:" + address.getPort();
   }
 
-  /** Those behind the first one, as the configuration writes them, with the ports that they got. */
+  /**
+   * Returns all listeners but the first, in the configuration's syntax and with their actual ports.
+   */
   private List<String> furtherListeners() {
     List<InetSocketAddress> addresses = gateway.addresses();
     List<String> listeners = new ArrayList<>();

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits for SIGINT or SIGTERM, and passes on SIGHUP as a request to reload. The first one is a wish
- * to stop in order; the second one ends the process at once, with the code that a shell expects.
- * The JVM calls {@link #raise} on a thread of its own.
+ * Waits for SIGINT or SIGTERM, and treats SIGHUP as a request to reload. The first stop signal
+ * requests a graceful shutdown; the second halts the process with the exit code that a shell
+ * expects. The JVM calls {@link #raise} on its own thread.
  */
 final class StopSignals {
   private static final Logger LOG = LoggerFactory.getLogger(StopSignals.class);
@@ -21,7 +21,7 @@ final class StopSignals {
   private final Semaphore raised = new Semaphore(0);
   private final AtomicReference<String> first = new AtomicReference<>("");
 
-  /** Takes the signals over from the JVM, which until then ends the process at the first one. */
+  /** Installs the handlers. Until then, the first signal ends the process. */
   void listen() {
     NUMBERS.keySet().forEach(this::take);
   }
@@ -36,7 +36,7 @@ final class StopSignals {
     return "SIG" + first.get();
   }
 
-  /** A signal has come, by its name without SIG. */
+  /** Handles a signal, named without the prefix SIG. */
   void raise(String name) {
     if (name.equals("HUP") || first.compareAndSet("", name)) {
       raised.release();
@@ -45,7 +45,9 @@ final class StopSignals {
     }
   }
 
-  /** By reflection: javac warns of {@code sun.misc.Signal} in a way that cannot be silenced. */
+  /**
+   * Uses reflection, because javac's warning about {@code sun.misc.Signal} cannot be suppressed.
+   */
   private void take(String name) {
     try {
       Class<?> signal = Class.forName("sun.misc.Signal");

@@ -1,6 +1,6 @@
 /**
- * The daemon. This package is the assembler: it reads the configuration, opens the journal, the
- * broker, the gateway for clients and the one for status pages, and closes them again in reverse.
+ * The daemon. This package reads the configuration, opens the journal, the broker, the gateway for
+ * clients and the one for status pages, and closes them again in reverse.
  *
  * <pre>
  *   blipmq start ─▶ ServerMain ── config.ServerConfig ──▶ BlipServer

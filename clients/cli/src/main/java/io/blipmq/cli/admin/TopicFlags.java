@@ -140,7 +140,10 @@ public final class TopicFlags {
         && settings().isEmpty();
   }
 
-  /** Returns the options with the given flags applied. A retention without any limit becomes the broker's default. */
+  /**
+   * Returns the options with the given flags applied. A retention without any limit becomes the
+   * broker's default.
+   */
   TopicOptions over(TopicOptions before) {
     Retention kept = before.retention().orElse(Retention.unlimited());
     Retention retention =

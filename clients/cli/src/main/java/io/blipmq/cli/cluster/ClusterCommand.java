@@ -103,7 +103,10 @@ public final class ClusterCommand implements Callable<Integer> {
     return exit;
   }
 
-  /** A single broker does not count as a healthy cluster. Older nodes send no {@code healthy} member, so it is derived from the others. */
+  /**
+   * A single broker does not count as a healthy cluster. Older nodes send no {@code healthy}
+   * member, so it is derived from the others.
+   */
   private static boolean isHealthy(JsonNode cluster) {
     return cluster
         .path("healthy")

@@ -15,7 +15,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Supervises the nodes of {@code blipmq cluster demo}: announces the leader, and restarts nodes that were killed. One thread. */
+/**
+ * Supervises the nodes of {@code blipmq cluster demo}: announces the leader, and restarts nodes
+ * that were killed. One thread.
+ */
 final class DemoCluster {
   private static final long LOOK_NANOS = 20_000_000;
   private static final long LOOK_AT_LEADER_NANOS = 1_000_000_000;
@@ -39,10 +42,10 @@ final class DemoCluster {
   private long leaderLost;
 
   /**
- * Creates the supervisor without starting any node.
- *
- * @param pause how long to wait before restarting a node
- */
+   * Creates the supervisor without starting any node.
+   *
+   * @param pause how long to wait before restarting a node
+   */
   DemoCluster(List<DemoNode> nodes, DemoGuard guard, PrintStream out, Duration pause) {
     this.nodes = List.copyOf(nodes);
     this.guard = guard;
@@ -51,10 +54,10 @@ final class DemoCluster {
   }
 
   /**
- * Starts the nodes, and stops them when an interruption is requested.
- *
- * @param ready called with the first leader
- */
+   * Starts the nodes, and stops them when an interruption is requested.
+   *
+   * @param ready called with the first leader
+   */
   void run(Interruption interruption, Consumer<DemoNode> ready) throws IOException {
     try {
       for (DemoNode node : nodes) {

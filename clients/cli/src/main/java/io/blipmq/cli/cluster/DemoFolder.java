@@ -27,7 +27,10 @@ record DemoFolder(Path path) {
     return path.resolve(name(node) + ".toml");
   }
 
-  /** Returns the ports of an existing demo. They cannot change, because nodes know each other by them. */
+  /**
+   * Returns the ports of an existing demo. They cannot change, because nodes know each other by
+   * them.
+   */
   Optional<DemoPorts> ports() throws IOException {
     if (!Files.exists(config(0))) {
       return Optional.empty();

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** A shell that outlives this process, and then stops the nodes and deletes their folder. It does so even if the terminal is closed or this process is killed. */
+/**
+ * A shell that outlives this process, and then stops the nodes and deletes their folder. It does so
+ * even if the terminal is closed or this process is killed.
+ */
 final class DemoGuard implements AutoCloseable {
   /** Reads the nodes' process ids, one line for each change, and cleans up at the end of input. */
   private static final String SCRIPT =
@@ -31,10 +34,10 @@ final class DemoGuard implements AutoCloseable {
   }
 
   /**
- * Starts the shell.
- *
- * @param temporary a folder to delete after the nodes have stopped
- */
+   * Starts the shell.
+   *
+   * @param temporary a folder to delete after the nodes have stopped
+   */
   static DemoGuard over(Optional<Path> temporary) throws IOException {
     String folder = temporary.map(Path::toString).orElse("");
     return new DemoGuard(

@@ -37,11 +37,11 @@ final class DemoNode {
   private @Nullable Process process;
 
   /**
- * Creates the node without starting it.
- *
- * @param port the port for clients
- * @param log receives the node's output, with its name before each line
- */
+   * Creates the node without starting it.
+   *
+   * @param port the port for clients
+   * @param log receives the node's output, with its name before each line
+   */
   DemoNode(String name, int port, List<String> command, PrintStream log) {
     this.name = name;
     this.port = port;

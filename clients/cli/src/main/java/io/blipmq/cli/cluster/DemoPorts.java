@@ -33,7 +33,9 @@ record DemoPorts(int first) {
         .orElseThrow(() -> new CommandException(ExitCode.FAILED, "no ports are free"));
   }
 
-  /** Returns the client and peer ports that are taken. A node can start without its metrics port. */
+  /**
+   * Returns the client and peer ports that are taken. A node can start without its metrics port.
+   */
   List<Integer> inUse() {
     return IntStream.range(0, NODES)
         .flatMap(node -> IntStream.of(clients(node), peers(node)))

@@ -172,7 +172,9 @@ public final class Blipmq implements Runnable {
         .flatMap(key -> ConnectOptions.to(address()).withApiKey(key).apiKey());
   }
 
-  /** Reports a completed action: as JSON with {@code --json}, and otherwise through {@link #tell}. */
+  /**
+   * Reports a completed action: as JSON with {@code --json}, and otherwise through {@link #tell}.
+   */
   public void done(JsonWriter object, String words) throws IOException {
     if (json()) {
       object.endObject().writeLineTo(shell.out());
@@ -181,7 +183,10 @@ public final class Blipmq implements Runnable {
     }
   }
 
-  /** Reports the broker's answer. JSON and the result of a dry run go to standard output; anything else goes through {@link #tell}. */
+  /**
+   * Reports the broker's answer. JSON and the result of a dry run go to standard output; anything
+   * else goes through {@link #tell}.
+   */
   public void found(JsonNode answer, boolean dryRun, String words) throws IOException {
     if (json() || dryRun) {
       String line = json() ? answer.toString() : Printable.of(words);
@@ -210,10 +215,10 @@ public final class Blipmq implements Runnable {
   }
 
   /**
- * Connects with the global options. From here on, Ctrl+C interrupts the command.
- *
- * @param reconnectLimit how long to try to restore a lost connection
- */
+   * Connects with the global options. From here on, Ctrl+C interrupts the command.
+   *
+   * @param reconnectLimit how long to try to restore a lost connection
+   */
   public BlipMQ connect(Duration reconnectLimit) {
     shell.interruption().listen();
     notices = new ConnectionNotices(this, connectTimeout, reconnectLimit);

@@ -5,7 +5,11 @@ import io.blipmq.api.Units;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** Reports on standard error when the broker is unreachable, and when it is back. A lost connection is reported even in scripts; the wait for the first connection only to a person. Runs on the client's thread. */
+/**
+ * Reports on standard error when the broker is unreachable, and when it is back. A lost connection
+ * is reported even in scripts; the wait for the first connection only to a person. Runs on the
+ * client's thread.
+ */
 final class ConnectionNotices implements Consumer<ConnectionEvent> {
   private final Blipmq blipmq;
   private final Duration connectTimeout;

@@ -24,10 +24,11 @@ public final class FindingsText {
   }
 
   /**
- * Formats a report as paragraphs.
- *
- * @param whole whether it covers the whole broker; an empty report then lists the checks that passed
- */
+   * Formats a report as paragraphs.
+   *
+   * @param whole whether it covers the whole broker; an empty report then lists the checks that
+   *     passed
+   */
   public static String of(JsonNode report, boolean whole) {
     StringBuilder text = new StringBuilder();
     for (JsonNode finding : report.path("findings")) {

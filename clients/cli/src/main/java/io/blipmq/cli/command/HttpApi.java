@@ -22,7 +22,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The broker's HTTP API as the administrative commands use it: JSON in, JSON out. A refused request throws the {@link BlipException} that the Java client would throw.
+ * The broker's HTTP API as the administrative commands use it: JSON in, JSON out. A refused request
+ * throws the {@link BlipException} that the Java client would throw.
  */
 public final class HttpApi {
   private static final String ROOT = "/api/v1/";
@@ -56,7 +57,10 @@ public final class HttpApi {
     return send("GET", path, Optional.empty());
   }
 
-  /** Returns all elements of a paged list. Pages are fetched lazily, so iteration may throw an {@link UncheckedIOException}. */
+  /**
+   * Returns all elements of a paged list. Pages are fetched lazily, so iteration may throw an
+   * {@link UncheckedIOException}.
+   */
   public Iterable<JsonNode> list(String member, String path) {
     return () ->
         Stream.iterate(

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A text table. The first column is aligned left, and the others right.
- * Control characters in cells are escaped, so that each row is one line.
+ * A text table. The first column is aligned left, and the others right. Control characters in cells
+ * are escaped, so that each row is one line.
  */
 public final class TextTable {
   private static final int TERMINAL = 80;

@@ -22,7 +22,8 @@ import java.util.concurrent.TimeoutException;
  *   printed ──add──▶ waiting ──send──▶ under way ──the broker's answer──▶ safe
  * </pre>
  *
- * <p>Deliveries that are waiting or under way are redelivered if the broker is killed. They never exceed the window, because the receiver takes no more than {@link #awaitRoom()} allows.
+ * <p>Deliveries that are waiting or under way are redelivered if the broker is killed. They never
+ * exceed the window, because the receiver takes no more than {@link #awaitRoom()} allows.
  */
 final class AckBatcher {
   private final Consumer consumer;
@@ -76,10 +77,10 @@ final class AckBatcher {
   }
 
   /**
- * Waits until the broker has answered all acknowledgements.
- *
- * @return the first failure or timeout, or empty
- */
+   * Waits until the broker has answered all acknowledgements.
+   *
+   * @return the first failure or timeout, or empty
+   */
   Optional<Throwable> await(Duration atMost) throws InterruptedException {
     long deadline = System.nanoTime() + atMost.toNanos();
     Optional<Throwable> failure = Optional.empty();

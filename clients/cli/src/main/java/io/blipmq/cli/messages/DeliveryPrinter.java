@@ -61,7 +61,8 @@ final class DeliveryPrinter {
   }
 
   /**
-   * Prints messages until {@code count} are printed, none arrives within {@code patience}, or an interruption is requested. Then waits for the last acknowledgements.
+   * Prints messages until {@code count} are printed, none arrives within {@code patience}, or an
+   * interruption is requested. Then waits for the last acknowledgements.
    *
    * @return how many messages were printed
    * @throws CommandException if the broker did not take the last acknowledgements

@@ -52,14 +52,14 @@ final class LinePublisher {
   }
 
   /**
- * The result of publishing.
- *
- * @param sent the number of lines sent to the broker
- * @param confirmed the number of lines that the broker confirmed
- * @param firstFailed the line number of the first unconfirmed line, or 0
- * @param failure why that line failed, or why reading stopped
- * @param nanos the elapsed time
- */
+   * The result of publishing.
+   *
+   * @param sent the number of lines sent to the broker
+   * @param confirmed the number of lines that the broker confirmed
+   * @param firstFailed the line number of the first unconfirmed line, or 0
+   * @param failure why that line failed, or why reading stopped
+   * @param nanos the elapsed time
+   */
   record Outcome(
       long sent, long confirmed, long firstFailed, Optional<Throwable> failure, long nanos) {}
 

@@ -256,10 +256,10 @@ public final class SubCommand implements Callable<Integer> {
   }
 
   /**
- * Returns whether the reader of standard output has exited, as in {@code sub demo
- *
- * <p>head -1}.
- */
+   * Returns whether the reader of standard output has exited, as in {@code sub demo
+   *
+   * <p><p>head -1}.
+   */
   public static boolean isClosedPipe(IOException error) {
     String message = error.getMessage();
     return message != null && message.contains("Broken pipe");

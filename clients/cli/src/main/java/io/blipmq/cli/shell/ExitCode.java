@@ -17,7 +17,9 @@ public final class ExitCode {
   /** The API key is missing, invalid or lacks permission. */
   public static final int DENIED = 4;
 
-  /** Added to the number of the signal that interrupted a command: 130 for Ctrl+C, 143 for SIGTERM. */
+  /**
+   * Added to the number of the signal that interrupted a command: 130 for Ctrl+C, 143 for SIGTERM.
+   */
   static final int SIGNAL_BASE = 128;
 
   private ExitCode() {}

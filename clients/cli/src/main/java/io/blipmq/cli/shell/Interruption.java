@@ -3,7 +3,10 @@ package io.blipmq.cli.shell;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 
-/** A request to stop the running command. Any thread may raise it. The command's thread is then interrupted, and {@link #requested()} stays true. */
+/**
+ * A request to stop the running command. Any thread may raise it. The command's thread is then
+ * interrupted, and {@link #requested()} stays true.
+ */
 public final class Interruption {
   private static final int SIGINT = 2;
   private static final int SIGTERM = 15;
@@ -33,7 +36,10 @@ public final class Interruption {
     return new Interruption(target, false, () -> {});
   }
 
-  /** Handles SIGINT and SIGTERM instead of the JVM, which would exit in the middle of a line. If the platform does not allow that, the JVM's handlers stay. */
+  /**
+   * Handles SIGINT and SIGTERM instead of the JVM, which would exit in the middle of a line. If the
+   * platform does not allow that, the JVM's handlers stay.
+   */
   public void listen() {
     if (bySignals) {
       listen("INT", SIGINT);
@@ -88,7 +94,9 @@ public final class Interruption {
     var _ = Thread.interrupted();
   }
 
-  /** Uses reflection, because javac's warning about {@code sun.misc.Signal} cannot be suppressed. */
+  /**
+   * Uses reflection, because javac's warning about {@code sun.misc.Signal} cannot be suppressed.
+   */
   private void listen(String name, int number) {
     try {
       Class<?> signalType = Class.forName("sun.misc.Signal");

@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Splits a stream of bytes at line feeds. Lines keep their exact bytes, so a carriage
- * return before the line feed belongs to the line. An empty line is a line of no bytes; the last
- * one need not end in a line feed. One thread.
+ * Splits a stream of bytes at line feeds. Lines keep their exact bytes, so a carriage return before
+ * the line feed belongs to the line. An empty line is a line of no bytes; the last one need not end
+ * in a line feed. One thread.
  *
  * <p>{@code array()} stays as it is after {@link #next()} has moved on, so a message may keep it:
  * the lines of one chunk share it, and the next chunk gets an array of its own.

@@ -15,8 +15,8 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Detects that the reader of standard output has exited, as in {@code blipmq sub demo | head -1},
- * where there may never be another write that could fail. A daemon thread waits in the
- * system call {@code poll}, because Java itself can only test a pipe by writing to it.
+ * where there may never be another write that could fail. A daemon thread waits in the system call
+ * {@code poll}, because Java itself can only test a pipe by writing to it.
  *
  * <pre>
  *   struct pollfd   0    4       6        8

@@ -64,7 +64,10 @@ public record Shell(
     return value == null || value.isEmpty() ? null : value;
   }
 
-  /** Returns whether a file descriptor is a terminal. Uses /proc, because the JDK's Console is slow to load and reports only on standard input and output together. */
+  /**
+   * Returns whether a file descriptor is a terminal. Uses /proc, because the JDK's Console is slow
+   * to load and reports only on standard input and output together.
+   */
   private static boolean isTerminal(int descriptor) {
     try {
       String device = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor)).toString();

@@ -68,7 +68,10 @@ public final class TextInput extends InputStream {
     return true;
   }
 
-  /** Returns whether the encoding can be detected. A short first line in ASCII is enough, so that it does not wait for the second. */
+  /**
+   * Returns whether the encoding can be detected. A short first line in ASCII is enough, so that it
+   * does not wait for the second.
+   */
   private boolean showsEncoding() {
     int length = undecoded.position();
     return ended

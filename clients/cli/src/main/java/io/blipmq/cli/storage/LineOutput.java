@@ -7,7 +7,10 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** Buffers lines for standard output. It is flushed on close, so the output ends with a whole line unless the process is killed. One thread. */
+/**
+ * Buffers lines for standard output. It is flushed on close, so the output ends with a whole line
+ * unless the process is killed. One thread.
+ */
 final class LineOutput implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 * 1024;
 

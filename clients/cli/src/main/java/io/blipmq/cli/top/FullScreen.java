@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 
-/** Full-screen mode of the terminal. {@link #close} restores the terminal, and so does a shutdown hook. Keys arrive one by one without echo; Ctrl+C remains a signal. */
+/**
+ * Full-screen mode of the terminal. {@link #close} restores the terminal, and so does a shutdown
+ * hook. Keys arrive one by one without echo; Ctrl+C remains a signal.
+ */
 final class FullScreen implements AutoCloseable {
   static final int UP = -1;
   static final int DOWN = -2;

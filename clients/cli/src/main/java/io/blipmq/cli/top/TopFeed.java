@@ -16,7 +16,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
 
-/** Follows the broker's live statistics on its own thread, and reconnects if the stream ends. For each event, one a second, it also fetches the groups, the findings and the broker's details. */
+/**
+ * Follows the broker's live statistics on its own thread, and reconnects if the stream ends. For
+ * each event, one a second, it also fetches the groups, the findings and the broker's details.
+ */
 final class TopFeed implements AutoCloseable {
   private static final long RETRY_NANOS = 1_000_000_000;
   private static final String DATA = "data: ";
@@ -29,11 +32,11 @@ final class TopFeed implements AutoCloseable {
   private volatile boolean closed;
 
   /**
- * Selects the statistics to fetch.
- *
- * @param prefix the prefix of topic names
- * @param byName whether to sort by name, or else by activity
- */
+   * Selects the statistics to fetch.
+   *
+   * @param prefix the prefix of topic names
+   * @param byName whether to sort by name, or else by activity
+   */
   record Question(String prefix, boolean byName) {
     private static final String LIMIT = "200";
 

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Locale;
 import tools.jackson.databind.JsonNode;
 
-/** A table that fits the screen's width. Names get the space that the numbers leave, and long ones are shortened in the middle. Immutable. */
+/**
+ * A table that fits the screen's width. Names get the space that the numbers leave, and long ones
+ * are shortened in the middle. Immutable.
+ */
 record TopTable(String title, List<String> heads, List<Row> rows) {
   private static final int NUMBER = 10;
   private static final int LEAST_NAME = 12;

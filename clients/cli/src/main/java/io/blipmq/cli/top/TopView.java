@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
-/** Renders {@code blipmq top}: a header with the broker's statistics, followed by topics, groups or findings. It does not access the terminal. One thread. */
+/**
+ * Renders {@code blipmq top}: a header with the broker's statistics, followed by topics, groups or
+ * findings. It does not access the terminal. One thread.
+ */
 final class TopView {
   private static final int MOST_FINDINGS = 3;
   private static final String KEYS =

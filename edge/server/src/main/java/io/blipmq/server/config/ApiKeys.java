@@ -14,9 +14,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The API keys that the broker accepts, and what who has one may do. Holds digests, so that neither
- * a message nor a dump of this object shows a key, and compares all of them in constant time. Any
- * thread.
+ * The configured API keys and their permissions. Holds digests, so that neither a message nor a
+ * dump of this object shows a key, and compares all of them in constant time. Any thread.
  */
 public final class ApiKeys {
   private static final int MAX_BYTES = 1_024;
@@ -25,10 +24,10 @@ public final class ApiKeys {
   private final Principal anonymous;
   private final boolean users;
 
-  /** A key, and who has it. */
+  /** A key's digest and its principal. */
   private record Owned(Digest digest, Principal owner) {}
 
-  /** The SHA-256 of a key. Its text is in hexadecimal digits. */
+  /** The SHA-256 digest of a key. Its string form is hexadecimal. */
   public static final class Digest {
     private final byte[] bytes;
 
@@ -45,12 +44,12 @@ public final class ApiKeys {
       }
     }
 
-    /** The one of that text. */
+    /** Parses the hexadecimal form. */
     public static Digest parse(String text) {
       return new Digest(HexFormat.of().parseHex(text));
     }
 
-    /** Takes as long whatever is different. */
+    /** Compares in constant time. */
     @Override
     public boolean equals(Object other) {
       return other instanceof Digest digest && MessageDigest.isEqual(bytes, digest.bytes);
@@ -68,11 +67,11 @@ public final class ApiKeys {
   }
 
   /**
-   * The given keys; none means that no key is asked for.
+   * Creates the set. Without keys and users, clients need no login.
    *
-   * @param full those that may do everything; they are called key-1, key-2, …
-   * @param entries further ones, with what they may do
-   * @param users whether there are users, and so a login is required even without any key
+   * @param full keys that permit everything; they are named key-1, key-2 and so on
+   * @param entries further keys with their permissions
+   * @param users whether there are users, which makes a login necessary even without keys
    */
   ApiKeys(List<String> full, List<KeyEntry> entries, boolean users) {
     this.users = users;
@@ -102,12 +101,11 @@ public final class ApiKeys {
     return !stripped(key).isEmpty() && key.getBytes(StandardCharsets.UTF_8).length <= MAX_BYTES;
   }
 
-  /** Whether clients must show a key. */
+  /** Returns whether clients must log in. */
   public boolean required() {
     return users || !keys.isEmpty();
   }
 
-  /** How many there are. */
   public int count() {
     return keys.size();
   }
@@ -121,7 +119,7 @@ public final class ApiKeys {
         .substring(0, 8);
   }
 
-  /** Who has that key; empty if nobody. */
+  /** Returns the principal of a key, or empty if the key is unknown. */
   public Optional<Principal> find(String key) {
     Digest offered = Digest.of(stripped(key));
     Optional<Principal> found = Optional.empty();
@@ -131,15 +129,15 @@ public final class ApiKeys {
     return found;
   }
 
-  /** Who has one. */
+  /** Returns the principals of all keys. */
   public List<Principal> all() {
     return keys.stream().map(Owned::owner).toList();
   }
 
   /**
-   * Refuses a name that a key can't have.
+   * Validates the name of a new key.
    *
-   * @throws BlipException.InvalidRequest if it is none, or the broker calls others so
+   * @throws BlipException.InvalidRequest if the name is malformed or reserved
    */
   public static void checkName(String name) {
     if (!KeyEntry.isFree(name)) {
@@ -149,12 +147,12 @@ public final class ApiKeys {
     }
   }
 
-  /** Who comes without a key, where none is asked for. */
+  /** Returns the principal of clients without a key. */
   public Principal anonymous() {
     return anonymous;
   }
 
-  /** Who has that name; empty if nobody. */
+  /** Returns the principal with this name, if there is one. */
   public Optional<Principal> named(String name) {
     return Stream.concat(keys.stream().map(one -> one.owner), Stream.of(anonymous))
         .filter(one -> one.name().equals(name))

@@ -2,7 +2,7 @@ package io.blipmq.server.config;
 
 import java.util.List;
 
-/** The configuration is not usable; says everything that is wrong with it at once. */
+/** Reports all problems of an invalid configuration at once. */
 public final class ConfigException extends Exception {
   private static final long serialVersionUID = 1;
 

@@ -17,7 +17,7 @@ import tools.jackson.dataformat.yaml.YAMLFactory;
 final class ConfigFile {
   private static final int MAX_BYTES = 1 << 20;
 
-  /** What comes with a copy from a web page or a word processor. */
+  /** No-break spaces and curly quotes, as copied from a web page or a word processor. */
   private static final Pattern TYPOGRAPHY = Pattern.compile("[\\u00a0\\u2018-\\u201e]");
 
   private ConfigFile() {}
@@ -25,7 +25,7 @@ final class ConfigFile {
   /**
    * The entries in the order of the file.
    *
-   * @throws ConfigException if it cannot be read, or is not what its name says
+   * @throws ConfigException if it cannot be read, or has a syntax error
    */
   static List<RawEntry> read(Path file) throws ConfigException {
     String text = TextFile.read(file, MAX_BYTES, "a TOML or YAML file");
@@ -51,7 +51,7 @@ final class ConfigFile {
     return name.endsWith(".yaml") || name.endsWith(".yml");
   }
 
-  /** What the parser has to say, without what it quotes of the file: an API key, perhaps. */
+  /** Returns the parser's message without text quoted from the file, which may be an API key. */
   private static String syntax(boolean yaml, JacksonException e, String text, int line) {
     String what =
         String.valueOf(e.getOriginalMessage())

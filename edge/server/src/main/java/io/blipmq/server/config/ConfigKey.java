@@ -7,36 +7,35 @@ import java.util.stream.Stream;
 /**
  * One key of the configuration.
  *
- * @param path its table and its name there: {@code server.port}
- * @param otherPaths further names: one with a table is a second name in that, one without is what
- *     it is called in a file without tables and, in capitals, in the environment
- * @param type what it takes
+ * @param path its table and name, such as {@code server.port}
+ * @param otherPaths its aliases. An alias without a table is the key's name in a flat file and, in
+ *     capitals, in the environment.
+ * @param type the values that it accepts
  * @param defaultValue its value unless set
- * @param doc what it does, for the docs
+ * @param doc its description in the manual
  */
 record ConfigKey<T>(
     String path, List<String> otherPaths, KeyType<T> type, T defaultValue, String doc) {
-  /** What the names of our own begin with in the environment. */
+  /** The prefix of BlipMQ's environment variables. */
   static final String ENVIRONMENT_PREFIX = "BLIPMQ_";
 
-  /** The table it stands in. */
   String table() {
     return path.substring(0, path.indexOf('.'));
   }
 
-  /** Its name there. */
+  /** Returns the key's name without its table. */
   String name() {
     return path.substring(path.indexOf('.') + 1);
   }
 
-  /** Every name by which files and options may call it; the first is {@link #path}. */
+  /** Returns every name that files and options may use, starting with {@link #path}. */
   List<String> paths() {
     return Stream.concat(Stream.of(path), otherPaths.stream()).toList();
   }
 
   /**
-   * Every name of our own that it has in the environment, such as {@code BLIPMQ_SERVER_PORT} and
-   * {@code BLIPMQ_PORT}; the first is {@link #environmentName}.
+   * Returns the key's prefixed environment variables, such as {@code BLIPMQ_SERVER_PORT} and {@code
+   * BLIPMQ_PORT}; the first is {@link #environmentName}.
    */
   List<String> environmentNames() {
     return paths().stream()
@@ -45,17 +44,17 @@ record ConfigKey<T>(
         .toList();
   }
 
-  /** For example {@code BLIPMQ_SERVER_PORT}. */
+  /** Returns the main environment variable, such as {@code BLIPMQ_SERVER_PORT}. */
   String environmentName() {
     return environmentNames().getFirst();
   }
 
-  /** What it is called in a file without tables; empty where it has no such name. */
+  /** Returns the key's name in a file without tables, or empty if it has none. */
   String flatName() {
     return otherPaths.stream().filter(each -> each.indexOf('.') < 0).findFirst().orElse("");
   }
 
-  /** For example {@code PORT}; empty where there is none. */
+  /** Returns the variable without a prefix, such as {@code PORT}, or empty if there is none. */
   String shortEnvironmentName() {
     return flatName().toUpperCase(Locale.ROOT);
   }

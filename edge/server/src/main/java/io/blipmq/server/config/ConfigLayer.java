@@ -13,7 +13,10 @@ import java.util.Optional;
  * a layer a key can be set in two spellings, but not to two values; a later layer simply wins.
  */
 final class ConfigLayer {
-  /** By identity, since the keys are constants: a start need not make up how to hash a record. */
+  /**
+   * Keys are constants, and hashing by identity avoids bootstrapping a record's hashCode at
+   * start-up.
+   */
   private final IdentityHashMap<ConfigKey<?>, Setting<?>> settings = new IdentityHashMap<>();
 
   private final List<String> problems;
@@ -22,7 +25,7 @@ final class ConfigLayer {
     this.problems = problems;
   }
 
-  /** What a file sets; whatever is wrong is added to the problems. */
+  /** Reads the layer of a file, and adds its mistakes to the problems. */
   static ConfigLayer ofFile(Path file, List<String> problems) {
     ConfigLayer layer = new ConfigLayer(problems);
     try {
@@ -35,7 +38,7 @@ final class ConfigLayer {
     return layer;
   }
 
-  /** What the environment sets by short names, such as {@code PORT}. */
+  /** Reads the layer of variables without a prefix, such as {@code PORT}. */
   static ConfigLayer ofShortNames(Map<String, String> environment, List<String> problems) {
     ConfigLayer layer = new ConfigLayer(problems);
     for (ConfigKey<?> key : ConfigKeys.all()) {
@@ -45,8 +48,8 @@ final class ConfigLayer {
   }
 
   /**
-   * What the environment sets by names of our own, such as {@code BLIPMQ_SERVER_PORT} and {@code
-   * BLIPMQ_PORT}. One that nothing reads is a problem or a warning.
+   * Reads the layer of prefixed variables, such as {@code BLIPMQ_SERVER_PORT} and {@code
+   * BLIPMQ_PORT}. An unknown one is reported as a problem or a warning.
    */
   static ConfigLayer ofOwnNames(
       Map<String, String> environment, List<String> problems, List<String> warnings) {
@@ -62,12 +65,12 @@ final class ConfigLayer {
     return layer;
   }
 
-  /** What the command line sets, by the paths of the keys. */
+  /** Reads the layer of command-line options, given by key path. */
   static ConfigLayer ofOptions(Map<String, String> options, List<String> problems) {
     return ofOptions(options, "command line", problems);
   }
 
-  /** What that origin sets, by the paths of the keys. */
+  /** Reads a layer of options by key path; {@code origin} names their source in messages. */
   static ConfigLayer ofOptions(Map<String, String> options, String origin, List<String> problems) {
     ConfigLayer layer = new ConfigLayer(problems);
     options.forEach((path, text) -> {
@@ -79,7 +82,7 @@ final class ConfigLayer {
     return layer;
   }
 
-  /** What this layer sets the key to. */
+  /** Returns this layer's setting of the key, if it has one. */
   @SuppressWarnings("unchecked") // put() keeps key and value of one type
   <T> Optional<Setting<T>> get(ConfigKey<T> key) {
     return Optional.ofNullable((Setting<T>) settings.get(key));
@@ -119,8 +122,8 @@ final class ConfigLayer {
   }
 
   /**
-   * Names the nearest key or table. What stands in [auth] is not shown: somebody may have written
-   * an API key where a name belongs.
+   * Describes an unknown key, and suggests the nearest key or table. Names in [auth] are not shown,
+   * because they may be misplaced API keys.
    */
   private static String unknown(String path) {
     boolean secret = path.startsWith(ConfigKeys.AUTH_KEYS.table() + ".");
@@ -156,7 +159,7 @@ final class ConfigLayer {
     }
   }
 
-  /** Without the line end and the quotes that Docker keeps from a file of variables. */
+  /** Removes the line end and the quotes that Docker keeps from an environment file. */
   private static String bare(String text) {
     return text.strip().replaceFirst("^([\"'])(.*)\\1$", "$2");
   }

@@ -20,9 +20,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The fields of one table in a list, or of a text as {@code name=a;url=b}. What is missing or wrong
- * is remembered, and a stand-in returned. A field that nobody has asked for is unknown. Only names
- * and patterns are shown: any other value may be a secret.
+ * The fields of one table in a list, or of a text as {@code name=a;url=b}. For a missing or invalid
+ * field, it records a problem and returns a placeholder. A field that is never read is reported as
+ * unknown. Only names and patterns are shown: any other value may be a secret.
  */
 final class EntryFields {
   private final RawValue entry;
@@ -30,7 +30,7 @@ final class EntryFields {
   private final Set<String> asked = new LinkedHashSet<>();
   private final List<String> problems = new ArrayList<>();
 
-  /** Fields and values that may occur once; shared by the entries of a list. */
+  /** The values of unique fields seen so far, shared by the entries of a list. */
   private final Set<List<String>> taken;
 
   private String label;
@@ -48,9 +48,9 @@ final class EntryFields {
   }
 
   /**
-   * A key that takes a list of such tables, each with a name of its own.
+   * Returns the type of a key whose value is a list of tables.
    *
-   * @param read makes the entry; what it throws as {@link BlipException} is a problem of the entry
+   * @param read builds one entry; a {@link BlipException} from it becomes a problem of that entry
    */
   static <T> KeyType<List<T>> list(String expected, Function<EntryFields, T> read) {
     return new KeyType<>(
@@ -115,7 +115,7 @@ final class EntryFields {
       members.keySet().stream().filter(member -> !asked.contains(member)).forEach(this::unknown);
       return Optional.of(result);
     } catch (BlipException.InvalidRequest e) {
-      // What stands in for something that is missing is wrong in its own way.
+      // A placeholder for a missing field causes follow-up errors; report only the first cause.
       if (problems.isEmpty()) {
         problem(String.valueOf(e.getMessage()));
       }
@@ -149,7 +149,7 @@ final class EntryFields {
     problems.add(what);
   }
 
-  /** What the entry is called: letters, digits, dots, hyphens and underscores. Ask once. */
+  /** Reads the entry's name: letters, digits, dots, hyphens and underscores. Call it only once. */
   String name() {
     if (!(get("name").orElse(null) instanceof RawValue.Text(var name)) || !isName(name)) {
       problem("expected name, 1 to 64 letters, digits, \".\", \"_\" and \"-\"");
@@ -173,7 +173,7 @@ final class EntryFields {
         });
   }
 
-  /** A YAML block, or a secret from a file, ends with one. */
+  /** Removes the final line end that a YAML block or a secret from a file has. */
   private static String withoutLineEnd(String text) {
     return text.replaceFirst("\\r?\\n$", "");
   }
@@ -186,7 +186,7 @@ final class EntryFields {
     return text.orElse("");
   }
 
-  /** A list of texts, or one. */
+  /** Reads a list of strings, or a single string. */
   List<String> texts(String field) {
     List<String> texts = new ArrayList<>();
     for (RawValue value : get(field).map(EntryFields::items).orElse(List.of())) {
@@ -199,7 +199,7 @@ final class EntryFields {
     return texts;
   }
 
-  /** A list of topic patterns, or one. */
+  /** Reads a list of topic patterns, or a single pattern. */
   List<String> patterns(String field) {
     List<String> patterns = new ArrayList<>();
     for (String text : texts(field)) {

@@ -6,9 +6,9 @@ import io.blipmq.gateway.connection.auth.Principal;
 import java.util.regex.Pattern;
 
 /**
- * An API key with what it may do. Its text does not show the key.
+ * An API key with its permissions. {@link #toString} does not show the key.
  *
- * @param key empty for those who show none
+ * @param key empty in the entry for anonymous clients
  */
 record KeyEntry(String key, Principal principal) {
   static final String EXPECTED =
@@ -21,7 +21,7 @@ record KeyEntry(String key, Principal principal) {
       "expected \"name=sensor-7;key=KEY;publish=sensors/7/#\", got a string without"
           + " field names; a key that permits everything belongs in auth.allowed_api_keys";
 
-  /** What those are called that have no entry. */
+  /** The names that the broker generates for keys without an entry, and for anonymous clients. */
   private static final Pattern TAKEN = Pattern.compile("key-[0-9]+|" + Principal.ANYONE.name());
 
   static KeyEntry of(EntryFields fields) {
@@ -39,7 +39,7 @@ record KeyEntry(String key, Principal principal) {
     return new KeyEntry(key, new Principal(name, permissions));
   }
 
-  /** Whether a key that is added later can have that name, as far as names go. */
+  /** Returns whether a name is well-formed and not reserved. */
   static boolean isFree(String name) {
     return EntryFields.isName(name)
         && !TAKEN.matcher(name).matches()
@@ -77,7 +77,7 @@ record KeyEntry(String key, Principal principal) {
     return "";
   }
 
-  /** Whether it is about those who show no key. */
+  /** Returns whether this entry applies to clients without a key. */
   boolean anonymous() {
     return key.isEmpty();
   }

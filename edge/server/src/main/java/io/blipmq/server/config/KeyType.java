@@ -15,12 +15,12 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * What values a key takes, and how they are written. Immutable.
+ * The values that a key accepts, and their syntax. Immutable.
  *
- * @param expected what is allowed, for messages and the docs: {@code an integer from 1 to 9}
- * @param ofFile the value of what a file holds; empty if it is not allowed
- * @param ofText the value of what the environment or the command line holds; empty if not allowed
- * @param show a value as TOML writes it
+ * @param expected describes them for messages and the manual: {@code an integer from 1 to 9}
+ * @param ofFile converts a value from a file; empty if it is invalid
+ * @param ofText converts text from the environment or the command line; empty if it is invalid
+ * @param show formats a value as TOML
  * @param secret whether values must not be shown
  */
 record KeyType<T>(
@@ -110,7 +110,7 @@ record KeyType<T>(
     return text("the path of a file", KeyType::path, Path::toString);
   }
 
-  /** Files; separated by commas where there is one line only. */
+  /** A list of files, separated by commas in the environment. */
   static KeyType<List<Path>> files() {
     return list("a list of file paths", KeyType::path);
   }
@@ -154,7 +154,7 @@ record KeyType<T>(
         name -> name);
   }
 
-  /** Nodes of the cluster. */
+  /** A name of printable ASCII characters without spaces. */
   static KeyType<String> word() {
     return text("a name without spaces", name -> matching(name, "[!-~]{1,200}"), String::valueOf);
   }
@@ -183,7 +183,7 @@ record KeyType<T>(
         : Optional.empty();
   }
 
-  /** What a browser says of where a page comes from; {@code *} is any of them. */
+  /** A list of web origins; {@code *} matches any. */
   static KeyType<List<String>> origins() {
     return list(
         "a list of origins like \"https://app.example\" or \"*\"",
@@ -193,7 +193,7 @@ record KeyType<T>(
                 "\\*|[a-z][a-z0-9+.-]*://[^/?#\\s]+"));
   }
 
-  /** Names of machines; {@code *} is any of them. */
+  /** A list of host names; {@code *} matches any. */
   static KeyType<List<String>> hosts() {
     return list(
         "a list of host names without a port, like \"broker.example\" or \"*\"",
@@ -208,7 +208,7 @@ record KeyType<T>(
     return Optional.of(text).filter(each -> each.matches(pattern));
   }
 
-  /** Texts that are nobody else's business; separated by commas where there is one line only. */
+  /** A list of secret strings, separated by commas in the environment. */
   static KeyType<List<String>> secrets() {
     return new KeyType<>(
         "a list of strings of 1 to 1024 bytes (in the environment, separated by commas)",

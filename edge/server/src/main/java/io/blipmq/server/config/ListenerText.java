@@ -10,14 +10,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A further listener as it is configured: a table of a file, or one text.
+ * An additional listener as configured, either as a table or as a string.
  *
- * @param bind with a port
- * @param protocol the one that is spoken there, or {@code auto} for all
+ * @param bind the address, including a port
+ * @param protocol the only protocol that it serves, or {@code auto} for all
  * @param tls whether connections are encrypted
- * @param anonymous whether nobody needs an API key there
- * @param ignoresUnknownLogins whether an unknown login counts as none there; needs {@code
- *     anonymous}
+ * @param anonymous whether clients may connect without an API key
+ * @param ignoresUnknownLogins whether an unknown login counts as none; needs {@code anonymous}
  * @param proxyProtocol whether connections begin with a PROXY header
  */
 record ListenerText(
@@ -35,12 +34,12 @@ record ListenerText(
   private static final String IGNORE = "ignore_unknown_logins";
   private static final List<String> FLAGS = List.of(ANONYMOUS, IGNORE, PROXY);
 
-  /** What can stand for a protocol. */
+  /** Returns the valid values of {@code protocol}. */
   static List<String> protocols() {
     return Stream.concat(Stream.of(ALL), PROTOCOLS.stream().map(Protocol::name)).toList();
   }
 
-  /** The one protocol that is spoken there; empty for all. */
+  /** Returns the only protocol that the listener serves, or empty if it serves all. */
   Optional<Protocol> only() {
     return PROTOCOLS.stream().filter(each -> each.name().equals(protocol)).findFirst();
   }

@@ -8,27 +8,27 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The known name that somebody probably meant. Names are compared word by word, so that {@code
+ * Suggests the known name for a misspelled one. Names are compared word by word, so that {@code
  * wal_dir} finds {@code wal.directory} and {@code api_keys} finds {@code allowed_api_keys}.
  */
 final class NearestName {
   private static final int MAX_LENGTH = 100;
 
-  /** The least letters that a word is recognised by as the beginning of another. */
+  /** The minimum length at which a word counts as a prefix of another. */
   private static final int PREFIX = 3;
 
-  /** What a word costs that begins like the other one. */
+  /** The cost of a word that is a prefix of the other word, or the reverse. */
   private static final double BEGINS_ALIKE = 0.1;
 
-  /** What a word of the known name costs that nobody wrote. */
+  /** The cost of each word of the known name that was omitted. */
   private static final double LEFT_OUT = 0.3;
 
-  /** The most that the words of a name may cost on average. */
+  /** The maximum average cost per word for a suggestion. */
   private static final double MOST = 0.6;
 
   private NearestName() {}
 
-  /** The nearest of the names, the first of those that are equally near; empty if none is near. */
+  /** Returns the nearest name (the first, in a tie), or empty if none is near enough. */
   static Optional<String> of(String wrong, Collection<String> names) {
     List<String> words = words(wrong);
     return names.stream()
@@ -58,8 +58,8 @@ final class NearestName {
   }
 
   /**
-   * How many letters must be typed, taken away, exchanged or swapped with their neighbour to make
-   * one text of the other (restricted Damerau-Levenshtein distance).
+   * Returns the restricted Damerau-Levenshtein distance: the number of insertions, deletions,
+   * substitutions and swaps of neighbouring letters between two texts.
    */
   static int distance(String a, String b) {
     int[][] d = new int[a.length() + 1][b.length() + 1];

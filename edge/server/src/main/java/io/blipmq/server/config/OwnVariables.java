@@ -46,7 +46,7 @@ final class OwnVariables {
 
   private OwnVariables() {}
 
-  /** Whether Kubernetes has set it, for clients of a service. */
+  /** Returns whether Kubernetes set this variable to describe a Service. */
   static boolean isServiceLink(String name, String value) {
     return SERVICE.matcher(name + "=" + value).matches();
   }

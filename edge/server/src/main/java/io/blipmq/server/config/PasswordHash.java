@@ -79,7 +79,7 @@ public final class PasswordHash {
   /**
    * Reads a hash. The error never quotes the text, which may be a password.
    *
-   * @throws BlipException.InvalidRequest if it is none
+   * @throws BlipException.InvalidRequest if the text is not a supported hash
    */
   static PasswordHash parse(String text) {
     Matcher form = FORM.matcher(text);

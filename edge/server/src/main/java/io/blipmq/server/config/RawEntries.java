@@ -11,8 +11,8 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.TokenStreamLocation;
 
 /**
- * Turns the tokens of a configuration file into entries: keys at the top, and keys of tables at the
- * top. What lies deeper is one value that no key takes.
+ * Converts the tokens of a configuration file into entries: top-level keys, and the keys of
+ * top-level tables. A deeper table becomes a single value that no key accepts.
  */
 final class RawEntries {
   /** The text is not a sequence of keys, or goes on after them. */
@@ -33,7 +33,7 @@ final class RawEntries {
   private final ToIntBiFunction<String, TokenStreamLocation> lines;
   private final List<RawEntry> entries = new ArrayList<>();
 
-  /** With a function from a key's path and the parser's place to the line. */
+  /** Creates a reader; {@code lines} finds a key's line from its path and the parser's location. */
   RawEntries(ToIntBiFunction<String, TokenStreamLocation> lines) {
     this.lines = lines;
   }
@@ -68,13 +68,13 @@ final class RawEntries {
     }
   }
 
-  /** Whether it is what YAML makes of a table whose keys are all commented out. */
+  /** Returns whether the value is empty, as a YAML table is when all its keys are commented out. */
   private static boolean isEmpty(JsonParser parser) {
     return parser.currentToken() == JsonToken.VALUE_NULL
         || (parser.currentToken() == JsonToken.VALUE_STRING && parser.getString().isEmpty());
   }
 
-  /** The value at the parser's token, which is left at the value's last token. */
+  /** Reads the current value, and leaves the parser on its last token. */
   private RawValue value(String path, JsonParser parser) {
     return switch (parser.currentToken()) {
       case VALUE_STRING -> new RawValue.Text(parser.getString());
@@ -110,7 +110,7 @@ final class RawEntries {
     return new RawValue.Items(values);
   }
 
-  /** A value that is no list, or nothing that a key takes. */
+  /** Reads one element of a list. No key accepts a nested list. */
   private RawValue single(String path, JsonParser parser) {
     if (parser.currentToken() == JsonToken.START_ARRAY) {
       parser.skipChildren();

@@ -8,10 +8,10 @@ import java.util.Optional;
 
 /** A value as a configuration file holds it, before a {@link KeyType} has judged it. */
 sealed interface RawValue {
-  /** What a PEM file has and its path has not: it may be a private key, and is not shown. */
+  /** Marks PEM contents given instead of a path. They may be a private key, and are never shown. */
   String PEM = "-----BEGIN ";
 
-  /** What it is, for an error message. */
+  /** Describes the value for an error message. */
   String describe();
 
   /** True or false, in any of the usual spellings; empty if it is neither. */

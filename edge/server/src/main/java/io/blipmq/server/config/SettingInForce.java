@@ -3,15 +3,14 @@ package io.blipmq.server.config;
 import java.util.Optional;
 
 /**
- * What one key of the configuration is set to, for those who look after the broker. Never shows a
- * secret.
+ * The effective value of one configuration key, for operators. It never shows a secret.
  *
- * @param key its path: {@code server.port}
- * @param value as TOML writes it; of secrets only how many there are
- * @param defaultValue likewise
- * @param source what has set it
- * @param origin where that is: {@code blipmq.toml:3}, {@code environment PORT}; empty for a default
- * @param description what it does, in Markdown
+ * @param key its path, such as {@code server.port}
+ * @param value the value in TOML; for secrets, only their number
+ * @param defaultValue the default, in the same form
+ * @param source the kind of source that set it
+ * @param origin such as {@code blipmq.toml:3} or {@code environment PORT}; empty for a default
+ * @param description its description in Markdown
  */
 public record SettingInForce(
     String key,
@@ -20,7 +19,7 @@ public record SettingInForce(
     Source source,
     String origin,
     String description) {
-  /** What can set a key, each over those before it. */
+  /** The sources of settings; each overrides those before it. */
   public enum Source {
     DEFAULT("default"),
     FILE("file"),
@@ -37,7 +36,7 @@ public record SettingInForce(
       return text;
     }
 
-    /** The one that a setting's origin begins with; whatever else it is, is a file. */
+    /** Derives the source from a setting's origin. An origin that is not recognized is a file. */
     static Source of(String origin) {
       if (origin.startsWith(ENVIRONMENT.text + " ")) {
         return ENVIRONMENT;

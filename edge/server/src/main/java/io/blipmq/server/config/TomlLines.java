@@ -6,8 +6,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * On which line each key of a TOML text stands, which Jackson's parser does not tell. Whether the
- * text is TOML at all is left to the parser.
+ * Finds the line of each key in a TOML text, which Jackson's parser does not report. Syntax errors
+ * are left to the parser.
  *
  * <p>tomlj reports lines, but it is ten times as large, slows every start, and does not read YAML.
  * Remove this class when Jackson reports positions.
@@ -20,14 +20,13 @@ final class TomlLines {
   /** A table's name in brackets, or a key and what separates it from its value. */
   private static final Pattern NAME = Pattern.compile("\\s*(\\[*+)([\\w.\\h-]++)[\\]=]");
 
-  /** A known key has a table and a name; what lies deeper stands on the line of that. */
+  /** A known key has a table and a name; anything deeper is reported at that key's line. */
   private static final int DEPTH = 3;
 
   private final Map<String, Integer> lines = new HashMap<>();
 
-  /** Reads a text. */
   TomlLines(String text) {
-    // Of strings the words stay, since keys may be in quotes, but nothing that looks like a key.
+    // Reduce strings to their word characters: quoted keys survive, but no value looks like a key.
     String plain =
         STRING_OR_COMMENT
             .matcher(text)
@@ -61,7 +60,7 @@ final class TomlLines {
     }
   }
 
-  /** The line of a key, of the table or key that it stands in, or else 1. */
+  /** Returns the line of a key, or else of its enclosing table or key, or else 1. */
   int lineOf(String path) {
     String name = path;
     while (!lines.containsKey(name) && name.indexOf('.') >= 0) {

@@ -19,7 +19,10 @@ public record User(String name, PasswordHash hash, Rules rules) {
     private final List<AccessRule> rules;
     private final boolean accessList;
 
-    /** With mosquitto's way to subscribe if {@code accessList}, otherwise with that of API keys. */
+    /**
+     * Subscriptions follow mosquitto's rules if {@code accessList}, and otherwise those of API
+     * keys.
+     */
     Rules(List<AccessRule> rules, boolean accessList) {
       this.rules = List.copyOf(rules);
       this.accessList = accessList;
@@ -75,13 +78,13 @@ public record User(String name, PasswordHash hash, Rules rules) {
     fields
         .patterns("subscribe")
         .forEach(each -> rules.add(new AccessRule(AccessRule.Kind.READ, each, true)));
-    // The whole line that the command prints is fine too.
+    // Also accept the whole line that blipmq passwd prints.
     String hash = fields.requiredText("password_hash");
     String own = hash.startsWith(name + ":") ? hash.substring(name.length() + 1) : hash;
     return new User(name, PasswordHash.parse(own), new Rules(rules, false));
   }
 
-  /** Who the user is on a connection with that client ID. */
+  /** Returns the user's principal for a connection with this client ID. */
   public Principal principal(String clientId) {
     return new Principal(Principal.USER_PREFIX + name, rules.resolve(name, clientId));
   }

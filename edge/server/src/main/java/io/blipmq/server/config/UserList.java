@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param anonymous what clients without a login may do; empty without an ACL file
  */
 public record UserList(Sources sources, Map<String, User> users, Optional<User.Rules> anonymous) {
-  /** As in mosquitto without an ACL file: every topic, and the figures of the broker. */
+  /** The rules without an ACL file, as in mosquitto: every topic, and the broker's statistics. */
   private static final User.Rules UNRESTRICTED =
       new User.Rules(
           List.of(

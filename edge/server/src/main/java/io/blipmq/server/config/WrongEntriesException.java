@@ -2,7 +2,7 @@ package io.blipmq.server.config;
 
 import java.util.List;
 
-/** What is wrong with the tables of one list, each by the line that it stands on. */
+/** The problems in a list of tables, each with its line. */
 final class WrongEntriesException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -10,9 +10,9 @@ final class WrongEntriesException extends RuntimeException {
   private final List<Problem> problems;
 
   /**
-   * One of them.
+   * One problem.
    *
-   * @param line from 1; 0 where there are no lines
+   * @param line counted from 1; 0 if the source has no lines
    */
   record Problem(int line, String what) {}
 

@@ -15,10 +15,9 @@ import java.util.regex.Pattern;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * One JSON object an event: {@code {"time":"2026-11-21T09:30:00.125Z","level":"INFO",
- * "event":"started","port":7878}}. What a message has as {@code key=value} becomes members of that
- * name, its other words the member {@code message}, an exception the member {@code exception}. Any
- * thread.
+ * Writes one JSON object per event: {@code {"time":"2026-11-21T09:30:00.125Z","level":"INFO",
+ * "event":"started","port":7878}}. Each {@code key=value} pair of the message becomes a member. Its
+ * other words go into {@code message}, and an exception into {@code exception}. Any thread.
  */
 final class JsonLayout extends LayoutBase<ILoggingEvent> {
   /** A word of a message's pattern, perhaps a pair: {@code port={}}, {@code reason="{}"}. */

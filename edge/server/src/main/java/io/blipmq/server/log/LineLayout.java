@@ -13,8 +13,8 @@ import org.slf4j.event.KeyValuePair;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * One line an event, whatever the message holds: {@code 2026-11-21T09:30:00.125Z INFO event=started
- * port=7878}. An exception follows on lines of its own. Any thread.
+ * Writes exactly one line per event: {@code 2026-11-21T09:30:00.125Z INFO event=started port=7878}.
+ * An exception follows on lines of its own. Any thread.
  */
 final class LineLayout extends LayoutBase<ILoggingEvent> {
   private static final String QUOTED = "\"{}\"";
@@ -38,7 +38,7 @@ final class LineLayout extends LayoutBase<ILoggingEvent> {
     return line.toString();
   }
 
-  /** The message; an argument between quotes can't end them. */
+  /** Formats the message, and escapes quoted arguments so that they cannot close their quotes. */
   private static String message(ILoggingEvent event) {
     String pattern = String.valueOf(event.getMessage());
     Object[] arguments = event.getArgumentArray();
@@ -60,7 +60,7 @@ final class LineLayout extends LayoutBase<ILoggingEvent> {
     return text.replace("\\", "\\\\").replace("\"", "\\\"");
   }
 
-  /** When it happened, in UTC. */
+  /** Returns the event's time in UTC. */
   static String time(ILoggingEvent event) {
     return TIME.format(Instant.ofEpochMilli(event.getTimeStamp()));
   }
@@ -78,7 +78,7 @@ final class LineLayout extends LayoutBase<ILoggingEvent> {
     }
   }
 
-  /** Control characters, line feeds above all, must not make a second line. */
+  /** Escapes control characters, so that a value cannot start a second line. */
   private static void appendPlain(StringBuilder line, String text) {
     line.append(Printable.of(text));
   }

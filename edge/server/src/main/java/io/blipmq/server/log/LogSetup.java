@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public class LogSetup extends ContextAwareBase implements Configurator {
   private static final String OVERRIDE = "logback.configurationFile";
 
-  /** Made by Logback. */
+  /** Called by Logback. */
   public LogSetup() {}
 
   /** Sends warnings to standard error: right for any command until {@link #daemon} is called. */
@@ -62,10 +62,10 @@ public class LogSetup extends ContextAwareBase implements Configurator {
     root.addAppender(appender);
     root.setLevel(level);
     context.getLogger("io.netty").setLevel(Level.WARN);
-    // It warns of what is usual while a cluster forms, with stack traces.
+    // Ratis logs warnings with stack traces for events that are normal while a cluster forms.
     boolean details = Level.DEBUG.isGreaterOrEqual(level);
     context.getLogger("org.apache.ratis").setLevel(details ? Level.INFO : Level.ERROR);
-    // It logs a stack trace for a request to a node that has just stopped; the caller handles that.
+    // This class logs a stack trace for a request to a stopped node; the caller handles that.
     context.getLogger("org.apache.ratis.grpc.client.GrpcClientRpc").setLevel(Level.OFF);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * How the daemon logs: one line an event on standard output, time, level, then {@code event=name
+ * How the daemon logs: one line per event on standard output, time, level, then {@code event=name
  * key=value …}.
  *
  * <pre>
@@ -10,7 +10,7 @@
  *                    longer than the rest of the start
  * </pre>
  *
- * <p>Whoever sets {@code -Dlogback.configurationFile} gets Logback's own configuration instead.
+ * <p>Setting {@code -Dlogback.configurationFile} selects Logback's own configuration instead.
  */
 @NullMarked
 package io.blipmq.server.log;

@@ -6,7 +6,7 @@ import io.blipmq.cluster.Standing;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What {@code /metrics} shows of a cluster, on each of its nodes. */
+/** Writes the cluster metrics that each node reports. */
 final class ClusterMetrics {
   private static final String PREFIX = "blipmq_cluster_";
   private static final double NANOS = 1e9;

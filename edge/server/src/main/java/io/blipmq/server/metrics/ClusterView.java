@@ -14,16 +14,16 @@ import java.util.TreeMap;
  * A cluster as one of its nodes sees it.
  *
  * @param node the node's name
- * @param leaderAddress where clients reach the one that leads, if one does
+ * @param leaderAddress where clients reach the leader, if there is one
  */
 public record ClusterView(
     String node, Standing standing, Optional<String> leaderAddress, NodeStats stats) {
-  /** What a node sees now. */
+  /** Returns the node's current view. */
   public static ClusterView of(String name, ClusterNode node) {
     return new ClusterView(name, node.standing(), node.leaderAddress(), node.stats());
   }
 
-  /** As pages and metrics write it. */
+  /** Returns the role's name as the status pages and metrics write it. */
   public static String text(Standing.Role role) {
     return role.name().toLowerCase(Locale.ROOT);
   }
@@ -77,7 +77,7 @@ public record ClusterView(
     return problems;
   }
 
-  /** Why the node is not up to date; empty if it is. */
+  /** Returns why the node is not caught up, or empty if it is. */
   Optional<String> behind() {
     if (stats.caughtUp()) {
       return Optional.empty();
@@ -93,7 +93,7 @@ public record ClusterView(
                         + " nodes to be connected"));
   }
 
-  /** Says who leads. */
+  /** Describes the current leader in a sentence. */
   String leader() {
     return standing
         .leader()

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How a bridge or a webhook is doing.
+ * The status and counters of a bridge or a webhook.
  *
  * @param kind {@code bridge} or {@code webhook}
  * @param target the other side, without credentials

@@ -25,7 +25,7 @@ final class Exposition {
   private String family = "";
   private int familyStart;
 
-  /** What a family is. */
+  /** The type of a metric family. */
   enum Type {
     COUNTER,
     GAUGE,
@@ -77,7 +77,7 @@ final class Exposition {
   /**
    * One sample of a whole number.
    *
-   * @param labels names and values by turns
+   * @param labels alternating names and values
    */
   Exposition sample(String name, long value, String... labels) {
     begin(name, labels).append(value).append('\n');
@@ -87,14 +87,14 @@ final class Exposition {
   /**
    * One sample.
    *
-   * @param labels names and values by turns
+   * @param labels alternating names and values
    */
   Exposition sample(String name, double value, String... labels) {
     begin(name, labels).append(value).append('\n');
     return this;
   }
 
-  /** All that was written. */
+  /** Returns the complete text. */
   String text() {
     endFamily();
     return text.toString();

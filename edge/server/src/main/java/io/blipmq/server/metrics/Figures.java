@@ -8,10 +8,11 @@ import io.blipmq.gateway.connection.GatewayStats;
 import java.util.List;
 
 /**
- * What {@code /metrics} shows of a broker and its clients.
+ * The statistics of a broker and its clients for {@code /metrics}.
  *
  * @param topics every topic with its subscriptions
- * @param absentSessions those that hold most of the journal first
+ * @param absentSessions offline MQTT sessions, those that hold most of the journal first
+ * @param deadLetters the pending dead letters of each group
  */
 record Figures(
     BrokerStats broker,

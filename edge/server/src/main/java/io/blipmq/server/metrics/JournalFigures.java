@@ -7,12 +7,12 @@ import io.blipmq.journal.SyncLatency;
 import java.util.Optional;
 
 /**
- * What the pages say of a journal.
+ * The journal's statistics for the status pages.
  *
- * @param stats {@link LogStats#NONE} if there is none
- * @param health healthy if there is none
- * @param damagedStretches of it that nobody has moved away
- * @param syncLatency empty if there is none
+ * @param stats {@link LogStats#NONE} without a journal
+ * @param health healthy without a journal
+ * @param damagedStretches the damaged ranges that were set aside and not yet removed
+ * @param syncLatency empty without a journal
  */
 record JournalFigures(
     LogStats stats,

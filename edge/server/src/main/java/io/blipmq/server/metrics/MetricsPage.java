@@ -16,10 +16,10 @@ import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 
 /**
- * The text of {@code /metrics}.
+ * Renders {@code /metrics}.
  *
- * @param maxSubscriptions shown one by one
- * @param maxTopics shown one by one
+ * @param maxSubscriptions how many subscriptions get their own series
+ * @param maxTopics how many topics get their own series
  */
 record MetricsPage(int maxSubscriptions, int maxTopics) {
   private static final double NANOS = 1e9;
@@ -29,7 +29,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
   private record Row(String topic, SubscriptionStats stats) {}
 
   /**
-   * What a broker shows.
+   * Renders the metrics of a running broker.
    *
    * @param cluster empty for a single node
    */
@@ -52,9 +52,9 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
   }
 
   /**
-   * What a node of a cluster shows that has no broker, because it does not lead.
+   * Renders the metrics of a follower, which has no broker.
    *
-   * @param journal empty while it has none open
+   * @param journal empty while the journal is not open
    */
   static String text(Optional<JournalFigures> journal, ClusterView cluster) {
     Exposition out = new Exposition();
@@ -270,7 +270,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
         "oldest_unsettled_seconds",
         "Age of the oldest message not settled yet.",
         stats -> stats.oldestUnsettled().toNanos() / NANOS);
-    // Its own choice of rows: a single old message can hold back what a long lag does not.
+    // Ranked separately: one old message can pin more of the journal than a long lag does.
     each(
         out,
         most(all, SubscriptionStats::pinnedBytes),
@@ -299,7 +299,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
             out.sample(name, each.letters(), "topic", each.topic(), "subscription", each.group()));
   }
 
-  /** As many rows as are shown, those with the largest figures. */
+  /** Returns the rows with the largest values, up to the limit. */
   private List<Row> most(List<Row> all, ToLongFunction<SubscriptionStats> figure) {
     return all.stream()
         .sorted(Comparator.comparingLong((Row row) -> figure.applyAsLong(row.stats())).reversed())

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The JVM and its process, by the names that dashboards for them know. */
+/** Writes JVM and process metrics under the names that common dashboards use. */
 final class ProcessMetrics {
   private static final Path STATUS = Path.of("/proc/self/status");
   private static final double MILLIS = 1e3;

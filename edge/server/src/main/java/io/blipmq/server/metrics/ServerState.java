@@ -1,17 +1,17 @@
 package io.blipmq.server.metrics;
 
-/** Where the daemon is in its life. */
+/** The daemon's lifecycle state. */
 public enum ServerState {
   /** Opening the journal and the port. */
   STARTING,
-  /** A node of a cluster that does not lead: it keeps what the leader takes. */
+  /** A cluster node that is not the leader, and replicates its log. */
   FOLLOWING,
   /** Serving. */
   RUNNING,
-  /** Takes no new connections and publishes; lets deliveries settle. */
+  /** Refuses new connections and publishes, and waits for deliveries in flight. */
   STOPPING;
 
-  /** As pages and log lines write it. */
+  /** Returns the state's name as the status pages and the log write it. */
   public String text() {
     return name().toLowerCase(java.util.Locale.ROOT);
   }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The daemon's pages: {@code /metrics}, {@code /healthz}, {@code /readyz} and {@code /leaderz}, and
- * from {@code /} the way to the console. Any thread.
+ * a redirect from {@code /} to the console. Any thread.
  */
 public final class StatusPages {
   private static final String HINT =
@@ -39,7 +39,7 @@ public final class StatusPages {
       return Response.moved(scheme + "://" + name + ":" + port + "/console/");
     }
 
-    /** With its colon; empty if a host has none. */
+    /** Returns the port of a Host header with its colon, or empty if it has none. */
     private static String portOf(String host) {
       int colon = host.lastIndexOf(':');
       return colon > host.lastIndexOf(']') ? host.substring(colon) : "";
@@ -67,12 +67,14 @@ public final class StatusPages {
     }
   }
 
-  /** Shows at most so many subscriptions and topics one by one in {@code /metrics}. */
+  /** Creates the pages, with limits on the subscriptions and topics that get their own series. */
   public StatusPages(int maxSubscriptions, int maxTopics) {
     this.metrics = new MetricsPage(maxSubscriptions, maxTopics);
   }
 
-  /** For everybody: they have names and figures, never a message. */
+  /**
+   * Returns the routes. They need no key: they reveal names and statistics, but never a message.
+   */
   public Routes routes() {
     return new Routes(
         List.of(
@@ -84,7 +86,7 @@ public final class StatusPages {
         HINT);
   }
 
-  /** From now on the state is running. */
+  /** Enters the running state, and reports on this broker. */
   public synchronized void running(
       Broker broker,
       Optional<Journal> journal,
@@ -94,7 +96,7 @@ public final class StatusPages {
     Optional.ofNullable(cluster).map(ClusterCheck::new).ifPresent(broker.explainer()::add);
   }
 
-  /** The daemon is a node of a cluster, which sees it so. */
+  /** Marks the daemon as a cluster node, and reports on this view of the cluster. */
   public synchronized void cluster(Supplier<ClusterView> view) {
     cluster = view;
     Optional.ofNullable(running)
@@ -102,9 +104,9 @@ public final class StatusPages {
   }
 
   /**
-   * From now on there is no broker, as another node leads.
+   * Stops reporting on a broker, because this node does not lead.
    *
-   * @param journal what is kept of it; empty while that is not open
+   * @param journal the node's journal; empty while it is not open
    */
   public void following(Optional<Journal> journal) {
     following = journal.orElse(null);
@@ -112,7 +114,7 @@ public final class StatusPages {
     console = null;
   }
 
-  /** From now on {@code /} leads to the console on that port. */
+  /** Redirects {@code /} to the console on this port. */
   public void console(boolean encrypted, int port) {
     console = new Entrance(encrypted ? "https" : "http", port);
   }
@@ -125,7 +127,7 @@ public final class StatusPages {
             : entrance.from(exchange.request().headers().get(HttpHeaderNames.HOST, "localhost")));
   }
 
-  /** From now on the state is stopping. */
+  /** Enters the stopping state. */
   public void stopping() {
     stopping = true;
   }
@@ -200,7 +202,7 @@ public final class StatusPages {
     return leadership(state(), journalHealth(), view());
   }
 
-  /** The process answers: always 200. What does not work is in the text. */
+  /** Answers {@code /healthz}. The status is always 200; the body names any problems. */
   static Response health(
       ServerState state,
       MessageLog.Health journal,
@@ -237,8 +239,8 @@ public final class StatusPages {
   }
 
   /**
-   * Whether the daemon does what it is there for: 200, or 503 with the reason. A node of a cluster
-   * does when it is caught up, even with a full journal: consumers need it to make room.
+   * Answers {@code /readyz}: 200, or 503 with the reason. A cluster node is ready when it is caught
+   * up, even with a full journal, because consumers must be able to drain it.
    */
   static Response readiness(
       ServerState state, MessageLog.Health journal, Optional<ClusterView> cluster) {
@@ -254,8 +256,8 @@ public final class StatusPages {
   }
 
   /**
-   * Whether to send clients here: of a cluster, to the node that leads. Also while its disk is
-   * full, for only its consumers can empty it.
+   * Answers {@code /leaderz}: whether clients should be sent here. A leader qualifies even with a
+   * full disk, because only its consumers can free space.
    */
   static Response leadership(
       ServerState state, MessageLog.Health journal, Optional<ClusterView> cluster) {

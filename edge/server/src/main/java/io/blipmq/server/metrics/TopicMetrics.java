@@ -6,14 +6,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** The figures of each topic, of as many topics as are shown one by one. */
+/** Writes the metrics of individual topics, up to a limit. */
 final class TopicMetrics {
   private static final String DROPPED = "blipmq_topic_dropped_total";
 
   private TopicMetrics() {}
 
   static void write(Exposition out, List<TopicStats> topics, int most) {
-    // By what has been published: it only grows, so a topic that is shown mostly stays so.
+    // Rank by a counter that only grows, so that the selection of topics is fairly stable.
     List<TopicStats> shown =
         topics.stream()
             .sorted(Comparator.comparingLong(TopicStats::published).reversed())

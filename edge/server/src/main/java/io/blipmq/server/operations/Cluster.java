@@ -11,13 +11,15 @@ import java.util.concurrent.locks.LockSupport;
 /** The cluster that the daemon is a node of. Any thread. */
 public interface Cluster {
   /**
-   * As this node sees it now.
+   * Returns this node's current view.
    *
-   * @throws io.blipmq.api.BlipException.ShuttingDown if it takes no part yet
+   * @throws io.blipmq.api.BlipException.ShuttingDown if the node has not joined yet
    */
   ClusterView view();
 
-  /** Has it changed; done when it is. */
+  /**
+   * Requests a change of the leader or the members. The future completes when it has taken effect.
+   */
   CompletableFuture<Void> change(Change wanted);
 
   /**

@@ -31,7 +31,7 @@ import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
 
 /**
- * The cluster over HTTP: shown, and its nodes changed. On the event loop of the connection.
+ * The HTTP endpoints that show and change the cluster. They run on the connection's event loop.
  *
  * @param cluster empty for a single node
  */
@@ -44,7 +44,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
   private static final Pattern ADDRESS =
       Pattern.compile("[^\\s:/]+:\\d{1,5}|\\[[^\\s/\\]]+]:\\d{1,5}");
 
-  /** What a node answers that has a broker. */
+  /** Returns the routes of a node that has a broker. */
   List<Route> routes() {
     return List.of(
         show(),
@@ -53,7 +53,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
         without(HttpMethod.DELETE, NODES + "/{node}", managing(this::remove)));
   }
 
-  /** The one that every node answers for itself. */
+  /** Returns the status route, which every node answers itself. */
   public Route show() {
     return get(PATH, watching(this::show));
   }
@@ -106,7 +106,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
 
   // ---- changes
 
-  /** The lead takes this connection with it, so the answer comes first. */
+  /** Answers before the transfer, because losing leadership closes this connection. */
   private void moveLeader(Exchange exchange) {
     Cluster changed = changing(exchange);
     String to = members(exchange, List.of("node")).getOrDefault("node", "");
@@ -182,7 +182,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
     }
   }
 
-  /** The members of the body, which are texts; it may be empty. */
+  /** Reads the string members of the request's body, which may be empty. */
   private static Map<String, String> members(Exchange exchange, List<String> names) {
     exchange.request().query().allow(List.of());
     Map<String, String> members = new HashMap<>();

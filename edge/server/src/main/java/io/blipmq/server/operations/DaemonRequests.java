@@ -40,7 +40,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** What the daemon knows of itself, over HTTP: itself, its settings, its journal. Any thread. */
+/** The HTTP endpoints for the daemon's details, settings, connectors and journal. Any thread. */
 public final class DaemonRequests {
   private static final String ROOT = "/api/v1";
   private static final double HALF = 0.5;
@@ -57,7 +57,7 @@ public final class DaemonRequests {
   private volatile Supplier<List<ConnectorStats>> connectors = List::of;
 
   /**
-   * For a broker.
+   * Creates the endpoints for one broker.
    *
    * @param cluster empty for a single node
    */
@@ -69,7 +69,7 @@ public final class DaemonRequests {
     this.cluster = new ClusterRequests(cluster);
   }
 
-  /** The operations, to be served beside the API's own. */
+  /** Returns the routes, which the gateway serves beside its own. */
   public List<Route> routes() {
     List<Route> own =
         List.of(
@@ -82,12 +82,12 @@ public final class DaemonRequests {
         .toList();
   }
 
-  /** Where clients come in, in the order of the configured listeners. */
+  /** Sets the actual addresses, in the order of the configured listeners. */
   public void listening(List<InetSocketAddress> actual) {
     addresses = actual;
   }
 
-  /** Where to ask how the connectors are doing, once they have started. */
+  /** Sets the source of the connectors' statistics, once they have started. */
   public void connectors(Supplier<List<ConnectorStats>> started) {
     connectors = started;
   }

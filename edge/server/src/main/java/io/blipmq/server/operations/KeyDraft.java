@@ -10,13 +10,13 @@ import java.util.List;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/** What a JSON object says of an API key: a request's, or the one in the table. One thread. */
+/** An API key's fields as read from JSON, either from a request or from the table. One thread. */
 final class KeyDraft {
   private static final int MOST_PATTERNS = 100;
 
   String name = "";
 
-  /** Of the key itself, in hexadecimal digits; empty in a request. */
+  /** The key's digest in hexadecimal; empty in a request. */
   String digest = "";
 
   private List<String> publish = List.of();
@@ -26,14 +26,14 @@ final class KeyDraft {
 
   private KeyDraft() {}
 
-  /** What a request asks for. */
+  /** Parses a request's body. */
   static KeyDraft of(byte[] body) {
     KeyDraft draft = new KeyDraft();
     Json.object("the body", body, 0, body.length, draft::member);
     return draft;
   }
 
-  /** What the table has. */
+  /** Parses an entry of the table. */
   static KeyDraft of(String name, Message value) {
     KeyDraft draft = new KeyDraft();
     byte[] text = value.payload();
@@ -94,7 +94,7 @@ final class KeyDraft {
     return patterns;
   }
 
-  /** What a key permits, as members of an object. */
+  /** Writes a key's permissions as members of an object. */
   static JsonWriter write(JsonWriter json, Permissions permissions) {
     return writeStored(json, permissions).name("watch").value(permissions.mayWatch());
   }

@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** API keys over HTTP: shown, added, revoked, tried. On the event loop of the connection. */
+/** The HTTP endpoints that list, add, revoke and check API keys. They start on the event loop. */
 record KeyRequests(Keys keys) {
   private static final String KEYS = "/api/v1/keys";
   private static final String KEY = KEYS + "/{name}";
@@ -133,7 +133,7 @@ record KeyRequests(Keys keys) {
         .response();
   }
 
-  /** Whether a key may do something, and why. */
+  /** Answers whether a key permits an action, and why. */
   private void check(Exchange exchange) {
     Query query = exchange.request().query();
     query.allow(List.of("action", "topic"));

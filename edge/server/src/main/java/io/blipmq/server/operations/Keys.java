@@ -26,15 +26,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may come in: the API keys of the configuration, and those that were added since, which are in
- * one of the engine's tables and so in the journal. Any thread; a key is looked up without a lock.
+ * Authenticates API keys: those of the configuration, and those added at run time, which are stored
+ * in an engine table and thus in the journal. Any thread; lookups take no lock.
  *
- * <p>Keys are added only to a broker that demands some, and where the configuration has none, the
- * last one can't be revoked: so a broker neither locks everybody out nor opens to everybody while
- * it runs, or because of what was done to it then.
+ * <p>Keys can be added only if the broker already requires a login, and the last key cannot be
+ * revoked if the configuration has none. So no run-time change can lock everyone out or let
+ * everyone in.
  *
- * <p>An added key has 256 random bits, so the table has its plain digest: there is nothing to
- * guess.
+ * <p>An added key has 256 random bits and cannot be guessed, so the table stores an unsalted
+ * digest.
  */
 public final class Keys implements Authenticator {
   private static final Logger LOG = Logger.of(Keys.class);
@@ -55,7 +55,7 @@ public final class Keys implements Authenticator {
     this.users = users;
   }
 
-  /** Takes over what the broker has, before its clients may come. */
+  /** Loads the added keys from the broker. Call it before clients can connect. */
   public void open(Broker broker) {
     Table kept = broker.table(TABLE);
     kept.entries()
@@ -72,7 +72,7 @@ public final class Keys implements Authenticator {
     table = kept;
   }
 
-  // ---- who comes
+  // ---- authentication
 
   @Override
   public boolean required() {
@@ -107,36 +107,35 @@ public final class Keys implements Authenticator {
     return added.values().stream().filter(one -> one.name().equals(name)).findFirst();
   }
 
-  // ---- which keys there are
+  // ---- administration
 
-  /** How many there are. */
   public int count() {
     return configured.count() + added.size();
   }
 
-  /** Those of the configuration, which can't be changed here. */
+  /** Returns the keys of the configuration, which cannot be changed at run time. */
   List<Principal> configured() {
     return configured.all();
   }
 
-  /** Those that were added, by name. */
+  /** Returns the keys that were added at run time, sorted by name. */
   List<Principal> added() {
     return added.values().stream().sorted(Comparator.comparing(Principal::name)).toList();
   }
 
-  /** Tells of keys that are revoked; connections that came by one are to be closed. */
+  /** Registers a listener for revoked keys, which should close their connections. */
   public void whenRevoked(Consumer<Principal> listener) {
     revocations.add(listener);
   }
 
   /**
-   * Adds a key, which can be used at once.
+   * Adds a key, which is valid at once.
    *
-   * @param stored told once a restart brings it back; if the journal refuses it, it is gone again
-   * @return the key, which nobody learns a second time
-   * @throws BlipException.Conflict if the broker demands no keys, or somebody has that name
-   * @throws BlipException.InvalidRequest if the name is not one
-   * @throws BlipException.QueueFull if there are too many
+   * @param stored notified when the key is durable; if the journal refuses it, the key is removed
+   * @return the key, which is never shown again
+   * @throws BlipException.Conflict if the broker requires no keys, or the name is taken
+   * @throws BlipException.InvalidRequest if the name is invalid
+   * @throws BlipException.QueueFull if there are too many keys
    */
   synchronized String add(String name, Permissions permissions, MessageLog.AppendListener stored) {
     if (!required()) {
@@ -176,13 +175,13 @@ public final class Keys implements Authenticator {
   }
 
   /**
-   * Revokes a key: it is refused from now on, and connections that came by it are closed.
+   * Revokes a key at once, and closes its connections.
    *
-   * @param stored told once no restart brings it back; if the journal refuses that, it is valid
-   *     again
-   * @return false if no key was added with that name
-   * @throws BlipException.Conflict if it is one of the configuration, or the last one of a broker
-   *     whose configuration has none
+   * @param stored notified when the revocation is durable; if the journal refuses it, the key is
+   *     valid again
+   * @return false if no key was added with this name
+   * @throws BlipException.Conflict if the key is in the configuration, or is the last key of a
+   *     broker whose configuration has none
    */
   synchronized boolean revoke(String name, MessageLog.AppendListener stored) {
     if (configured.named(name).isPresent()) {
@@ -213,7 +212,7 @@ public final class Keys implements Authenticator {
     return true;
   }
 
-  /** The table's listeners must not call it back. */
+  /** Runs an undo on another thread, because a table's listener must not call the table. */
   private void later(Runnable undo) {
     Thread.startVirtualThread(() -> {
       synchronized (this) {
@@ -226,7 +225,7 @@ public final class Keys implements Authenticator {
     return Objects.requireNonNull(table, "not open");
   }
 
-  /** Takes a change back that the journal has refused. */
+  /** Undoes a change that the journal has refused. */
   private record Undoable(MessageLog.AppendListener listener, Runnable undo)
       implements MessageLog.AppendListener {
     @Override

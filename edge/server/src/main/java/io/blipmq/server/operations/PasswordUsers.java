@@ -70,7 +70,6 @@ public final class PasswordUsers implements Users {
     return pool;
   }
 
-  /** How many users there are. */
   public int count() {
     return list.users().size();
   }
@@ -131,7 +130,7 @@ public final class PasswordUsers implements Users {
     return ApiKeys.Digest.of(salt + attempt.password());
   }
 
-  /** Hashes one password of a user, and then goes to the back of the line. */
+  /** Checks one of a user's attempts, and then requeues this task behind those of other users. */
   private void checkNext(String userName) {
     Attempt attempt = next(userName);
     if (attempt == null) {
@@ -158,7 +157,7 @@ public final class PasswordUsers implements Users {
     return null;
   }
 
-  /** Answers by the list as it is now, which a reload may have replaced meanwhile. */
+  /** Completes an attempt against the current user list, which a reload may have replaced. */
   private synchronized void finish(String userName, Attempt attempt, @Nullable User proven) {
     User now = list.users().get(userName);
     if (proven != null && now != null && now.hash().equals(proven.hash())) {
@@ -169,7 +168,9 @@ public final class PasswordUsers implements Users {
     }
   }
 
-  /** Sets what closes the connections of a user whose password or permissions have changed. */
+  /**
+   * Sets the listener that closes the connections of a user whose password or permissions changed.
+   */
   public void whenChanged(Consumer<Principal> listener) {
     disconnect = listener;
   }

@@ -1,7 +1,7 @@
 /**
- * What those need who look after the daemon: operations of the HTTP API that know its configuration
- * and its journal, and the API keys that are added while it runs. Everything else of the API is in
- * the gateway, which serves these beside its own.
+ * Administration of the daemon: operations of the HTTP API that know its configuration and its
+ * journal, and the API keys that are added while it runs. Everything else of the API is in the
+ * gateway, which serves these beside its own.
  *
  * <pre>
  *   BlipServer ──▶ DaemonRequests ── routes ──▶ Gateway
