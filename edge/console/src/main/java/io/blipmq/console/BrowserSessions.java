@@ -28,10 +28,10 @@ final class BrowserSessions implements Authenticator {
   private static final Duration LIFE = Duration.ofHours(12);
 
   /** The maximum number of sessions. A further one replaces the least recently used. */
-  private static final int MOST = 1_000;
+  private static final int MAX_SESSIONS = 1_000;
 
   /** The maximum for one API key, so that it cannot displace the sessions of other keys. */
-  private static final int MOST_OF_A_KEY = 100;
+  private static final int MAX_SESSIONS_PER_KEY = 100;
 
   private final Authenticator keys;
   private final boolean readOnly;
@@ -42,7 +42,7 @@ final class BrowserSessions implements Authenticator {
       new LinkedHashMap<>(16, 0.75f, true) {
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Session> eldest) {
-          return size() > MOST;
+          return size() > MAX_SESSIONS;
         }
       };
 
@@ -144,7 +144,7 @@ final class BrowserSessions implements Authenticator {
             .filter(each -> each.getValue().principal().equals(principal))
             .map(Map.Entry::getKey)
             .toList();
-    if (own.size() >= MOST_OF_A_KEY) {
+    if (own.size() >= MAX_SESSIONS_PER_KEY) {
       sessions.remove(own.getFirst());
     }
     sessions.put(cookie, new Session(principal, System.nanoTime()));

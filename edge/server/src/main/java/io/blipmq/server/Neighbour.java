@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 /** Identifies the program that already listens on this broker's address. */
 final class Neighbour {
   private static final int MILLIS = 1_000;
-  private static final int MOST_BYTES = 1_024;
+  private static final int MAX_BYTES = 1_024;
   private static final String QUESTION =
       "GET /api/v1/openapi.json HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
 
@@ -28,7 +28,7 @@ final class Neighbour {
           MILLIS);
       socket.getOutputStream().write(QUESTION.getBytes(StandardCharsets.US_ASCII));
       InputStream answer = socket.getInputStream();
-      return new String(answer.readNBytes(MOST_BYTES), StandardCharsets.UTF_8).contains("BlipMQ");
+      return new String(answer.readNBytes(MAX_BYTES), StandardCharsets.UTF_8).contains("BlipMQ");
     } catch (IOException e) {
       return false;
     }

@@ -43,8 +43,8 @@ public final class ClusterCommand implements Callable<Integer> {
   private static final String CLUSTER = "cluster";
   private static final String LEADER = "leader";
   private static final String NO_ANSWER = "no answer";
-  private static final Duration MOVING = Duration.ofSeconds(10);
-  private static final long LOOK_NANOS = 100_000_000;
+  private static final Duration MOVE_TIMEOUT = Duration.ofSeconds(10);
+  private static final long POLL_NANOS = 100_000_000;
 
   private final Blipmq blipmq;
 
@@ -173,14 +173,14 @@ public final class ClusterCommand implements Callable<Integer> {
     }
     blipmq.api().post(HttpApi.path(CLUSTER, LEADER), wanted);
     long began = System.nanoTime();
-    while (System.nanoTime() - began < MOVING.toNanos()) {
+    while (System.nanoTime() - began < MOVE_TIMEOUT.toNanos()) {
       String now = leader();
       if (node == null ? !now.isEmpty() && !now.equals(before) : now.equals(node)) {
         blipmq.done(
             new JsonWriter().beginObject().name(LEADER).value(now), now + " is now the leader");
         return ExitCode.OK;
       }
-      LockSupport.parkNanos(LOOK_NANOS);
+      LockSupport.parkNanos(POLL_NANOS);
     }
     throw new CommandException(
         ExitCode.FAILED,

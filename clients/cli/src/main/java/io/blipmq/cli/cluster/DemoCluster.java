@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * that were killed. One thread.
  */
 final class DemoCluster {
-  private static final long LOOK_NANOS = 20_000_000;
-  private static final long LOOK_AT_LEADER_NANOS = 1_000_000_000;
+  private static final long POLL_NANOS = 20_000_000;
+  private static final long LEADER_POLL_NANOS = 1_000_000_000;
   private static final double NANOS_PER_SECOND = 1e9;
 
   private final List<DemoNode> nodes;
@@ -67,7 +67,7 @@ final class DemoCluster {
         lookForEnded();
         startAgain();
         lookForLeader(ready);
-        LockSupport.parkNanos(LOOK_NANOS);
+        LockSupport.parkNanos(POLL_NANOS);
       }
       tell("Stopping all nodes ...");
     } finally {
@@ -113,7 +113,7 @@ final class DemoCluster {
     long now = System.nanoTime();
     DemoNode last = leader;
     if (last != null) {
-      if (last.isAlive() && now - leaderSeen < LOOK_AT_LEADER_NANOS) {
+      if (last.isAlive() && now - leaderSeen < LEADER_POLL_NANOS) {
         return;
       }
       if (last.isAlive() && last.leads()) {

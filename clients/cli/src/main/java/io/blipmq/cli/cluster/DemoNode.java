@@ -27,7 +27,7 @@ final class DemoNode {
   /** The only variables passed on; others could override the node's configuration file. */
   private static final Set<String> ENVIRONMENT = Set.of("PATH", "HOME", "TMPDIR", "TZ");
 
-  private static final int PATIENCE_MILLIS = 500;
+  private static final int TIMEOUT_MILLIS = 500;
   private static final int END_SECONDS = 20;
 
   private final String name;
@@ -103,8 +103,8 @@ final class DemoNode {
       URL url = URI.create("http://127.0.0.1:" + port + HttpApi.path(what)).toURL();
       HttpURLConnection connection = (HttpURLConnection) url.openConnection();
       connection.setInstanceFollowRedirects(false);
-      connection.setConnectTimeout(PATIENCE_MILLIS);
-      connection.setReadTimeout(PATIENCE_MILLIS);
+      connection.setConnectTimeout(TIMEOUT_MILLIS);
+      connection.setReadTimeout(TIMEOUT_MILLIS);
       try (InputStream answer = connection.getInputStream()) {
         return connection.getResponseCode() == HttpURLConnection.HTTP_OK
             ? JsonMapper.shared().readTree(answer)

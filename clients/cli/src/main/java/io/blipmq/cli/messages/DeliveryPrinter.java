@@ -61,21 +61,21 @@ final class DeliveryPrinter {
   }
 
   /**
-   * Prints messages until {@code count} are printed, none arrives within {@code patience}, or an
+   * Prints messages until {@code count} are printed, none arrives within {@code idleTimeout}, or an
    * interruption is requested. Then waits for the last acknowledgements.
    *
    * @return how many messages were printed
    * @throws CommandException if the broker did not take the last acknowledgements
    * @throws IOException if standard output fails; what was not printed is not acknowledged
    */
-  long receive(long count, Duration patience) throws IOException, InterruptedException {
+  long receive(long count, Duration idleTimeout) throws IOException, InterruptedException {
     long printed = 0;
     try {
       while (printed < count && !interruption.requested()) {
         boolean printing = batched > 0;
         int room = Math.min(pace.batch() - batched, acks.awaitRoom());
         int most = (int) Math.min(room, count - printed);
-        List<Delivery> batch = consumer.receiveBatch(most, printing ? AT_ONCE : patience);
+        List<Delivery> batch = consumer.receiveBatch(most, printing ? AT_ONCE : idleTimeout);
         if (batch.isEmpty() && !printing) {
           break;
         }

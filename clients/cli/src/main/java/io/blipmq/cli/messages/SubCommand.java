@@ -85,7 +85,7 @@ public final class SubCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       converter = Converters.Seconds.class,
       description = "Stop when no message has arrived for this long, for example 5s.")
-  private Duration patience = FOR_EVER;
+  private Duration idleTimeout = FOR_EVER;
 
   @Option(
       names = "--group",
@@ -182,7 +182,7 @@ public final class SubCommand implements Callable<Integer> {
     var acks = new AckBatcher(consumer, options.qos(), options.prefetch());
     try {
       return new DeliveryPrinter(consumer, acks, pace(), outputFormat(), shell)
-          .receive(count, patience);
+          .receive(count, idleTimeout);
     } finally {
       // A consumer that ends without unsubscribing counts as a worker that died.
       shell.interruption().beginClosing();
@@ -258,7 +258,7 @@ public final class SubCommand implements Callable<Integer> {
   /**
    * Returns whether the reader of standard output has exited, as in {@code sub demo
    *
-   * <p><p>head -1}.
+   * <p><p><p>head -1}.
    */
   public static boolean isClosedPipe(IOException error) {
     String message = error.getMessage();

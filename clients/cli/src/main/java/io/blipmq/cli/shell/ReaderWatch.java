@@ -35,7 +35,7 @@ final class ReaderWatch {
   private static final int FOR_EVER = -1;
 
   /** The watch starts late, so that short commands need not load the foreign function API. */
-  private static final long FIRST_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+  private static final long START_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
   private ReaderWatch() {}
 
@@ -46,7 +46,7 @@ final class ReaderWatch {
           .daemon()
           .name("blipmq-reader-watch")
           .start(() -> {
-            LockSupport.parkNanos(FIRST_LOOK_NANOS);
+            LockSupport.parkNanos(START_DELAY_NANOS);
             if (awaitNoReader()) {
               interruption.raise(Interruption.SIGPIPE);
             }

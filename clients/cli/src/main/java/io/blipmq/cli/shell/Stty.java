@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /** Reads and changes the settings of the terminal. Stateless. */
 public final class Stty {
-  private static final long PATIENCE_SECONDS = 2;
+  private static final long TIMEOUT_SECONDS = 2;
 
   private Stty() {}
 
@@ -24,7 +24,7 @@ public final class Stty {
               .redirectError(Redirect.DISCARD)
               .start();
       String answer = new String(stty.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      boolean ended = stty.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS);
+      boolean ended = stty.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
       return ended && stty.exitValue() == 0 ? Optional.of(answer.strip()) : Optional.empty();
     } catch (IOException e) {
       return Optional.empty();

@@ -10,7 +10,7 @@ import java.util.Locale;
 
 /** Reports unreadable ranges, so that partial output is not mistaken for the whole journal. */
 final class WalDamages {
-  private static final int MOST_LINES = 10;
+  private static final int MAX_LINES = 10;
 
   private final Blipmq blipmq;
   private final Path folder;
@@ -26,7 +26,7 @@ final class WalDamages {
       return; // The segment's records are still readable.
     }
     count++;
-    if (count <= MOST_LINES) {
+    if (count <= MAX_LINES) {
       blipmq
           .shell()
           .err()

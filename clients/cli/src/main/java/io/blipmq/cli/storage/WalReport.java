@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 /** Prints the inspection of a journal as text or JSON. One thread. */
 final class WalReport {
   /** The text report counts any further lines of a kind instead of printing them. */
-  private static final int MOST_LINES = 100;
+  private static final int MAX_LINES = 100;
 
   private final OutputStream out;
   private final boolean json;
@@ -112,13 +112,13 @@ final class WalReport {
             segment.file(),
             Plural.of(segment.records(), "record"),
             damaged ? "damaged" : "ok"));
-    for (Finding finding : findings.subList(0, Math.min(MOST_LINES, findings.size()))) {
+    for (Finding finding : findings.subList(0, Math.min(MAX_LINES, findings.size()))) {
       line(String.format(Locale.ROOT, "  %s", sentence(finding)));
     }
-    if (findings.size() > MOST_LINES) {
+    if (findings.size() > MAX_LINES) {
       line(
           String.format(
-              Locale.ROOT, "  and %,d more; --json shows all", findings.size() - MOST_LINES));
+              Locale.ROOT, "  and %,d more; --json shows all", findings.size() - MAX_LINES));
     }
   }
 
@@ -158,7 +158,7 @@ final class WalReport {
         line.name("partition").value(lost.partition());
         line.name("from").value(lost.from()).name("to").value(lost.to());
         line.endObject().writeLineTo(out);
-      } else if (shown++ < MOST_LINES) {
+      } else if (shown++ < MAX_LINES) {
         line(
             String.format(
                 Locale.ROOT,
@@ -170,7 +170,7 @@ final class WalReport {
                 lost.to()));
       }
     }
-    long more = inspection.moreLost() + (json ? 0 : Math.max(0, shown - MOST_LINES));
+    long more = inspection.moreLost() + (json ? 0 : Math.max(0, shown - MAX_LINES));
     if (more > 0 && !json) {
       line("and " + Plural.of(more, "more range") + " of offsets");
     }

@@ -15,7 +15,7 @@ import tools.jackson.databind.JsonNode;
  */
 record TopTable(String title, List<String> heads, List<Row> rows) {
   private static final int NUMBER = 10;
-  private static final int LEAST_NAME = 12;
+  private static final int MIN_NAME = 12;
 
   record Row(Style style, String name, List<String> numbers) {}
 
@@ -58,7 +58,7 @@ record TopTable(String title, List<String> heads, List<Row> rows) {
   }
 
   List<StyledLine> lines(int width) {
-    int name = Math.max(LEAST_NAME, width - NUMBER * heads.size());
+    int name = Math.max(MIN_NAME, width - NUMBER * heads.size());
     List<StyledLine> lines = new ArrayList<>();
     lines.add(new StyledLine(Style.BAR, line(title, heads, name)));
     for (Row row : rows) {

@@ -17,7 +17,7 @@ import tools.jackson.databind.node.MissingNode;
  * findings. It does not access the terminal. One thread.
  */
 final class TopView {
-  private static final int MOST_FINDINGS = 3;
+  private static final int MAX_FINDINGS = 3;
   private static final String KEYS =
       "t topics  g groups  w what is wrong  s sort  / filter  p pause  q quit";
 
@@ -215,7 +215,7 @@ final class TopView {
       lines.add(new StyledLine(Style.FAINT, "Nothing is wrong."));
       return;
     }
-    int shown = count > MOST_FINDINGS ? MOST_FINDINGS - 1 : count;
+    int shown = count > MAX_FINDINGS ? MAX_FINDINGS - 1 : count;
     for (int i = 0; i < shown; i++) {
       JsonNode finding = report.path("findings").path(i);
       lines.add(new StyledLine(style(finding), cut("! " + text(finding, "title"), width)));

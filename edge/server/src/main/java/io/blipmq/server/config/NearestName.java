@@ -24,7 +24,7 @@ final class NearestName {
   private static final double LEFT_OUT = 0.3;
 
   /** The maximum average cost per word for a suggestion. */
-  private static final double MOST = 0.6;
+  private static final double MAX_AVERAGE_COST = 0.6;
 
   private NearestName() {}
 
@@ -33,7 +33,7 @@ final class NearestName {
     List<String> words = words(wrong);
     return names.stream()
         .min(Comparator.comparingDouble(name -> cost(words, words(name))))
-        .filter(name -> cost(words, words(name)) <= MOST * words.size());
+        .filter(name -> cost(words, words(name)) <= MAX_AVERAGE_COST * words.size());
   }
 
   private static List<String> words(String name) {

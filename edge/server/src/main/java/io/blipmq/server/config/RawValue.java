@@ -42,11 +42,11 @@ sealed interface RawValue {
 
   /** An integer of any size. */
   record Whole(BigInteger value) implements RawValue {
-    private static final int MOST_BITS = 128;
+    private static final int MAX_BITS = 128;
 
     @Override
     public String describe() {
-      return value.bitLength() <= MOST_BITS ? "the number " + value : "a very long number";
+      return value.bitLength() <= MAX_BITS ? "the number " + value : "a very long number";
     }
   }
 

@@ -39,7 +39,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
   private static final Logger LOG = Logger.of(ClusterRequests.class);
   private static final String PATH = "/api/v1/cluster";
   private static final String NODES = PATH + "/nodes";
-  private static final Duration HEARING = Duration.ofSeconds(8);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(8);
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
   private static final Pattern ADDRESS =
       Pattern.compile("[^\\s:/]+:\\d{1,5}|\\[[^\\s/\\]]+]:\\d{1,5}");
@@ -115,7 +115,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
     }
     exchange.slowly(
         () -> {
-          if (!changed.hearsFrom(to, HEARING)) {
+          if (!changed.hearsFrom(to, RESPONSE_TIMEOUT)) {
             throw new BlipException.Conflict(
                 (to.isEmpty() ? "no other node is responding" : to + " is not responding")
                     + ", so leadership was not transferred; see blipmq cluster");

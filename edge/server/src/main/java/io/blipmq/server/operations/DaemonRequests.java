@@ -43,8 +43,8 @@ import java.util.stream.Stream;
 /** The HTTP endpoints for the daemon's details, settings, connectors and journal. Any thread. */
 public final class DaemonRequests {
   private static final String ROOT = "/api/v1";
-  private static final double HALF = 0.5;
-  private static final double MOST = 0.99;
+  private static final double P50 = 0.5;
+  private static final double P99 = 0.99;
   private static final long NANOS_PER_MICRO = 1_000;
 
   private final ServerConfig config;
@@ -251,8 +251,8 @@ public final class DaemonRequests {
 
   private static void write(JsonWriter json, SyncLatency latency) {
     json.name("sync").beginObject().name("count").value(latency.count());
-    json.name("p50_us").value(latency.quantileNanos(HALF) / NANOS_PER_MICRO);
-    json.name("p99_us").value(latency.quantileNanos(MOST) / NANOS_PER_MICRO);
+    json.name("p50_us").value(latency.quantileNanos(P50) / NANOS_PER_MICRO);
+    json.name("p99_us").value(latency.quantileNanos(P99) / NANOS_PER_MICRO);
     json.name("max_us").value(latency.maxNanos() / NANOS_PER_MICRO).endObject();
   }
 

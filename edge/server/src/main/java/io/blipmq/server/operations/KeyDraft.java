@@ -12,7 +12,7 @@ import tools.jackson.core.JsonToken;
 
 /** An API key's fields as read from JSON, either from a request or from the table. One thread. */
 final class KeyDraft {
-  private static final int MOST_PATTERNS = 100;
+  private static final int MAX_PATTERNS = 100;
 
   String name = "";
 
@@ -85,9 +85,9 @@ final class KeyDraft {
           member + " must be a list of patterns, such as [\"sensors/#\"]");
     }
     while (json.nextToken() != JsonToken.END_ARRAY) {
-      if (patterns.size() == MOST_PATTERNS) {
+      if (patterns.size() == MAX_PATTERNS) {
         throw new BlipException.InvalidRequest(
-            member + " has more than " + MOST_PATTERNS + " patterns");
+            member + " has more than " + MAX_PATTERNS + " patterns");
       }
       patterns.add(Json.string(member, json));
     }

@@ -41,7 +41,7 @@ public final class Keys implements Authenticator {
   private static final String TABLE = "api-keys";
   private static final String PREFIX = "blipmq_";
   private static final int RANDOM_BYTES = 32;
-  private static final int MOST = 1_000;
+  private static final int MAX_KEYS = 1_000;
 
   private final ApiKeys configured;
   private final Users users;
@@ -149,9 +149,9 @@ public final class Keys implements Authenticator {
       throw new BlipException.Conflict(
           "an API key called " + name + " already exists; revoke it first");
     }
-    if (added.size() >= MOST) {
+    if (added.size() >= MAX_KEYS) {
       throw new BlipException.QueueFull(
-          "the limit of " + MOST + " API keys has been reached; revoke some");
+          "the limit of " + MAX_KEYS + " API keys has been reached; revoke some");
     }
     byte[] bytes = new byte[RANDOM_BYTES];
     random.nextBytes(bytes);
