@@ -200,6 +200,9 @@ final class ConsoleSystemTest {
             .fill("Time zone", "Asia/Tokyo")
             .press("Save")
             .see("Asia/Tokyo");
+    window.press("Pause").see("nightly is paused").press("Resume").see("nightly was resumed");
+    window.press("Run now").press("Run").see("nightly has published");
+    assertThat(broker.topics().describe("cleanup").published()).isEqualTo(1);
     window.press("Delete").fill("Type nightly", "nightly").press("Delete").see("No schedules");
   }
 

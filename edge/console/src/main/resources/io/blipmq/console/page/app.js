@@ -195,6 +195,9 @@ async function entered() {
   app.may = { watch: api.me.watch, manage: api.me.manage, change: api.me.manage && api.me.changes, publish: api.me.changes };
   [app.about, app.cluster] = app.may.watch
     ? await Promise.all([app.attempt(api.get('/broker')), api.get('/cluster').catch(() => undefined)]) : [];
+  if (app.about) {
+    app.about.received = performance.now();
+  }
   await navigate();
 }
 

@@ -14,15 +14,15 @@ export const findings = (app, all, changed) => all.length === 0 ? '' : html`<ul 
     <p>${finding.why}</p>
     ${finding.remedy ? html`<p class="remedy">${finding.remedy}</p>` : ''}
     <div class="filters">
-      ${finding.group ? look(api.path('groups', finding.topic, finding.group), finding.group)
-        : finding.topic ? look(api.path('topics', finding.topic), finding.topic) : ''}
+      ${finding.group ? look(api.path('groups', finding.topic, finding.group), 'group')
+        : finding.topic ? look(api.path('topics', finding.topic), 'topic') : ''}
       ${finding.actions.map((/** @type {any} */ action) => act(app, finding, action, changed))}
     </div>
   </li>`)}</ul>`;
 
-/** Leads to what it is about, unless that is what one looks at. @param {string} path @param {string} name */
-const look = (path, name) =>
-  location.hash.split('?')[0] === `#${path}` ? '' : html`<a class="button small" href=${`#${path}`}>View ${name}</a>`;
+/** Links to the subject of a finding, unless it is already open. @param {string} path @param {string} kind */
+const look = (path, kind) =>
+  location.hash.split('?')[0] === `#${path}` ? '' : html`<a class="button small" href=${`#${path}`}>View ${kind}</a>`;
 
 /**
  * Has the broker explain something, in a dialog.

@@ -2,16 +2,25 @@
 import { html } from './lit-html.js';
 import * as api from './api.js';
 import { compact, duration, number } from './format.js';
-import { table } from './table.js';
+import { table, tagged } from './table.js';
 
 /** A worker over HTTP is a consumer only while it waits or works, so a short absence is normal. Explain waits as long. */
 const ABSENT_MILLIS = 60_000;
 
-/** @param {any} group */
+/**
+ * A group's tag and its severity, in the words and the order of the broker's findings.
+ * @param {any} group
+ * @returns {[string?, string?]}
+ */
 const state = group =>
-  group.paused ? html`<span class="tag">paused</span>`
-  : group.lag > 0 && group.without_consumer_ms >= ABSENT_MILLIS ? html`<span class="tag warning">no consumer</span>`
-  : group.oldest_unsettled_ms > 60_000 ? html`<span class="tag warning">slow</span>` : '';
+  group.paused ? ['paused']
+  : group.lag > 0 && group.stuck_ms > 0 ? ['stuck', 'error']
+  : group.lag > 0 && group.without_consumer_ms >= ABSENT_MILLIS ? ['no consumer', 'warning']
+  : group.oldest_unsettled_ms > 60_000 ? ['slow', 'warning'] : [];
+
+/** The number of dead letters that are neither resent nor discarded, as a link to them. @param {string} topic @param {any} group */
+export const deadLetters = (topic, group) => group.pending_dead_letters > 0
+  ? html`<a href=${`#${api.path('dead-letters', topic, group.group)}`}>${compact(group.pending_dead_letters)}</a>` : compact(group.pending_dead_letters);
 
 /** Of one that reads a pattern, the topic tells which of its figures are meant. @param {any} group */
 const address = group => `#${api.path('groups', group.pattern, group.group)}${
@@ -23,14 +32,14 @@ export const topicColumn = { title: 'Topic', by: group => group.topic, cell: gro
 /** @type {import('./table.js').Column<any>[]} */
 export const groupColumns = [
   { title: 'Group', by: group => group.group, cell: group => !group.group.startsWith('#')
-    ? html`<a href=${address(group)}>${group.group}</a> ${state(group)}`
+    ? tagged(html`<a href=${address(group)}>${group.group}</a>`, ...state(group))
     : html`<span class="muted">one client ${group.group}</span>` },
-  { title: 'Waiting', right: true, by: group => group.lag, cell: group => compact(group.lag) },
+  { title: 'Lag', right: true, by: group => group.lag, cell: group => compact(group.lag) },
+  { title: 'Consumers', right: true, minor: true, by: group => group.consumers, cell: group => number(group.consumers) },
+  { title: 'Dead letters', right: true, minor: true, by: group => group.pending_dead_letters, cell: group => deadLetters(group.topic, group) },
   { title: 'In flight', right: true, minor: true, by: group => group.in_flight, cell: group => compact(group.in_flight) },
   { title: 'Oldest unsettled', right: true, minor: true, by: group => group.oldest_unsettled_ms, cell: group => (group.oldest_unsettled_ms > 0 ? duration(group.oldest_unsettled_ms) : '–') },
   { title: 'Redelivered', right: true, minor: true, by: group => group.redelivered, cell: group => compact(group.redelivered) },
-  { title: 'Dead letters', right: true, minor: true, by: group => group.dead_lettered, cell: group => compact(group.dead_lettered) },
-  { title: 'Consumers', right: true, minor: true, by: group => group.consumers, cell: group => number(group.consumers) },
 ];
 
 /**
@@ -40,7 +49,7 @@ export const groupColumns = [
  */
 export const groupsTable = (groups, empty, brief = false) => table({
   label: 'Groups',
-  columns: brief ? [groupColumns[0], topicColumn, groupColumns[1], groupColumns[6]] : groupColumns,
+  columns: brief ? [groupColumns[0], topicColumn, groupColumns[1], groupColumns[2]] : groupColumns,
   rows: groups,
   key: group => `${group.topic} ${group.pattern} ${group.group}`,
   empty,

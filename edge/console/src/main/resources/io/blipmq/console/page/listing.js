@@ -36,8 +36,9 @@ export class Listing {
    * @param {string} [list.order] the column by which it is sorted unless the address says otherwise
    * @param {() => Record<string, any>} [list.parameters]
    * @param {() => boolean} [list.whole] whether all of it is needed at once, and not page by page
+   * @param {(row: T) => boolean} [list.shows] which rows are listed
    */
-  constructor(app, { path, member, thing, key, columns, order, parameters = () => ({}), whole = () => false }) {
+  constructor(app, { path, member, thing, key, columns, order, parameters = () => ({}), whole = () => false, shows = () => true }) {
     this.app = app;
     this.path = path;
     this.member = member;
@@ -47,6 +48,7 @@ export class Listing {
     this.order = order;
     this.parameters = parameters;
     this.whole = whole;
+    this.shows = shows;
     this.scroll = new Scroll(app);
     this.reload();
   }
@@ -95,8 +97,8 @@ export class Listing {
         break;
       }
       this.#next = page.next;
-      rows = rows.concat(page[this.member]);
-    } while (whole && !this.ended);
+      rows = rows.concat(page[this.member].filter(this.shows));
+    } while ((whole || rows.length === this.rows.length) && !this.ended);
     this.rows = sorted ? rows.sort(order(/** @type {(row: T) => any} */ (sorted.by))) : rows;
     this.loading = false;
     this.#looked = performance.now();
@@ -115,7 +117,7 @@ export class Listing {
       const page = await api.get(this.path, { ...this.parameters(), after, limit: MOST });
       if (turn === this.#turn) {
         this.#look = page.next;
-        this.#merge(page[this.member], after === undefined && page.next === undefined);
+        this.#merge(page[this.member].filter(this.shows), after === undefined && page.next === undefined);
       }
     } catch {
       // The rows keep the figures that they have.

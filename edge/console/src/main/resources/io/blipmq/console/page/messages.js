@@ -15,6 +15,9 @@ const FROM_A_TIME = 8;
 /** Where a message is: 0:17 is offset 17 of partition 0. @param {any} message */
 export const place = message => `${message.partition}:${message.offset}`;
 
+/** @type {import('./table.js').Column<any>} */
+export const payloadColumn = { title: 'Payload', wide: true, cell: message => html`<span class="mono">${summary(message)}</span>` };
+
 /** Partitions come one after the other. @param {any[]} messages */
 const newestFirst = messages => messages.sort((a, b) => b.created.localeCompare(a.created) || b.offset - a.offset);
 
@@ -23,7 +26,7 @@ const newestFirst = messages => messages.sort((a, b) => b.created.localeCompare(
  * @param {string} topic
  * @param {{ columns?: import('./table.js').Column<any>[], actions?: (message: any) => unknown, empty?: unknown }} [more]
  */
-export function messageBrowser(app, topic, { columns = [], actions, empty } = {}) {
+export function messageBrowser(app, topic, { columns, actions, empty } = {}) {
   const scroll = new Scroll(app);
   /** @type {any[]} */
   let messages = [];
@@ -148,12 +151,11 @@ export function messageBrowser(app, topic, { columns = [], actions, empty } = {}
             app.draw();
           },
           empty: loading ? '' : failed ? html`<strong>The messages could not be loaded</strong>` : empty ?? html`<strong>No messages</strong>${isFiltered() ? 'Nothing here matches the filter.' : 'The topic is empty.'}`,
-          columns: [
-            ...columns,
+          columns: columns ?? [
             { title: 'Offset', right: true, cell: message => (messages.some(each => each.partition > 0) ? place(message) : message.offset) },
             { title: 'Time', cell: message => time(message.created) },
             { title: 'Key', minor: true, cell: message => message.key ?? '' },
-            { title: 'Payload', wide: true, cell: message => html`<span class="mono">${summary(message)}</span>` },
+            payloadColumn,
           ],
         })}
         ${chosen ? messageView(app, chosen, actions) : ''}

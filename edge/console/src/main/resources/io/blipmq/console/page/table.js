@@ -101,6 +101,15 @@ export function table({ label, columns, rows, key, scroll, more, sorted, sort, s
   return scroll ? html`<div class="card tall" .style=${`min-height:${Math.min(rows.length + 1, 6) * ROW}px`}>${body}</div>` : body;
 }
 
+/**
+ * A name with a tag that stays readable in a narrow column.
+ * @param {unknown} name one element
+ * @param {string} [tag]
+ * @param {string} [severity]
+ */
+export const tagged = (name, tag, severity = '') =>
+  tag ? html`<span class="tagged">${name} <span class=${`tag ${severity}`}>${tag}</span></span>` : name;
+
 /** Chooses a row. On a narrow screen its details stand below the table, so this scrolls to them. @param {() => void} choose */
 function reveal(choose) {
   choose();

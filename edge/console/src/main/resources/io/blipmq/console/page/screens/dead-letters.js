@@ -15,8 +15,8 @@ export default function deadLetters(app) {
     columns: [
       { title: 'Group', by: row => row.group, cell: row => html`<a href=${`#${api.path('dead-letters', row.topic, row.group)}`}>${row.group}</a>` },
       { title: 'Topic', by: row => row.topic, cell: row => html`<a class="quiet" href=${`#${api.path('topics', row.topic)}`}>${row.topic}</a>` },
-      { title: 'Letters', right: true, by: row => row.count, cell: row => number(row.count) },
-      { title: 'Reasons', minor: true, cell: row => row.causes.map((/** @type {any} */ each) => html`<span class="tag">${each.cause} ${number(each.count)}</span> `) },
+      { title: 'Count', right: true, by: row => row.count, cell: row => number(row.count) },
+      { title: 'Causes', minor: true, cell: row => row.causes.map((/** @type {any} */ each) => html`<span class="tag">${each.cause} ${number(each.count)}</span> `) },
       { title: 'Oldest', right: true, cell: row => (row.oldest ? ago(row.oldest) : '') },
     ],
   });

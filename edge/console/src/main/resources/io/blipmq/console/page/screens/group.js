@@ -6,6 +6,7 @@ import { ask, confirm } from '../dialog.js';
 import { findings } from '../findings.js';
 import { compact, count, duration, exact, number, time } from '../format.js';
 import { head } from '../frame.js';
+import { deadLetters } from '../group-table.js';
 
 const EXPLAIN_MILLIS = 5_000;
 
@@ -23,7 +24,7 @@ const shown = (group, member) => (member.endsWith('_ms') ? exact(group[member]) 
 export default function group(app, pattern, name) {
   const topic = app.query.get('topic') ?? pattern;
   const path = api.path('topics', pattern, 'groups', name);
-  const backlog = new Chart(app, [{ title: 'Waiting', color: '--accent', text: compact }]);
+  const backlog = new Chart(app, [{ title: 'Lag', color: '--accent', text: compact }]);
   /** @type {any} */
   let now;
   let missing = false;
@@ -92,15 +93,16 @@ export default function group(app, pattern, name) {
       ${now ? html`
         <dl class="figures">
           ${[
-            ['Waiting', compact(now.lag)],
+            ['Lag', compact(now.lag)],
             ['In flight', compact(now.in_flight)],
             ['Oldest unsettled', now.oldest_unsettled_ms > 0 ? duration(now.oldest_unsettled_ms) : '–'],
             ['Consumers', number(now.consumers)],
+            ['Dead letters', deadLetters(topic, now)],
           ].map(([title, value]) => html`<div class="card figure"><dt>${title}</dt><dd>${value}</dd></div>`)}
         </dl>` : ''}
       ${findings(app, reasons?.findings ?? [], explain)}
-      <section class="card" aria-label="Waiting messages">
-        <div class="title"><h2>Waiting messages</h2><span class="space"></span>${backlog.legend()}</div>
+      <section class="card" aria-label="Lag">
+        <div class="title"><h2>Lag</h2><span class="space"></span>${backlog.legend()}</div>
         ${backlog.view()}
       </section>
       ${now?.ack_deadline_ms ? html`<section class="card" aria-label="Settings">
@@ -109,12 +111,12 @@ export default function group(app, pattern, name) {
         <dl class="body facts">${SETTINGS.map(([member, title]) => html`<dt>${title}</dt><dd>${shown(now, member)}</dd>`)}</dl>
       </section>` : ''}
       ${now ? html`<section class="card" aria-label="Since the broker started">
-        <div class="title"><h2>Totals</h2></div>
+        <div class="title"><h2>Since the broker started</h2></div>
         <dl class="body facts">${[
           ['Delivered', number(now.delivered)],
           ['Acknowledged', number(now.acknowledged)],
           ['Redelivered', number(now.redelivered)],
-          ['Dead letters', now.dead_lettered > 0 ? html`<a href=${`#${api.path('dead-letters', topic, name)}`}>${number(now.dead_lettered)}</a>` : '0'],
+          ['Dead-lettered', number(now.dead_lettered)],
           ['Expired', number(now.expired)],
           ['Dropped', number(now.dropped)],
         ].map(([title, value]) => html`<dt>${title}</dt><dd>${value}</dd>`)}</dl>

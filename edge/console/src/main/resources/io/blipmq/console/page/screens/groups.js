@@ -13,7 +13,7 @@ export default function groups(app) {
     thing: 'group',
     key: group => `${group.topic} ${group.group}`,
     columns: [groupColumns[0], topicColumn, ...groupColumns.slice(1)],
-    order: 'Waiting',
+    order: 'Lag',
     parameters: () => ({ prefix: app.query.get('prefix') }),
   });
   return {

@@ -2,13 +2,16 @@
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { ask, confirm } from '../dialog.js';
-import { count } from '../format.js';
+import { count, time } from '../format.js';
 import { head } from '../frame.js';
 import { again } from '../message.js';
-import { messageBrowser, place } from '../messages.js';
+import { messageBrowser, payloadColumn, place } from '../messages.js';
 
 /** Headers that tell how a letter has died; a copy does not need them. */
 const OF_LETTERS = 'blip-dead-';
+
+/** What the worker said when it failed. @param {any} message */
+const detail = message => message.headers?.['blip-dead-detail'] ?? '';
 
 /** @param {import('../app.js').app} app @param {string} topic @param {string} group */
 export default function letters(app, topic, group) {
@@ -62,7 +65,11 @@ export default function letters(app, topic, group) {
       { title: '', cell: message => html`<input type="checkbox" aria-label=${`Select ${place(message)}`} .checked=${marked.has(place(message))}
         @click=${(/** @type {Event} */ e) => e.stopPropagation()}
         @change=${() => { marked.delete(place(message)) || marked.add(place(message)); app.draw(); }}>` },
-      { title: 'Reason', cell: message => html`<span class="tag">${message.headers?.['blip-dead-cause'] ?? message.headers?.['blip-dead-reason']}</span>` },
+      { title: 'Cause', cell: message => html`<span class="tag">${message.headers?.['blip-dead-cause'] ?? message.headers?.['blip-dead-reason']}</span>` },
+      { title: 'Failed', minor: true, cell: message => time(message.headers?.['blip-dead-time'] ?? message.created) },
+      { title: 'Key', minor: true, cell: message => message.key ?? '' },
+      { title: 'Error', wide: true, cell: message => html`<span title=${detail(message)}>${detail(message)}</span>` },
+      { ...payloadColumn, minor: true },
     ],
     actions: message => (app.may.change ? html`
       <button class="small" @click=${() => app.attempt(change('resend', { letters: [place(message)] }))}>Resend</button>

@@ -11,13 +11,16 @@ import { icon } from '../icons.js';
 
 const LOOK_MILLIS = 2_500;
 
+/** The most severe findings come first; the others would push the figures out of reach. */
+const FIRST_FINDINGS = 3;
+
 /** @param {import('../app.js').app} app */
 export default function overview(app) {
   const traffic = new Chart(app, [
     { title: 'In', color: '--accent', text: rate },
     { title: 'Out', color: '--second', text: rate },
   ]);
-  const backlog = new Chart(app, [{ title: 'Waiting', color: '--warning', text: compact }], 120);
+  const backlog = new Chart(app, [{ title: 'Lag', color: '--warning', text: compact }], 120);
   /** @type {any} */
   let report;
   /** @type {any[]} */
@@ -65,13 +68,17 @@ export default function overview(app) {
     view() {
       const { broker, about } = app;
       const journal = about?.journal;
+      const found = report?.findings ?? [];
+      const all = app.query.has('findings');
       return html`${head(app, 'Overview')}
         ${report && app.live.connected ? state(report) : ''}
-        ${findings(app, report?.findings ?? [], look)}
+        ${findings(app, all ? found : found.slice(0, FIRST_FINDINGS), look)}
+        ${found.length > FIRST_FINDINGS ? html`<button class="more" aria-expanded=${all} @click=${() => app.set({ findings: all ? undefined : 'all' })}>
+          ${all ? 'Show fewer findings' : `Show ${count(found.length - FIRST_FINDINGS, 'more finding')}`}</button>` : ''}
         <dl class="figures">
           ${figure('Messages in', rate(broker?.publish_rate))}
           ${figure('Messages out', rate(broker?.delivery_rate))}
-          ${figure('Waiting', compact(broker?.lag))}
+          ${figure('Lag', compact(broker?.lag))}
           ${figure('Memory', bytes(broker?.memory_bytes), broker?.memory_bytes, broker?.memory_limit_bytes)}
           ${journal ? figure('Journal', bytes(journal.stored_bytes), journal.stored_bytes, journal.limit_bytes) : ''}
         </dl>
@@ -79,8 +86,8 @@ export default function overview(app) {
           <div class="title"><h2>Messages per second</h2><span class="space"></span>${traffic.legend()}</div>
           ${traffic.view()}
         </section>
-        <section class="card" aria-label="Waiting messages">
-          <div class="title"><h2>Waiting for consumers</h2><span class="space"></span>${backlog.legend()}</div>
+        <section class="card" aria-label="Lag">
+          <div class="title"><h2>Lag</h2><span class="space"></span>${backlog.legend()}</div>
           ${backlog.view()}
         </section>
         <div class="grid">
@@ -121,7 +128,7 @@ function figure(name, value, used, limit) {
 /** @param {any} about @param {any} broker @returns {[string, unknown][]} */
 const facts = (about, broker) => [
   ['Version', about.version],
-  ['Uptime', duration(Date.now() - Date.parse(about.started))],
+  ['Uptime', duration(about.uptime_ms + performance.now() - about.received)],
   ['Listening on', about.listeners.map((/** @type {any} */ each) => `${each.address}${each.protocol === 'all' ? '' : ` (${each.protocol})`}${each.tls === 'required' ? ' with TLS' : ''}`).join(', ')],
   ['Journal', about.journal ? html`<span class="mono">${about.journal.folder}</span>, synced: ${about.journal.fsync}` : 'off: messages are lost when the broker stops'],
   ['Topics', number(broker?.topics)],

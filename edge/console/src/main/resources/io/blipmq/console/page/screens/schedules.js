@@ -5,6 +5,7 @@ import { ask, confirm } from '../dialog.js';
 import { ago, exact, time } from '../format.js';
 import { head } from '../frame.js';
 import { Listing } from '../listing.js';
+import { tagged } from '../table.js';
 
 /** @param {typeof import('../app.js').app} app */
 export default function schedules(app) {
@@ -15,10 +16,10 @@ export default function schedules(app) {
     key: row => row.name,
     whole: () => true,
     columns: [
-      { title: 'Schedule', cell: row => html`${row.problem ? html`<span class="tag error">refused</span> ` : ''}<b>${row.name}</b>` },
+      { title: 'Schedule', cell: row => tagged(html`<b>${row.name}</b>`, row.problem ? 'refused' : '', 'error') },
       { title: 'When', minor: true, cell: row => html`<span class="mono">${row.cron}</span> <span class="muted">${row.zone}</span>` },
       { title: 'Topic', minor: true, cell: row => html`<a href=${`#${api.path('topics', row.topic)}`}>${row.topic}</a>` },
-      { title: 'Next', cell: row => html`<span title=${time(row.next_due)}>${ago(row.next_due)}</span>` },
+      { title: 'Next', cell: row => (row.paused ? html`<span class="tag">paused</span>` : html`<span title=${time(row.next_due)}>${ago(row.next_due)}</span>`) },
       { title: 'Last', minor: true, cell: row => (row.last_due ? time(row.last_due) : 'never') },
       { title: 'Problem', minor: true, wide: true, cell: row => html`<span title=${row.problem ?? ''}>${row.problem}</span>` },
       ...(app.may.change ? [{ title: '', right: true, cell: buttons }] : []),
@@ -31,8 +32,26 @@ export default function schedules(app) {
    */
   function buttons(row) {
     return row.gone ? '' : html`
+      <button class="small" @click=${() => run(row)}>Run now</button>
+      <button class="small" @click=${() => (row.paused ? change(row, 'resume', 'was resumed') : change(row, 'pause', 'is paused'))}>${row.paused ? 'Resume' : 'Pause'}</button>
       ${row.message ? html`<button class="small" @click=${() => edit(row)}>Change</button>` : ''}
       <button class="small danger" @click=${() => remove(row)}>Delete</button>`;
+  }
+
+  /** @param {any} row @param {string} action @param {string} outcome */
+  async function change(row, action, outcome) {
+    await app.attempt(api.change('POST', api.path('schedules', row.name, action)).then(() => app.say(`${row.name} ${outcome}.`)));
+    list.reload();
+  }
+
+  /** @param {any} row */
+  function run(row) {
+    ask({
+      title: `Run ${row.name} now?`,
+      button: 'Run',
+      body: () => html`<p>Its message will be published to <b>${row.topic}</b>, in addition to the scheduled ones.</p>`,
+      submit: () => change(row, 'run', 'has published its message'),
+    });
   }
 
   /** @param {any} [row] the schedule to change; none for a new one */

@@ -17,7 +17,7 @@ export default function sessions(app) {
       { title: 'Client', by: row => row.client, cell: row => html`<b>${row.client}</b> <span class=${row.connected ? 'tag ok' : 'tag'}>${row.connected ? 'connected' : 'offline'}</span>` },
       { title: 'Since', minor: true, cell: row => (row.since ? ago(row.since) : '') },
       { title: 'Expires', minor: true, cell: row => (row.connected ? '' : row.expires ? ago(row.expires) : 'never') },
-      { title: 'Waiting', right: true, by: row => row.queued, cell: row => compact(row.queued) },
+      { title: 'Lag', right: true, by: row => row.queued, cell: row => compact(row.queued) },
       { title: 'Subscriptions', minor: true, wide: true, cell: row => html`${row.subscriptions.map((/** @type {any} */ each) => html`<span class="tag mono">${each.filter}</span> `)}
         ${row.more_subscriptions ? `and ${compact(row.more_subscriptions)} more` : ''}` },
       ...(app.may.change ? [{ title: '', right: true, cell: (/** @type {any} */ row) => (row.gone ? '' : html`

@@ -54,9 +54,9 @@ export default function topic(app, name) {
     return html`
       <dl class="figures">
         ${[
-          ['Messages', compact(now.depth)],
+          now.list_length === undefined ? ['Messages', compact(now.depth)] : ['Redis list length', compact(now.list_length)],
           ['Size', bytes(now.bytes)],
-          ['Longest backlog', compact(now.lag)],
+          ['Largest lag', compact(now.lag)],
           ['Delayed', compact(now.delayed)],
           ['Published', compact(now.published)],
         ].map(([title, value]) => html`<div class="card figure"><dt>${title}</dt><dd>${value}</dd></div>`)}
@@ -101,7 +101,7 @@ export default function topic(app, name) {
     live({ topic, subscriptions }) {
       part?.tick?.();
       if (topic) {
-        now = { ...now, ...topic, groups: subscriptions.map((/** @type {any} */ each) => ({ topic: name, ...each })) };
+        now = { ...now, list_length: undefined, ...topic, groups: subscriptions.map((/** @type {any} */ each) => ({ topic: name, ...each })) };
         traffic.add([topic.publish_rate, topic.delivery_rate]);
       }
     },

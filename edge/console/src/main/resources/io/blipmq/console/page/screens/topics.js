@@ -7,9 +7,16 @@ import { bytes, compact, number, rate } from '../format.js';
 import { head } from '../frame.js';
 import { icon } from '../icons.js';
 import { Listing } from '../listing.js';
+import { tagged } from '../table.js';
 import { createTopic } from '../topic-dialogs.js';
 
 /** @typedef {{ name: string, depth: number, topic?: any, children: Map<string, Branch> }} Branch */
+
+/** @param {any} topic */
+const isList = topic => topic?.list_length !== undefined;
+
+/** A Redis list also stores values that have been popped; they do not count. @param {any} topic */
+const messages = topic => topic.list_length ?? topic.depth;
 
 /** @param {import('../app.js').app} app */
 export default function topics(app) {
@@ -19,9 +26,9 @@ export default function topics(app) {
   const figures = [
     { title: 'In', right: true, by: topic => topic.publish_rate, cell: topic => rate(topic.publish_rate) },
     { title: 'Out', right: true, minor: true, by: topic => topic.delivery_rate, cell: topic => rate(topic.delivery_rate) },
-    { title: 'Backlog', right: true, by: topic => topic.lag, cell: topic => compact(topic.lag) },
+    { title: 'Lag', right: true, by: topic => topic.lag, cell: topic => compact(topic.lag) },
     { title: 'Delayed', right: true, minor: true, by: topic => topic.delayed, cell: topic => compact(topic.delayed) },
-    { title: 'Messages', right: true, minor: true, by: topic => topic.depth, cell: topic => compact(topic.depth) },
+    { title: 'Messages', right: true, minor: true, by: messages, cell: topic => compact(messages(topic)) },
     { title: 'Size', right: true, minor: true, by: topic => topic.bytes, cell: topic => bytes(topic.bytes) },
     { title: 'Subscriptions', right: true, minor: true, by: topic => topic.subscriptions, cell: topic => number(topic.subscriptions) },
   ];
@@ -32,7 +39,9 @@ export default function topics(app) {
     member: 'topics',
     thing: 'topic',
     key: topic => topic.topic,
-    columns: columns(topic => html`<a href=${`#${api.path('topics', topic.topic)}`}>${topic.topic}</a>`),
+    columns: columns(topic => tagged(html`<a href=${`#${api.path('topics', topic.topic)}`}>${topic.topic}</a>`, isList(topic) ? 'Redis list' : '')),
+    // Dead letters have their own screen.
+    shows: topic => !topic.topic.startsWith('$dlq/') || Boolean(app.query.get('prefix')),
     parameters: () => ({ prefix: app.query.get('prefix') }),
     // A branch has the figures of all that is in it.
     whole: isTree,
@@ -80,6 +89,7 @@ export default function topics(app) {
     ${children.size > 0 ? html`<button class="plain twig" aria-expanded=${open.has(name)} aria-label=${`${name}/`}
       @click=${() => toggle(name)}>${icon('next')}</button>` : html`<span class="twig"></span>`}
     ${topic ? html`<a href=${`#${api.path('topics', name)}`}>${part || '(empty)'}</a>` : html`<button class="link quiet" @click=${() => toggle(name)}>${part || '(empty)'}</button>`}
+    ${isList(topic) ? html`<span class="tag">Redis list</span>` : ''}
     ${children.size > 0 ? html`<span class="muted">/ ${number(leaves(children))}</span>` : ''}</span>`;
 
   return {
@@ -107,7 +117,7 @@ const leaves = children => [...children.values()].reduce((all, child) => all + (
 
 /** The figures of a branch: those of all topics in it. @param {Branch} branch @returns {Record<string, number>} */
 function sum({ topic, children }) {
-  const all = [topic, ...[...children.values()].map(sum)].filter(Boolean);
+  const all = [topic && { ...topic, depth: messages(topic) }, ...[...children.values()].map(sum)].filter(Boolean);
   return Object.fromEntries(['publish_rate', 'delivery_rate', 'lag', 'delayed', 'depth', 'bytes', 'subscriptions'].map(name => [
     name, all.reduce((total, one) => total + one[name], 0)]));
 }
