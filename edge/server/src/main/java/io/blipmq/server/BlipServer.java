@@ -71,7 +71,7 @@ public final class BlipServer implements AutoCloseable {
     long before = System.nanoTime();
     StatusPages pages =
         new StatusPages(config.metrics().maxSubscriptions(), config.metrics().maxTopics());
-    try (Opened opened = new Opened()) {
+    try (StartupResources opened = new StartupResources()) {
       Optional<Gateway> status = openPages(config, pages);
       status.ifPresent(opened::add);
       check(config.gateway());
@@ -80,10 +80,10 @@ public final class BlipServer implements AutoCloseable {
       if (config.cluster().isPresent()) {
         serving = ClusterMember.start(config, pages, port(status), users, recovered, before);
       } else {
-        Life.Entrance entrance = embedded ? withPages(pages) : Gateway::start;
+        RunningBroker.GatewayOpener opener = embedded ? withPages(pages) : Gateway::start;
         var process =
-            new Life.Surroundings(config, pages, port(status), entrance, users, Optional.empty());
-        Life life = single(process, recovered);
+            new RunningBroker.Context(config, pages, port(status), opener, users, Optional.empty());
+        RunningBroker life = single(process, recovered);
         life.report(port(status), before, !embedded);
         serving = life;
       }
@@ -92,19 +92,20 @@ public final class BlipServer implements AutoCloseable {
     }
   }
 
-  private static Life single(Life.Surroundings process, Runnable recovered)
+  private static RunningBroker single(RunningBroker.Context process, Runnable recovered)
       throws StartFailedException {
-    try (Opened opened = new Opened()) {
+    try (StartupResources opened = new StartupResources()) {
       Optional<Journal> journal = openJournal(process.config().journal());
       journal.ifPresent(opened::add);
-      Life life = Life.begin(process, Life.Storage.of(journal), recovered);
+      RunningBroker life =
+          RunningBroker.begin(process, RunningBroker.Storage.of(journal), recovered);
       opened.keep();
       return life;
     }
   }
 
   /** Adds the status pages to the client port. Those that reveal names or statistics need a key. */
-  private static Life.Entrance withPages(StatusPages pages) {
+  private static RunningBroker.GatewayOpener withPages(StatusPages pages) {
     return (config, broker, authenticator, more) -> {
       List<Route> routes = new ArrayList<>(more);
       routes.add(Route.get("/metrics", Endpoint.watching(e -> e.answerSlowly(pages::metrics))));

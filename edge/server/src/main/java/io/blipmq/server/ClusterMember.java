@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * node's thread opens and closes. Any thread.
  *
  * <pre>
- *   ClusterNode ── begin ──▶ Life: opens its broker, which follows until this node leads,
+ *   ClusterNode ── begin ──▶ RunningBroker: opens its broker, which follows until this node leads,
  *        │                         then serves the NodeGateway's clients
  *        └─ abandon, close ─▶ ends it, and clients are relayed to the leader
  * </pre>
@@ -44,7 +44,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   private final ClusterConfig config;
   private final StatusPages pages;
   private final NodeGateway ports;
-  private final Life.Surroundings process;
+  private final RunningBroker.Context process;
   private volatile @Nullable ClusterNode node;
 
   private ClusterMember(
@@ -57,9 +57,10 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     this.config = cluster;
     this.pages = pages;
     this.ports = listen(config, users);
-    Life.Entrance entrance = (same, broker, keys, more) -> ports.lead(broker, keys, more);
+    RunningBroker.GatewayOpener opener =
+        (same, broker, keys, more) -> ports.lead(broker, keys, more);
     this.process =
-        new Life.Surroundings(config, pages, statusPort, entrance, users, Optional.of(this));
+        new RunningBroker.Context(config, pages, statusPort, opener, users, Optional.of(this));
   }
 
   private NodeGateway listen(ServerConfig server, PasswordUsers users) throws StartFailedException {
@@ -146,8 +147,9 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   public ClusterNode.Life begin(MessageLog log, Journal local) {
     pages.following(Optional.of(local));
     try {
-      Life life =
-          Life.begin(process, new Life.Storage(Optional.of(log), Optional.of(local)), () -> {});
+      RunningBroker life =
+          RunningBroker.begin(
+              process, new RunningBroker.Storage(Optional.of(log), Optional.of(local)), () -> {});
       LOG.info(
           "event=leading node={} records={} messages={}",
           config.node(),
@@ -170,9 +172,9 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
 
   /** The broker of one period of leadership. */
   private final class Lead implements ClusterNode.Life {
-    private final Life life;
+    private final RunningBroker life;
 
-    Lead(Life life) {
+    Lead(RunningBroker life) {
       this.life = life;
     }
 

@@ -85,7 +85,7 @@ final class StartCheck {
     } catch (CannotListenException e) {
       boolean inUse = StartFailedException.isInUse(e);
       if (inUse && mustBeFree && !brokerRuns) {
-        brokerRuns = Neighbour.isBroker(address);
+        brokerRuns = PortProbe.isBroker(address);
       }
       if (!inUse || (mustBeFree && !brokerRuns)) {
         throw StartFailedException.cannotListen(address, table, e);

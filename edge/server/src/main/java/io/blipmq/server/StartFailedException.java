@@ -29,7 +29,7 @@ public final class StartFailedException extends Exception {
   /** Returns the exception for a failed bind; {@code table} is where the address is configured. */
   static StartFailedException cannotListen(InetSocketAddress address, String table, IOException e) {
     String where = StartReport.text(address);
-    if (isInUse(e) && Neighbour.isBroker(address)) {
+    if (isInUse(e) && PortProbe.isBroker(address)) {
       return new StartFailedException(
           "a broker is already running here, on "
               + where

@@ -5,7 +5,7 @@
  * <pre>
  *   blipmq start ─▶ ServerMain ── config.ServerConfig ──▶ BlipServer
  *                     │  ▲                                   ├─ gateway.Gateway ◀─ metrics.StatusPages
- *        exit code ◀──┘  │                                   └─ Life
+ *        exit code ◀──┘  │                                   └─ RunningBroker
  *                   StopSignals                                  ├─ journal.Journal
  *                                                                ├─ core.Broker
  *                                                                └─ gateway.Gateway ◀─ operations.Keys, DaemonRequests
@@ -14,8 +14,8 @@
  * <p>EmbeddedServerProvider starts the same BlipServer inside a program. Only ServerMain and what
  * it calls may touch Logback, SLF4J, signals or the exit code.
  *
- * <p>A single broker has one Life. A node of a cluster has a ClusterMember instead, which begins
- * one each time that the node leads.
+ * <p>A single broker has one RunningBroker. A node of a cluster has a ClusterMember instead, which
+ * begins one each time that the node leads.
  *
  * <p>The status pages come first, so that probes can see a long recovery, and go last. Messages
  * never pass through here.

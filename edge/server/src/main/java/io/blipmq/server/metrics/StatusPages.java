@@ -29,11 +29,11 @@ public final class StatusPages {
   private volatile @Nullable Running running;
   private volatile @Nullable Journal following;
   private volatile @Nullable Supplier<ClusterView> cluster;
-  private volatile @Nullable Entrance console;
+  private volatile @Nullable ConsoleAddress console;
   private volatile boolean stopping;
 
   /** Where the console is served. */
-  private record Entrance(String scheme, int port) {
+  private record ConsoleAddress(String scheme, int port) {
     Response from(String host) {
       String name = host.substring(0, host.length() - portOf(host).length());
       return Response.moved(scheme + "://" + name + ":" + port + "/console/");
@@ -116,15 +116,15 @@ public final class StatusPages {
 
   /** Redirects {@code /} to the console on this port. */
   public void console(boolean encrypted, int port) {
-    console = new Entrance(encrypted ? "https" : "http", port);
+    console = new ConsoleAddress(encrypted ? "https" : "http", port);
   }
 
   private void home(Exchange exchange) {
-    Entrance entrance = console;
+    ConsoleAddress address = console;
     exchange.answer(
-        entrance == null
+        address == null
             ? Response.text(404, "text/plain; charset=utf-8", HINT + "\n")
-            : entrance.from(exchange.request().headers().get(HttpHeaderNames.HOST, "localhost")));
+            : address.from(exchange.request().headers().get(HttpHeaderNames.HOST, "localhost")));
   }
 
   /** Enters the stopping state. */

@@ -5,8 +5,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /** Closes the resources of a failed start in reverse order. One thread. */
-final class Opened implements AutoCloseable {
-  private static final Logger LOG = Logger.of(Opened.class);
+final class StartupResources implements AutoCloseable {
+  private static final Logger LOG = Logger.of(StartupResources.class);
 
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 

@@ -8,13 +8,13 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
 /** Identifies the program that already listens on this broker's address. */
-final class Neighbour {
+final class PortProbe {
   private static final int MILLIS = 1_000;
   private static final int MAX_BYTES = 1_024;
   private static final String QUESTION =
       "GET /api/v1/openapi.json HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
 
-  private Neighbour() {}
+  private PortProbe() {}
 
   /** Returns whether a BlipMQ broker listens there. One that requires TLS is not recognized. */
   static boolean isBroker(InetSocketAddress address) {

@@ -32,8 +32,8 @@ import java.util.stream.Stream;
  * A running broker with its listeners and connectors, from recovery to shutdown. Any thread may
  * start or stop it, but only one at a time.
  */
-final class Life implements BlipServer.Serving {
-  private static final Logger LOG = Logger.of(Life.class);
+final class RunningBroker implements BlipServer.Serving {
+  private static final Logger LOG = Logger.of(RunningBroker.class);
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   private final ServerConfig config;
@@ -42,7 +42,7 @@ final class Life implements BlipServer.Serving {
   private final Gateway gateway;
   private final Connectors connectors;
 
-  private Life(
+  private RunningBroker(
       ServerConfig config, Keys keys, Broker broker, Gateway gateway, Connectors connectors) {
     this.config = config;
     this.keys = keys;
@@ -55,20 +55,20 @@ final class Life implements BlipServer.Serving {
    * The parts of the process that outlive a broker.
    *
    * @param statusPort the port of the status pages; empty if they are off
-   * @param entrance opens the listeners for clients
+   * @param opener opens the listeners for clients
    * @param cluster empty for a single node
    */
-  record Surroundings(
+  record Context(
       ServerConfig config,
       StatusPages pages,
       OptionalInt statusPort,
-      Entrance entrance,
+      GatewayOpener opener,
       PasswordUsers users,
       Optional<Cluster> cluster) {}
 
   /** Opens the listeners for clients. */
   @FunctionalInterface
-  interface Entrance {
+  interface GatewayOpener {
     /** Opens them like {@link Gateway#start(GatewayConfig, Broker, Authenticator, List)}. */
     Gateway open(GatewayConfig config, Broker broker, Authenticator authenticator, List<Route> more)
         throws IOException;
@@ -93,11 +93,11 @@ final class Life implements BlipServer.Serving {
    * @param recovered runs after the log has been read, and before any client can connect
    * @throws StartFailedException if a step fails; the log is then closed, unless reading it failed
    */
-  static Life begin(Surroundings process, Storage storage, Runnable recovered)
+  static RunningBroker begin(Context process, Storage storage, Runnable recovered)
       throws StartFailedException {
     ServerConfig config = process.config();
     Optional<Journal> journal = storage.journal();
-    try (Opened opened = new Opened()) {
+    try (StartupResources opened = new StartupResources()) {
       Broker broker = open(config, storage.log());
       opened.add(broker);
       recovered.run();
@@ -122,7 +122,7 @@ final class Life implements BlipServer.Serving {
       }
       broker.explainer().add(connectors);
       opened.keep();
-      return new Life(config, keys, broker, gateway, connectors);
+      return new RunningBroker(config, keys, broker, gateway, connectors);
     }
   }
 
@@ -135,18 +135,18 @@ final class Life implements BlipServer.Serving {
     }
   }
 
-  private static Gateway listen(Surroundings process, Broker broker, Keys keys, List<Route> more)
+  private static Gateway listen(Context process, Broker broker, Keys keys, List<Route> more)
       throws StartFailedException {
     ServerConfig config = process.config();
     try {
       if (!config.console().enabled()) {
-        return process.entrance().open(config.gateway(), broker, keys, more);
+        return process.opener().open(config.gateway(), broker, keys, more);
       }
       Console console = new Console(keys, config.console().readOnly(), config.console().payloads());
       keys.whenRevoked(console::forget);
       List<Route> all = Stream.concat(console.routes().stream(), more.stream()).toList();
       return process
-          .entrance()
+          .opener()
           .open(config.gateway(), broker, console.authenticator().withUsers(keys.users()), all);
     } catch (IOException | IllegalArgumentException e) {
       throw StartFailedException.cannotOpen(config.gateway(), e);
@@ -154,7 +154,7 @@ final class Life implements BlipServer.Serving {
   }
 
   /** Returns the daemon's own checks for {@code explain}. */
-  private static List<Check> checks(Surroundings process, Keys keys, Gateway gateway) {
+  private static List<Check> checks(Context process, Keys keys, Gateway gateway) {
     ServerConfig config = process.config();
     Optional<InetSocketAddress> missing =
         config
