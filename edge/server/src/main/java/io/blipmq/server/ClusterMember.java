@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * node's thread opens and closes. Any thread.
  *
  * <pre>
- *   ClusterNode ── begin ──▶ RunningBroker: opens its broker, which follows until this node leads,
+ *   ClusterNode ── begin ──▶ a RunningBroker, which follows until this node leads,
  *        │                         then serves the NodeGateway's clients
  *        └─ abandon, close ─▶ ends it, and clients are relayed to the leader
  * </pre>

@@ -255,11 +255,7 @@ public final class SubCommand implements Callable<Integer> {
     return new ParameterException(spec.commandLine(), text);
   }
 
-  /**
-   * Returns whether the reader of standard output has exited, as in {@code sub demo
-   *
-   * <p><p><p>head -1}.
-   */
+  /** Returns whether the reader of standard output has exited, as in {@code sub t | head -1}. */
   public static boolean isClosedPipe(IOException error) {
     String message = error.getMessage();
     return message != null && message.contains("Broken pipe");

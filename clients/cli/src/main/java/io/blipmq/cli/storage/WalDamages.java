@@ -1,5 +1,6 @@
 package io.blipmq.cli.storage;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.ShellCommand;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.shell.ExitCode;
@@ -32,10 +33,10 @@ final class WalDamages {
           .err()
           .printf(
               Locale.ROOT,
-              "blipmq: segment %s cannot be read at %d, %d bytes, from record %d on; see: %s%n",
+              "blipmq: segment %s cannot be read at %d, %s, from record %d on; see: %s%n",
               OfflineFolder.fileName(stretch.segment()),
               stretch.from(),
-              stretch.to() - stretch.from(),
+              Plural.plain(stretch.to() - stretch.from(), "byte"),
               stretch.firstLostId(),
               ShellCommand.of("blipmq wal verify").argument(folder.toString()));
     }
