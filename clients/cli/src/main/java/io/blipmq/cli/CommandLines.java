@@ -35,6 +35,7 @@ import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.Converters;
 import io.blipmq.cli.messages.BenchCommand;
 import io.blipmq.cli.messages.DeliveryFormat;
+import io.blipmq.cli.messages.JobCommand;
 import io.blipmq.cli.messages.PubCommand;
 import io.blipmq.cli.messages.PubFileCommand;
 import io.blipmq.cli.messages.SubCommand;
@@ -89,6 +90,7 @@ final class CommandLines {
         .addSubcommand(new PubCommand(blipmq))
         .addSubcommand(new PubFileCommand(blipmq))
         .addSubcommand(new SubCommand(blipmq))
+        .addSubcommand(new JobCommand(blipmq))
         .addSubcommand(new UnsubCommand(blipmq))
         .addSubcommand(new SeekCommand(blipmq))
         .addSubcommand(new ResendCommand(blipmq))

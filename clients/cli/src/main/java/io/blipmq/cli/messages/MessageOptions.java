@@ -1,5 +1,6 @@
 package io.blipmq.cli.messages;
 
+import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.QoS;
@@ -56,6 +57,11 @@ final class MessageOptions {
   private @Nullable String dedupId;
 
   @Option(
+      names = "--keep-result",
+      description = "Keep the worker's reply for blipmq job, and print the job's id.")
+  private boolean keepResult;
+
+  @Option(
       names = "--timeout",
       paramLabel = "DURATION",
       converter = Converters.Seconds.class,
@@ -79,7 +85,22 @@ final class MessageOptions {
       }
       builder.dedupId(dedupId);
     }
+    if (keepResult && qos == 0) {
+      throw new CommandException(ExitCode.USAGE, "--keep-result needs --qos 1");
+    }
     return builder.build();
+  }
+
+  /** Returns a whole payload as one message, which can ask for its result to be kept. */
+  Message message(String topic, byte[] payload) {
+    Message message = message(payload, 0, payload.length);
+    return keepResult
+        ? KeptResults.addressed(topic, message.toBuilder().keepResult().build())
+        : message;
+  }
+
+  boolean keepsResult() {
+    return keepResult;
   }
 
   Duration timeout() {

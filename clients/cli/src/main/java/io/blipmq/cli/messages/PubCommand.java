@@ -101,6 +101,10 @@ public final class PubCommand implements Callable<Integer> {
           "all lines would share one id, so only the first would be stored; omit --lines"
               + " or --dedup-id");
     }
+    if (lines && options.keepsResult()) {
+      throw new CommandException(
+          ExitCode.USAGE, "--lines prints no ids to get the results by; omit it or --keep-result");
+    }
     try (InputStream source = source(shell);
         BlipMQ broker = blipmq.connect(options.timeout())) {
       Topic topic = broker.topic(topicName, options.publishOptions());
@@ -123,8 +127,9 @@ public final class PubCommand implements Callable<Integer> {
   private int publishOne(Topic topic, InputStream source) throws IOException, InterruptedException {
     byte[] payload = source.readNBytes(PublishReport.MAX_MESSAGE_BYTES + 1);
     PublishReport.checkSize("the message on standard input", payload.length);
-    Confirmation confirmation = topic.publish(options.message(payload, 0, payload.length));
-    new PublishReport(blipmq).confirmed(topic.name(), payload.length, confirmation);
+    Message message = options.message(topic.name(), payload);
+    Confirmation confirmation = topic.publish(message);
+    new PublishReport(blipmq).confirmed(topic.name(), message, confirmation, options.keepsResult());
     return ExitCode.OK;
   }
 

@@ -3,6 +3,7 @@ package io.blipmq.cli.messages;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Confirmation;
+import io.blipmq.api.Message;
 import io.blipmq.api.Topic;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.ShellCommand;
@@ -63,9 +64,11 @@ public final class PubFileCommand implements Callable<Integer> {
     try (BlipMQ broker = blipmq.connect(options.timeout())) {
       Topic topic = broker.topic(topicName, options.publishOptions());
       progress("sending", payload.length, payload.length);
-      Confirmation confirmation = topic.publish(options.message(payload, 0, payload.length));
+      Message message = options.message(topic.name(), payload);
+      Confirmation confirmation = topic.publish(message);
       clearProgress();
-      new PublishReport(blipmq).confirmed(topic.name(), payload.length, confirmation);
+      new PublishReport(blipmq)
+          .confirmed(topic.name(), message, confirmation, options.keepsResult());
       return ExitCode.OK;
     } catch (BlipException.TooLarge e) {
       throw new CommandException(

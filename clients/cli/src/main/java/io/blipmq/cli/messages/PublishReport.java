@@ -1,12 +1,15 @@
 package io.blipmq.cli.messages;
 
 import io.blipmq.api.Confirmation;
+import io.blipmq.api.JobId;
+import io.blipmq.api.Message;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.shell.CommandException;
 import io.blipmq.cli.shell.ExitCode;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
@@ -41,7 +44,13 @@ public final class PublishReport {
     }
   }
 
-  void confirmed(String topic, long bytes, Confirmation confirmation) throws IOException {
+  void confirmed(String topic, Message message, Confirmation confirmation, boolean printsId)
+      throws IOException {
+    long bytes = message.size();
+    String id = JobId.of(message, confirmation.partition(), confirmation.offset()).text();
+    if (printsId && !blipmq.json()) {
+      blipmq.shell().out().write((id + "\n").getBytes(StandardCharsets.UTF_8));
+    }
     String durability = confirmation.durability().name().toLowerCase(Locale.ROOT);
     boolean hasOffset = confirmation.offset() != Confirmation.UNKNOWN_OFFSET;
     if (blipmq.json()) {
@@ -51,7 +60,7 @@ public final class PublishReport {
       if (hasOffset) {
         line.name("offset").value(confirmation.offset());
       }
-      line.name("durability").value(durability).endObject();
+      line.name("durability").value(durability).name("id").value(id).endObject();
       line.writeLineTo(blipmq.shell().out());
     } else if (blipmq.talkative()) {
       String where =

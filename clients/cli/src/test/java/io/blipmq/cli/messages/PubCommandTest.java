@@ -114,9 +114,10 @@ final class PubCommandTest {
     assertThat(run.exit("pub", "demo", "hello", "--json")).isEqualTo(ExitCode.OK);
 
     assertThat(run.outText())
-        .isEqualTo(
+        .startsWith(
             "{\"topic\":\"demo\",\"bytes\":5,\"partition\":0,\"offset\":0,"
-                + "\"durability\":\"synced\"}\n");
+                + "\"durability\":\"synced\",")
+        .containsPattern(",\"id\":\"0-0-[0-9a-z]+\"}\n$");
   }
 
   @Test

@@ -1,0 +1,123 @@
+package io.blipmq.cli.messages;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.JobId;
+import io.blipmq.api.JobStatus;
+import io.blipmq.api.Units;
+import io.blipmq.api.internal.Printable;
+import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.Converters;
+import io.blipmq.cli.shell.CommandException;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.wire.JsonWriter;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code blipmq job}: shows the status and result of one published message. */
+@Command(
+    sortOptions = false,
+    name = "job",
+    description = "Shows the status and result of a published message.",
+    footer = {
+      "",
+      "The status is scheduled, waiting, running, retrying, done, dead, dropped or",
+      "unknown. With --wait, the exit code is 1 unless the job is done.",
+      "",
+      "Examples:",
+      "  id=$(blipmq pub exports --keep-result '{\"month\":1}')",
+      "  blipmq job exports $id --wait 30s",
+      "  blipmq job exports $id --json | jq -r .result.payload",
+      "  blipmq job exports 0:17 --group workers"
+    })
+public final class JobCommand implements Callable<Integer> {
+  private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(10).toNanos();
+  private static final long MAX_PAUSE_NANOS = Duration.ofMillis(500).toNanos();
+
+  private final Blipmq blipmq;
+
+  @Parameters(index = "0", paramLabel = "<topic>", description = "The job's topic.")
+  private String topic = "";
+
+  @Parameters(
+      index = "1",
+      paramLabel = "<id>",
+      description = "The id that publishing returned, or PARTITION:OFFSET.")
+  private String id = "";
+
+  @Option(
+      names = {"-g", "--group"},
+      paramLabel = "NAME",
+      preprocessor = Converters.Literal.class,
+      description = "Show the status in this group. Default: the group that is furthest behind.")
+  private String group = "";
+
+  @Option(
+      names = "--wait",
+      paramLabel = "DURATION",
+      converter = Converters.Seconds.class,
+      description = "Wait up to this long for the job to end.")
+  private @Nullable Duration wait;
+
+  public JobCommand(Blipmq blipmq) {
+    this.blipmq = blipmq;
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    var _ = JobId.parse(id); // refuses a malformed id before it connects
+    Duration timeout = wait == null ? Duration.ZERO : wait;
+    JobStatus status;
+    try (BlipMQ broker = blipmq.connect(Blipmq.SHORT.plus(timeout))) {
+      status = await(broker, timeout);
+    }
+    print(status);
+    if (wait != null && status.state() != JobStatus.State.DONE) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          status.state().hasEnded()
+              ? "the job is " + status.state().text()
+              : "the job is still " + status.state().text() + " after " + Units.text(timeout));
+    }
+    return ExitCode.OK;
+  }
+
+  private JobStatus await(BlipMQ broker, Duration timeout) throws InterruptedException {
+    long began = System.nanoTime();
+    for (long pause = FIRST_PAUSE_NANOS; ; pause = Math.min(2 * pause, MAX_PAUSE_NANOS)) {
+      JobStatus status = broker.admin().jobStatus(topic, id, group);
+      long left = TimeUnit.NANOSECONDS.convert(timeout) - (System.nanoTime() - began);
+      if (status.state().hasEnded() || left <= 0) {
+        return status;
+      }
+      TimeUnit.NANOSECONDS.sleep(Math.min(pause, left));
+    }
+  }
+
+  private void print(JobStatus status) throws IOException {
+    if (blipmq.json()) {
+      new JsonWriter().job(id, status).writeLineTo(blipmq.shell().out());
+      return;
+    }
+    StringBuilder text = new StringBuilder(line("status", status.state().text()));
+    if (status.attempts() > 0) {
+      text.append(line("attempts", Integer.toString(status.attempts())));
+    }
+    status.due().ifPresent(due -> text.append(line("due", due.toString())));
+    if (!status.detail().isEmpty()) {
+      text.append(line("detail", status.detail()));
+    }
+    status.result().ifPresent(result -> text.append(line("result", result.text())));
+    blipmq.shell().out().write(text.toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static String line(String name, String value) {
+    return "%-10s%s\n".formatted(name, Printable.of(value));
+  }
+}
