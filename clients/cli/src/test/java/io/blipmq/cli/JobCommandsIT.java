@@ -128,6 +128,38 @@ final class JobCommandsIT {
         .contains("$ blipmq dead-letters resend mail/urgent --group workers --letter 0:0");
   }
 
+  @Test
+  void aJobsIdLeadsToItsStatusAndResult() throws InterruptedException {
+    publish();
+    String job = "job jobs " + run("pub jobs --keep-result 6x7").strip();
+    assertThat(run(job)).isEqualTo("status    waiting\n");
+    Run early = served.run();
+    assertThat(early.exit((job + " --wait 20ms").split(" "))).isOne();
+    assertThat(early.errText()).contains("still waiting after 20ms");
+
+    try (Consumer worker = broker.subscribe("jobs", WORKERS)) {
+      List<Delivery> got = next(worker);
+      broker.reply(got.getFirst(), Message.of("42\n")).join();
+      worker.settle(new Settlement.Accept(got)).join();
+    }
+    assertThat(run(job + " --wait 30s")).isEqualTo("status    done\nresult    42\\n\n");
+    assertThat(run(job + " --json")).contains("\"status\":\"done\"", "\"payload\":\"42\\n\"");
+  }
+
+  @Test
+  void waitingForADeadJobFailsWithItsError() throws InterruptedException {
+    publish();
+    String id = run("pub jobs a --json").replaceAll("(?s).*\"id\":\"([^\"]+)\".*", "$1");
+    try (Consumer worker = broker.subscribe("jobs", WORKERS)) {
+      worker.settle(new Settlement.Reject(next(worker)), "no disk").join();
+    }
+    Run run = served.run();
+    assertThat(run.exit("job", "jobs", id, "--group", "workers", "--wait", "30s")).isOne();
+    assertThat(run.outText()).isEqualTo("status    dead\nattempts  1\ndetail    no disk\n");
+    assertThat(served.run().exit("job", "jobs", "nonsense")).isEqualTo(2);
+    assertThat(served.run().exit("pub", "jobs", "--lines", "-", "--keep-result")).isEqualTo(2);
+  }
+
   private static List<Delivery> next(Consumer consumer) throws InterruptedException {
     return List.of(consumer.receive(SOON).orElseThrow());
   }
