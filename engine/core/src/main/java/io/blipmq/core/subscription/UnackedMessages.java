@@ -859,7 +859,8 @@ final class UnackedMessages {
       unacked.charged = true;
       int bytes = bytes(unacked);
       heldBytes += bytes;
-      beyondShare = !budget().takeShared(bytes, heldBytes);
+      budget().hold(unacked.message);
+      beyondShare = !budget().takeShared(bytes - unacked.message.memoryBytes(), heldBytes);
     }
   }
 
@@ -868,7 +869,8 @@ final class UnackedMessages {
       unacked.charged = false;
       int bytes = bytes(unacked);
       heldBytes -= bytes;
-      budget().release(bytes);
+      budget().release(unacked.message);
+      budget().release(bytes - unacked.message.memoryBytes());
     }
   }
 

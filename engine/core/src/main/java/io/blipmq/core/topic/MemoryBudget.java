@@ -1,6 +1,9 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +27,12 @@ public final class MemoryBudget {
   private static final long TEXT_BYTES = 48;
 
   private static final long LEAST_FREE_BYTES = 8 << 10;
+
+  /** From this size on, counting a message's holders costs little beside delivering it. */
+  private static final int SHARED_BYTES = 16 << 10;
+
+  /** Messages are compared by identity. */
+  private final Map<Message, Integer> holders = new ConcurrentHashMap<>();
 
   private final long configuredLimit;
   private final long retainedAllowance;
@@ -82,6 +91,27 @@ public final class MemoryBudget {
   /** Takes bytes that exist already, even beyond the limit; a negative number gives them back. */
   public void take(long bytes) {
     used.addAndGet(bytes);
+  }
+
+  /**
+   * Charges a message that a reader holds, even beyond the limit. A large message is charged once,
+   * however many readers hold it.
+   */
+  public void hold(Message message) {
+    int bytes = message.memoryBytes();
+    if (bytes < SHARED_BYTES || holders.merge(message, 1, Integer::sum) == 1) {
+      used.addAndGet(bytes);
+    }
+  }
+
+  /** Undoes one {@link #hold}. */
+  public void release(Message message) {
+    int bytes = message.memoryBytes();
+    if (bytes < SHARED_BYTES
+        || holders.computeIfPresent(message, (key, count) -> count == 1 ? null : count - 1)
+            == null) {
+      used.addAndGet(-bytes);
+    }
   }
 
   /**
