@@ -110,6 +110,11 @@ public final class Leases {
     return subscription.keepsLeases();
   }
 
+  /** Completes, on any thread, when the leases that were kept through a restart are listed. */
+  public CompletableFuture<?> restored() {
+    return subscription.lock.call(() -> subscription.keptLeases().readAll());
+  }
+
   // ---- taking
 
   /**

@@ -6,12 +6,14 @@ import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import io.blipmq.gateway.redis.resp.RespWriter;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A reply that is not known yet; later replies wait behind it. Any thread. */
 public final class PendingReply implements Reply {
   private final Runnable completed;
   private volatile @Nullable Reply result;
+  private UnaryOperator<Reply> mapping = UnaryOperator.identity();
 
   /** Commands get one from {@link Client#pending}. */
   public PendingReply(Runnable completed) {
@@ -44,15 +46,24 @@ public final class PendingReply implements Reply {
 
   /** What a reply has come to; null while it is pending. */
   public static @Nullable Reply outcome(Reply reply) {
-    Reply current = reply;
-    while (current instanceof PendingReply pending) {
-      current = pending.result;
+    if (!(reply instanceof PendingReply pending)) {
+      return reply;
     }
-    return current;
+    Reply result = pending.result;
+    Reply outcome = result == null ? null : outcome(result);
+    return outcome == null ? null : pending.mapping.apply(outcome);
+  }
+
+  /** Returns a reply whose outcome is a function of another's. On the connection's event loop. */
+  public static Reply map(Reply reply, UnaryOperator<Reply> mapping) {
+    PendingReply mapped = new PendingReply(() -> {});
+    mapped.mapping = mapping;
+    mapped.result = reply;
+    return mapped;
   }
 
   @Override
   public void write(RespWriter out) {
-    Objects.requireNonNull(result).write(out);
+    Objects.requireNonNull(outcome(this)).write(out);
   }
 }

@@ -21,6 +21,11 @@ public final class Arguments {
     this.memoryBytes = memoryBytes;
   }
 
+  /** Returns the arguments of a command that the broker runs for a client; they are not counted. */
+  public static Arguments of(byte[]... values) {
+    return new Arguments(values, 0);
+  }
+
   /** How many there are, with the name. */
   public int size() {
     return values.length;
