@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.core.subscription.AttemptStore;
 import io.blipmq.core.subscription.ConsumerState.Running;
 import io.blipmq.core.subscription.Worker;
@@ -107,6 +108,21 @@ final class KeptLeasesTest {
     engine.advance(Duration.ofSeconds(1));
     engine.advance(Duration.ofSeconds(2));
     assertThat(receive(other, 9)).extracting(Engine.Got::attempt).containsExactly(2);
+  }
+
+  @Test
+  void aListenersExtensionForAWaitingJobDoesNotOutlastARestart() {
+    Engine.Reader before = engine.reader("t", JOBS);
+    engine.publish("t", "job");
+    assertThat(texts(before)).hasSize(1);
+    assertThat(before.consumer.extend(1, 0, 0, WorkTracker.UNTIL_STARTED)).isZero();
+    engine.settle();
+    kill();
+
+    Engine.Reader other = engine.reader("t", JOBS);
+    engine.advance(Duration.ofSeconds(30));
+    engine.advance(Duration.ofSeconds(2));
+    assertThat(texts(other)).containsExactly("job");
   }
 
   @Test

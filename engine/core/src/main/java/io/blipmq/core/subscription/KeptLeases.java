@@ -2,6 +2,7 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState.Running;
@@ -107,7 +108,13 @@ final class KeptLeases {
 
   private long extensionNanos(UnackedMessage unacked) {
     Long until = unacked.history == null ? null : unacked.history.extendedToNanos;
-    return until == null ? 0 : until - subscription.services().nanos();
+    long nanos = until == null ? 0 : until - subscription.services().nanos();
+    // A listener extends a waiting job until it starts. That must end with the connection, or a
+    // worker that is gone after a restart would block the job's key for a month.
+    boolean untilStarted =
+        nanos > WorkTracker.UNTIL_STARTED.minusDays(1).toNanos()
+            && Objects.requireNonNull(unacked.consumer).leaseOwner == null;
+    return untilStarted ? 0 : nanos;
   }
 
   /** A consumer without a deadline is bounded by its connection, which does not outlast a start. */
