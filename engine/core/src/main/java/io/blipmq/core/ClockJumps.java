@@ -8,7 +8,9 @@ import io.blipmq.core.registry.Registry;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.timer.EngineClock;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.PartitionRecovery;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 /**
  * Stores the jumps that the {@link EngineClock} has noticed, and corrects the deadlines that were
@@ -54,7 +56,7 @@ final class ClockJumps {
     load();
     var ignored = clock.check();
     if (clock.hasJumped()) {
-      registry.topics().all().forEach(topic -> topic.partitions().forEach(Partition::restartTtls));
+      partitions().forEach(PartitionRecovery::restartTtls);
     }
   }
 
@@ -77,7 +79,13 @@ final class ClockJumps {
     if (registry.delayed().clockJumped()) {
       dueTimesChanged.set(true);
     }
-    registry.topics().all().forEach(topic -> topic.partitions().forEach(Partition::shortenTtls));
+    partitions().forEach(PartitionRecovery::shortenTtls);
+  }
+
+  private Stream<PartitionRecovery> partitions() {
+    return registry.topics().all().stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .map(Partition::recovery);
   }
 
   /** Returns true once after delayed messages got due times that only a checkpoint stores. */

@@ -173,7 +173,7 @@ class HistoryTest extends BacklogFixture {
 
   private long firstInCheckpoint() {
     List<LogRecord> records = new ArrayList<>();
-    engine.broker.topics().partition(1, 0).orElseThrow().checkpoint(records::add);
+    engine.broker.topics().partition(1, 0).orElseThrow().recovery().checkpoint(records::add);
     return ((LogRecord.PartitionState) records.getFirst()).firstKept();
   }
 

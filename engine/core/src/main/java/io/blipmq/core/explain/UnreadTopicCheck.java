@@ -76,7 +76,7 @@ public record UnreadTopicCheck(EngineView engine, Scheduler scheduler, Table ret
         && !topic.name().startsWith("$")
         && !topic.name().startsWith(KeptResults.PREFIX)
         && retained.get(topic.name()) == null
-        && topic.partitions().stream().noneMatch(Partition::wasRead);
+        && topic.partitions().stream().noneMatch(partition -> partition.eviction().wasRead());
   }
 
   private Stream<Finding> unreadSchedules() {

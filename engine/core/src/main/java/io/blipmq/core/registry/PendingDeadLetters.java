@@ -94,7 +94,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
 
   /** Returns how many pending letters a group has acknowledged. */
   public long countAcknowledged(Partition letters) {
-    return count(letters, letters.readRanges(letters.visible()));
+    return count(letters, letters.eviction().readRanges(letters.visible()));
   }
 
   /** Returns an offset before which no letter is pending. */
@@ -188,7 +188,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
           : LogNeeds.Need.NONE;
     }
     // An eviction takes all earlier letters too, so they count as well.
-    return count(letters, letters.readRanges(last + 1)) > 0
+    return count(letters, letters.eviction().readRanges(last + 1)) > 0
         ? LogNeeds.Need.UNREAD_HISTORY
         : LogNeeds.Need.NONE;
   }
@@ -221,7 +221,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
           registry.locked(() ->
               letters.topic().deleted() || isHeld(letters.topic().name())
                   ? 0L
-                  : discard(letters, letters.readRanges(before)));
+                  : discard(letters, letters.eviction().readRanges(before)));
       logEviction(letters, count, "the journal needs their space");
     } catch (BlipException.QueueFull | BlipException.StorageFull e) {
       // There is no room for the broker's group yet. The letters stay, and the journal asks again.

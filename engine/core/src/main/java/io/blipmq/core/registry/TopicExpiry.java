@@ -329,7 +329,7 @@ public final class TopicExpiry {
     }
     Collection<Subscription> readers =
         topic.isSubscribed() ? registry.subscriptions().reading(topic.name()) : List.of();
-    Optional<DormantTopic> compact = partition(topic).dormant();
+    Optional<DormantTopic> compact = partition(topic).recovery().dormant();
     if (compact.isEmpty()
         || readers.stream().anyMatch(TopicExpiry::mayReadHistory)
         || !partition(topic).close(end)) {

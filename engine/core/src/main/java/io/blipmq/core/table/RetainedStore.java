@@ -7,7 +7,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.PublishListener;
-import io.blipmq.core.topic.Retainer;
+import io.blipmq.core.topic.TopicRules;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The table entry goes to the log before the message, so the message's confirmation covers it.
  * Until then, readers get the last confirmed value, and a refusal restores the previous one.
  */
-public final class RetainedStore implements Retainer {
+public final class RetainedStore implements TopicRules.Retainer {
   /** Stands for no message. */
   private static final Message NONE = Message.of("");
 

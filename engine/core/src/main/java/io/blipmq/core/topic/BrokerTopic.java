@@ -529,7 +529,7 @@ public final class BrokerTopic implements TopicEntry {
   /** Lets history in the log go that is older than an age; 0 for none. */
   public void evictOlderThan(long ageMillis) {
     if (ageMillis > 0 && services.journaled()) {
-      partitions.forEach(partition -> partition.evictOlderThan(ageMillis));
+      partitions.forEach(partition -> partition.eviction().evictOlderThan(ageMillis));
     }
   }
 

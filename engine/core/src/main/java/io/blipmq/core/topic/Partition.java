@@ -1,7 +1,5 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.api.BlipException;
-import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.api.PartitionStats;
 import io.blipmq.api.QoS;
@@ -19,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.LongBinaryOperator;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 // style: the one way in for writers, readers and the log; its parts live in files of their own
@@ -42,23 +40,21 @@ import org.jspecify.annotations.Nullable;
  * would not last: a restart would read the messages back from the journal.
  */
 public final class Partition {
-  /** How often history is let go of within its age, at the most. */
-  private static final int AGE_STEPS = 64;
-
   private static final VarHandle VISIBLE = visibleHandle();
 
   private final BrokerTopic topic;
   private final int index;
-  private final EngineServices engineServices;
+  private final EngineServices services;
   private final ReentrantLock lock = new ReentrantLock();
   private final WaitingReaders waitingReaders = new WaitingReaders();
   private final ChunkChain chain;
-  private final List<PartitionReader> followers = new ArrayList<>(1);
+  private final List<PartitionReader> readers = new ArrayList<>(1);
   private final History history;
   private final Backpressure backpressure;
   private final PartitionMemory memory;
-  private final ReadMarks readMarks = new ReadMarks();
-  private final PartitionAppender partitionAppender;
+  private final HistoryEviction eviction;
+  private final PartitionRecovery recovery;
+  private final PartitionAppender appender;
 
   /** Offsets that the log had and cannot read any more; null where there are none. */
   private volatile @Nullable SettledRanges lost;
@@ -69,20 +65,8 @@ public final class Partition {
   /** Null unless it stamps its messages. Set under the lock. */
   private volatile @Nullable Stamps stamps;
 
-  /** The largest {@code chain.next()} that the log was told. */
-  private long checkpointed;
-
-  /** What the log was told last that history leaves before, whether or not it has that yet. */
-  private long leaving;
-
   /** Nobody gets anything that lies before. */
   private volatile long purged;
-
-  /** Whether a checkpoint has said where it stands. Of recovery. */
-  private boolean placed;
-
-  /** The TTLs of the messages before this offset were derived from the wall clock. */
-  private long recoveredEnd;
 
   private boolean deleted;
 
@@ -100,25 +84,20 @@ public final class Partition {
     }
   }
 
-  Partition(BrokerTopic topic, int index, EngineServices engineServices) {
+  Partition(BrokerTopic topic, int index, EngineServices services) {
     this.topic = topic;
     this.index = index;
-    this.engineServices = engineServices;
+    this.services = services;
     this.chain = new ChunkChain(topic.firstOffset());
     this.visible = topic.firstOffset();
-    if (topic.hasDeadLetters()) {
-      readMarks.add(0, topic.firstOffset());
-    }
     this.history =
         new History(
-            chain.tail(),
-            topic.retention(),
-            topic.retentionConfigured(),
-            engineServices.journaled());
-    this.backpressure = new Backpressure(topic, chain, history, followers);
-    this.memory = new PartitionMemory(chain, history, followers, engineServices);
-    this.partitionAppender =
-        new PartitionAppender(this, engineServices, lock, chain, history, backpressure);
+            chain.tail(), topic.retention(), topic.retentionConfigured(), services.journaled());
+    this.backpressure = new Backpressure(topic, chain, history, readers);
+    this.memory = new PartitionMemory(chain, history, readers, services);
+    this.eviction = new HistoryEviction(this, history, readers);
+    this.recovery = new PartitionRecovery(this, chain, history, memory);
+    this.appender = new PartitionAppender(this, services, lock, chain, history, backpressure);
   }
 
   public BrokerTopic topic() {
@@ -151,7 +130,7 @@ public final class Partition {
 
   /** Whether an overflow policy may drop the message. */
   public boolean droppable(Message message) {
-    return !(engineServices.journaled() && message.qos() == QoS.AT_LEAST_ONCE);
+    return !(services.journaled() && message.qos() == QoS.AT_LEAST_ONCE);
   }
 
   /**
@@ -173,14 +152,46 @@ public final class Partition {
     }
   }
 
+  public HistoryEviction eviction() {
+    return eviction;
+  }
+
+  public PartitionRecovery recovery() {
+    return recovery;
+  }
+
+  /** Runs an action under the lock. It allocates, so paths that messages take do not use it. */
+  <T> T locked(Supplier<T> action) {
+    lock.lock();
+    try {
+      return action.get();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void runLocked(Runnable action) {
+    lock.lock();
+    try {
+      action.run();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether its topic has been deleted. Requires the lock. */
+  boolean isRemoved() {
+    return deleted;
+  }
+
   // ---- publishing
 
   PartitionAppender appender() {
-    return partitionAppender;
+    return appender;
   }
 
   EngineServices services() {
-    return engineServices;
+    return services;
   }
 
   /** Whether its topic is gone, or going. Under the lock. */
@@ -198,30 +209,30 @@ public final class Partition {
 
   /** The offset below which readers or the log know of what was appended. Under the lock. */
   long told() {
-    return Math.max(visible, checkpointed);
+    return Math.max(visible, recovery.checkpointed());
   }
 
   /** Something can be read that could not be before. */
   void appended() {
     waitingReaders.wakeAll();
     if (chain.rolled()) {
-      tend(engineServices.budget().pressure());
+      tend(services.budget().pressure());
     }
   }
 
   /** Whether publishers wait for room. */
   public boolean publishersWait() {
-    return partitionAppender.publishersWait();
+    return appender.publishersWait();
   }
 
   /** The publishers that there is no room for, if there are any. */
   public Optional<HeldPublishers> heldPublishers() {
-    return partitionAppender.held();
+    return appender.held();
   }
 
   /** A follower that publishers may wait for has moved on. */
   public void roomMade() {
-    partitionAppender.roomMade();
+    appender.roomMade();
   }
 
   // ---- stamps
@@ -256,14 +267,11 @@ public final class Partition {
 
   /** Stamps messages from the next one on, which tells the log. */
   Stamps stampNextMessage() {
-    lock.lock();
-    try {
+    return locked(() -> {
       Stamps clock = stamps == null ? new Stamps(this) : stamps;
       stamps = clock;
       return clock;
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 
   // ---- followers
@@ -274,15 +282,12 @@ public final class Partition {
   }
 
   /** Adds a follower, which shows the chunk of its {@link ReadPosition} already. */
-  public void follow(PartitionReader partitionReader, boolean limits) {
-    lock.lock();
-    try {
-      followers.add(partitionReader);
+  public void follow(PartitionReader reader, boolean limits) {
+    runLocked(() -> {
+      readers.add(reader);
       followed = true;
       backpressure.changed(limits);
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 
   /** How far a follower lets publishers go has changed, other than by its reading on. */
@@ -296,18 +301,18 @@ public final class Partition {
   }
 
   /** Removes a follower; publishers that waited for it go on. */
-  public void unfollow(PartitionReader partitionReader) {
+  public void unfollow(PartitionReader reader) {
     boolean sweep;
     lock.lock();
     try {
-      backpressure.leaves(partitionReader);
-      readMarks.add(partitionReader);
-      followers.remove(partitionReader);
-      if (orderedReaders != null && !orderedReaders.remove(partitionReader)) {
+      backpressure.leaves(reader);
+      eviction.marks().add(reader);
+      readers.remove(reader);
+      if (orderedReaders != null && !orderedReaders.remove(reader)) {
         orderedReaders = null;
       }
-      followed = !followers.isEmpty();
-      sweep = waitingReaders.left(partitionReader, followers.size());
+      followed = !readers.isEmpty();
+      sweep = waitingReaders.left(reader, readers.size());
     } finally {
       lock.unlock();
     }
@@ -319,12 +324,8 @@ public final class Partition {
 
   /** The place of an offset: the nearest that is still there for everybody, or the end. */
   public ReadPosition place(long offset) {
-    lock.lock();
-    try {
-      return place(engineServices.journaled() ? Math.max(offset, history.firstKept()) : offset, 0);
-    } finally {
-      lock.unlock();
-    }
+    return locked(
+        () -> place(services.journaled() ? Math.max(offset, history.firstKept()) : offset, 0));
   }
 
   /** The place of an offset from which on a follower had still to read. */
@@ -339,10 +340,10 @@ public final class Partition {
 
   private ReadPosition place(long offset, long notBeforeMillis) {
     long at = Math.min(Math.max(offset, purged), visible);
-    Chunk chunk = history.inMemory(at, followers);
+    Chunk chunk = history.inMemory(at, readers);
     if (chunk == null) {
       chunk = history.following(at);
-      if (engineServices.journaled() && at < chunk.base) {
+      if (services.journaled() && at < chunk.base) {
         return new ReadPosition(null, at, notBeforeMillis);
       }
     }
@@ -377,33 +378,27 @@ public final class Partition {
 
   /** The place of the first kept message created at or after that time. */
   public ReadPosition placeAt(long createdMillis) {
-    lock.lock();
-    try {
+    return locked(() -> {
       history.trim(visible, chain.bytes(), topic);
       long at = history.offsetAt(createdMillis, visible);
       return place(at, createdMillis);
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 
   /** Wakes the follower at the next append; true if there is something to read already. */
-  public boolean await(PartitionReader partitionReader, long position) {
-    waitingReaders.add(partitionReader);
+  public boolean await(PartitionReader reader, long position) {
+    waitingReaders.add(reader);
     return visible > position;
   }
 
   /** From now on publications are numbered by the {@link ArrivalClock}, for this follower. */
-  public void order(PartitionReader partitionReader) {
-    lock.lock();
-    try {
+  public void order(PartitionReader reader) {
+    runLocked(() -> {
       if (orderedReaders == null) {
         orderedReaders = new OrderedReaders();
       }
-      orderedReaders.add(partitionReader);
-    } finally {
-      lock.unlock();
-    }
+      orderedReaders.add(reader);
+    });
   }
 
   /**
@@ -411,14 +406,14 @@ public final class Partition {
    * arrival of what is stored there. If nothing is, returns {@link ArrivalClock#NONE}, and tells
    * the follower when something has {@link PartitionReader#arrived}.
    */
-  public long awaitArrival(PartitionReader partitionReader, long position) {
+  public long awaitArrival(PartitionReader reader, long position) {
     lock.lock();
     try {
       if (chain.next() > position) {
-        return visible > position ? 0 : partitionAppender.pendingArrival();
+        return visible > position ? 0 : appender.pendingArrival();
       }
       if (orderedReaders != null) {
-        orderedReaders.await(partitionReader);
+        orderedReaders.await(reader);
       }
       return ArrivalClock.NONE;
     } finally {
@@ -433,24 +428,24 @@ public final class Partition {
       return 0;
     }
     readers.arrived();
-    return engineServices.arrivals().next();
+    return services.arrivals().next();
   }
 
   /** Applies retention and overflow policies, and gives back memory that nobody needs. */
-  void tend(MemoryPressure memoryPressure) {
+  void tend(MemoryPressure pressure) {
     List<PartitionReader> all;
     lock.lock();
     try {
       chain.tended();
       history.trim(visible, chain.bytes(), topic);
-      memory.leave(memoryPressure, visible);
-      countDeadLetters();
-      all = List.copyOf(followers);
+      memory.leave(pressure, visible);
+      eviction.countDroppedDeadLetters();
+      all = List.copyOf(readers);
     } finally {
       lock.unlock();
     }
-    for (PartitionReader partitionReader : all) {
-      partitionReader.enforce(memoryPressure);
+    for (PartitionReader reader : all) {
+      reader.enforce(pressure);
     }
     lock.lock();
     try {
@@ -464,78 +459,31 @@ public final class Partition {
     roomMade();
   }
 
-  /** Dead letters leave where there are too many; those that nobody was done with are counted. */
-  private void countDeadLetters() {
-    if (topic.hasDeadLetters()) {
-      long left = history.firstKept();
-      countUnread(readMarks.missing(0, left, followers));
-      readMarks.add(0, left);
-    }
-  }
-
-  /**
-   * Returns the kept messages before an offset that somebody has read, or settled if they are dead
-   * letters, as pairs of from (inclusive) and to (exclusive).
-   */
-  public List<Long> readRanges(long before) {
-    lock.lock();
-    try {
-      followers.forEach(readMarks::add);
-      return readMarks.toList(history.firstKept()).stream()
-          .map(offset -> Math.min(offset, before))
-          .toList();
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private void countUnread(long messages) {
-    if (messages > 0) {
-      topic.tally().dropped(DropReason.UNREAD, messages);
-      engineServices.tally().dropped(DropReason.UNREAD, messages);
-    }
-  }
-
-  /** Whether somebody has read a message that it still keeps. */
-  public boolean wasRead() {
-    return !readRanges(Long.MAX_VALUE).isEmpty();
-  }
-
   /** Returns about how old its oldest message is; zero if it has none. */
   public Duration oldestAge() {
-    lock.lock();
-    try {
+    return locked(() -> {
       long created = history.firstCreatedMillis(visible);
-      return Duration.ofMillis(
-          created == 0 ? 0 : topic.ageMillis(created, engineServices.millis()));
-    } finally {
-      lock.unlock();
-    }
+      return Duration.ofMillis(created == 0 ? 0 : topic.ageMillis(created, services.millis()));
+    });
   }
 
   /** The first offset that a group or a late subscriber can still get. */
   public long first() {
-    lock.lock();
-    try {
+    return locked(() -> {
       long first = history.firstKept();
-      for (PartitionReader reader : followers) {
+      for (PartitionReader reader : readers) {
         first = Math.min(first, reader.position());
       }
       return Math.min(first, visible);
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 
   /** About how many bytes lie between two offsets; of what only groups need still, nothing. */
   public long bytes(long from, long to) {
-    lock.lock();
-    try {
+    return locked(() -> {
       long before = Math.max(history.bytesBefore(from), history.bytesBeforeKept());
       return Math.max(0, history.bytesBefore(to) - before);
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 
   /** The first offset that a purge has left; 0 if there was none. */
@@ -552,7 +500,7 @@ public final class Partition {
     lock.lock();
     try {
       forget(Math.min(before, visible));
-      all = List.copyOf(followers);
+      all = List.copyOf(readers);
     } finally {
       lock.unlock();
     }
@@ -564,56 +512,20 @@ public final class Partition {
     if (before > purged) {
       purged = before;
       history.purge(before);
-      readMarks.add(0, before);
+      eviction.marks().add(0, before);
     }
   }
 
   /** Whether a follower that stands in a chunk is so far behind that it should use the log. */
-  public boolean isBehindMemory(Chunk chunk, MemoryPressure memoryPressure) {
-    return memory.isBehind(chunk, memoryPressure);
+  public boolean isBehindMemory(Chunk chunk, MemoryPressure pressure) {
+    return memory.isBehind(chunk, pressure);
   }
 
   // ---- the log
 
-  /** Who may still ask the log for something between two offsets, both included. */
+  /** Returns who may still ask the log for messages between two offsets, both included. */
   public LogNeeds.Need need(long first, long last) {
-    List<PartitionReader> all;
-    LogNeeds.Need later;
-    lock.lock();
-    try {
-      if (deleted) {
-        return LogNeeds.Need.NONE;
-      }
-      if (last >= visible) {
-        return LogNeeds.Need.REQUIRED;
-      }
-      later = needLater(first, last);
-      all = List.copyOf(followers);
-    } finally {
-      lock.unlock();
-    }
-    if (all.stream().anyMatch(partitionReader -> partitionReader.needs(first, last))) {
-      return LogNeeds.Need.REQUIRED;
-    }
-    return later == LogNeeds.Need.NONE && topic.hasDeadLetters()
-        ? topic.deadLetterRetention().needOfAcknowledged(this, first, last)
-        : later;
-  }
-
-  /** For whom messages between two offsets are kept that no follower needs. */
-  private LogNeeds.Need needLater(long first, long last) {
-    if (last < history.firstLogged()) {
-      return LogNeeds.Need.NONE;
-    }
-    followers.forEach(readMarks::add);
-    if (history.exact()) {
-      return topic.hasDeadLetters() && readMarks.contains(first, last + 1)
-          ? LogNeeds.Need.NONE
-          : LogNeeds.Need.REQUIRED;
-    }
-    return readMarks.contains(history.firstLogged(), last + 1)
-        ? LogNeeds.Need.HISTORY
-        : LogNeeds.Need.UNREAD_HISTORY;
+    return eviction.need(first, last);
   }
 
   /** Whether an offset is among those that memory has; there, what is missing never was. */
@@ -624,12 +536,7 @@ public final class Partition {
 
   /** The oldest offset that a new subscription can read without waiting for the log. */
   public long firstInMemory() {
-    lock.lock();
-    try {
-      return Math.max(history.firstKept(), history.head().base);
-    } finally {
-      lock.unlock();
-    }
+    return locked(() -> Math.max(history.firstKept(), history.head().base));
   }
 
   /** The first offset that the log keeps for late subscribers. Any thread. */
@@ -638,115 +545,28 @@ public final class Partition {
   }
 
   /** What a follower has read so far; it is about to go on elsewhere. */
-  public void noteRead(PartitionReader partitionReader) {
-    lock.lock();
-    try {
-      readMarks.add(partitionReader);
-    } finally {
-      lock.unlock();
-    }
+  public void noteRead(PartitionReader reader) {
+    runLocked(() -> eviction.marks().add(reader));
   }
 
   /** Notes that somebody who is no follower has read from an offset to before another. */
   public void markRead(long from, long to) {
     lock.lock();
     try {
-      readMarks.add(from, to);
+      eviction.marks().add(from, to);
     } finally {
       lock.unlock();
     }
   }
 
-  /** Counts as dropped what nobody has read before an offset; call it before purging that. */
+  /** Counts the unread messages before an offset as dropped; call it before purging them. */
   public void dropUnread(long before) {
-    long unread;
-    lock.lock();
-    try {
-      long end = Math.min(before, visible);
-      followers.forEach(readMarks::add);
-      unread = readMarks.missing(Math.min(Math.max(purged, first()), end), end, List.of());
-      readMarks.add(0, end);
-    } finally {
-      lock.unlock();
-    }
-    countUnread(unread);
+    eviction.dropUnread(before);
   }
 
-  /** Lets the log's history go that is older than an age; a step of it at a time. */
-  void evictOlderThan(long ageMillis) {
-    long before;
-    lock.lock();
-    try {
-      boolean due =
-          !history.exact()
-              && history.oldBefore(topic.olderThan(ageMillis + ageMillis / AGE_STEPS), visible)
-                  > history.firstLogged();
-      if (!due) {
-        return;
-      }
-      before = history.oldBefore(topic.olderThan(ageMillis), visible);
-    } finally {
-      lock.unlock();
-    }
-    evict(before);
-  }
-
-  /**
-   * Has the log keep nothing before an offset for late subscribers; takes effect when the log has
-   * that.
-   */
+  /** Evicts the history before an offset. This takes effect when the log has the record of it. */
   public void evict(long before) {
-    if (topic.hasDeadLetters()) {
-      topic.deadLetterRetention().evictAcknowledged(this, before);
-      return;
-    }
-    LogRecord record;
-    lock.lock();
-    try {
-      if (deleted || history.exact() || before <= history.firstLogged()) {
-        return;
-      }
-      followers.forEach(readMarks::add);
-      record = new LogRecord.History(topic.id(), index, before, readMarks.toList(before));
-      leaving = Math.max(leaving, before);
-    } finally {
-      lock.unlock();
-    }
-    engineServices.log().orElseThrow().append(record, Durability.MEMORY, new Eviction(before));
-  }
-
-  /** Waits for the log to have that history has left. */
-  private final class Eviction implements MessageLog.AppendListener {
-    private final long before;
-
-    Eviction(long before) {
-      this.before = before;
-    }
-
-    @Override
-    public void appended(Durability durability) {
-      long unread;
-      lock.lock();
-      try {
-        unread = readMarks.missing(history.firstLogged(), before, followers);
-        history.evict(before);
-        readMarks.add(0, before);
-      } finally {
-        lock.unlock();
-      }
-      countUnread(unread);
-    }
-
-    @Override
-    public void failed(BlipException reason) {
-      // It stays, and is looked at again.
-      lock.lock();
-      try {
-        leaving = leaving == before ? 0 : leaving;
-      } finally {
-        lock.unlock();
-      }
-    }
+    eviction.evict(before);
   }
 
   /**
@@ -769,7 +589,7 @@ public final class Partition {
    */
   public void read(long from, long to, long place, int maxBytes, MessageLog.PageListener listener) {
     var request = new ReadRequest(topic.id(), index, from, to, place, maxBytes);
-    engineServices.log().orElseThrow().read(request, listener);
+    services.log().orElseThrow().read(request, listener);
   }
 
   /** What was read, as chunks. */
@@ -778,21 +598,18 @@ public final class Partition {
       lost(page.lost().get(i), page.lost().get(i + 1));
     }
     for (int i = 0; i < page.size(); i++) {
-      engineServices.arrivals().seen(page.arrival(i));
+      services.arrivals().seen(page.arrival(i));
     }
     return Chunk.of(page, topic::recoveredDeadlineNanos);
   }
 
   /** The log cannot read what it had from an offset (inclusive) to another (exclusive). */
   public void lost(long from, long to) {
-    lock.lock();
-    try {
+    runLocked(() -> {
       SettledRanges all = lost == null ? new SettledRanges(0) : lost;
       all.add(from, to);
       lost = all;
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 
   /** How many offsets from one (inclusive) to another (exclusive) are lost. */
@@ -809,48 +626,13 @@ public final class Partition {
     }
   }
 
-  /** Appends to the log where the partition stands. */
-  public void checkpoint(Consumer<LogRecord> log) {
-    lock.lock();
-    try {
-      history.trim(visible, chain.bytes(), topic);
-      if (!deleted) {
-        checkpointed = chain.next();
-        log.accept(
-            new LogRecord.PartitionState(
-                topic.id(),
-                index,
-                chain.next(),
-                firstLeft(),
-                chain.bytes(),
-                history.allLandmarks(chain.next())));
-        checkpointRead(log);
-        if (stamps != null && stamps.from() != Long.MAX_VALUE) {
-          log.accept(stamps.state());
-        }
-      }
-    } finally {
-      lock.unlock();
-    }
+  boolean hasLost() {
+    return lost != null;
   }
 
-  /** Appends to the log what of it has been read, or settled if it has dead letters. */
+  /** Appends a record of what has been read, or settled in the case of dead letters. */
   public void checkpointRead(Consumer<LogRecord> log) {
-    lock.lock();
-    try {
-      followers.forEach(readMarks::add);
-      List<Long> read = readMarks.toList(firstLeft());
-      if (!deleted && !read.isEmpty()) {
-        log.accept(new LogRecord.History(topic.id(), index, firstLeft(), read));
-      }
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** What a checkpoint says that is kept: not more than a record before it. */
-  private long firstLeft() {
-    return history.exact() ? history.firstLogged() : Math.max(history.firstLogged(), leaving);
+    eviction.checkpoint(log);
   }
 
   // ---- going by itself, for the one partition of an implicit topic
@@ -864,11 +646,11 @@ public final class Partition {
       if (isBusy()) {
         return TopicContents.IN_USE;
       }
-      all = List.copyOf(followers);
-      all.forEach(readMarks::add);
+      all = List.copyOf(readers);
+      ReadMarks read = eviction.currentMarks();
       if (!topic.hasDeadLetters()) {
-        contents = history.contents(readMarks, visible, engineServices.nanos());
-      } else if (readMarks.contains(history.firstKept(), visible)) {
+        contents = history.contents(read, visible, services.nanos());
+      } else if (read.contains(history.firstKept(), visible)) {
         contents = TopicContents.HISTORY;
       } else {
         return TopicContents.IN_USE;
@@ -880,30 +662,7 @@ public final class Partition {
   }
 
   private boolean isBusy() {
-    return visible < chain.next()
-        || partitionAppender.publishersWait()
-        || topic.isHeld()
-        || stamps != null;
-  }
-
-  /** Its compact form, if the log has all that matters of it. */
-  public Optional<DormantTopic> dormant() {
-    lock.lock();
-    try {
-      List<Long> marks = history.allLandmarks(visible);
-      if (marks.isEmpty() || lost != null || leaving > history.firstLogged()) {
-        return Optional.empty();
-      }
-      long first = Math.max(history.firstLogged(), marks.get(0));
-      long bytes = chain.bytes() - marks.get(1);
-      return visible - first > DormantTopic.MAX_MESSAGES
-          ? Optional.empty()
-          : Optional.of(
-              new DormantTopic(
-                  topic.id(), topic.name(), first, visible, bytes, marks.get(2), marks.getLast()));
-    } finally {
-      lock.unlock();
-    }
+    return visible < chain.next() || appender.publishersWait() || topic.isHeld() || stamps != null;
   }
 
   /**
@@ -911,13 +670,10 @@ public final class Partition {
    * lock.
    */
   public boolean close(long end) {
-    lock.lock();
-    try {
+    return locked(() -> {
       closed = visible == end && !isBusy();
       return closed;
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 
   /** Whether it was closed. */
@@ -956,13 +712,13 @@ public final class Partition {
     lock.lock();
     try {
       deleted = true;
-      all = List.copyOf(followers);
-      followers.clear();
+      all = List.copyOf(readers);
+      readers.clear();
       memory.releaseAll();
     } finally {
       lock.unlock();
     }
-    all.forEach(partitionReader -> partitionReader.gone = true);
+    all.forEach(reader -> reader.gone = true);
     all.forEach(PartitionReader::topicDeleted);
     waitingReaders.wakeAll();
     roomMade();
@@ -983,83 +739,14 @@ public final class Partition {
 
   // ---- recovery, by one thread, while others ask at the most what is needed of the log
 
-  /** Puts messages from the journal where they were. */
+  /** Puts messages from the log back at their offsets. */
   public void recover(long firstOffset, List<Message> messages, long arrival) {
-    engineServices.arrivals().seen(arrival);
-    lock.lock();
-    try {
-      skipTo(firstOffset);
-      for (Message message : messages) {
-        chain.put(message, topic.recoveredDeadlineNanos(message), arrival);
-        engineServices.budget().take(message.memoryBytes());
-      }
-      if (stamps != null && !messages.isEmpty()) {
-        stamps.recover(messages.getLast().createdMillis());
-      }
-      chain.counted(messages.size(), false);
-      visible = chain.next();
-      recoveredEnd = visible;
-    } finally {
-      lock.unlock();
-    }
-    if (chain.rolled()) {
-      tend(engineServices.budget().pressure());
-    }
+    recovery.recover(firstOffset, messages, arrival);
   }
 
-  /**
-   * Takes over what a checkpoint says. At a start, all that it knows is in the log. Whoever has
-   * read the log since an earlier one keeps what is in memory, though messages that no log has may
-   * have taken further offsets.
-   */
+  /** Restores a checkpoint's state. */
   public void recover(LogRecord.PartitionState state) {
-    lock.lock();
-    try {
-      if (state.nextOffset() > chain.next() && !placed) {
-        memory.releaseAll();
-        chain.restore(state.nextOffset(), state.bytes());
-        memory.restored();
-        visible = chain.next();
-        history.restore(
-            chain.tail(), state.firstKept(), state.landmarks(), engineServices.millis());
-        readMarks.add(0, state.firstKept());
-      } else {
-        skipTo(state.nextOffset());
-        if (history.exact()) {
-          history.moveTo(state.firstKept());
-        }
-      }
-      placed = true;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Derives the TTLs of recovered messages again, now that the clock's jumps are known. */
-  public void restartTtls() {
-    changeTtls((before, derived) -> derived);
-  }
-
-  /** Counts the downtime that a clock which was behind at the start has hidden. */
-  public void shortenTtls() {
-    changeTtls(Math::min);
-  }
-
-  private void changeTtls(LongBinaryOperator choose) {
-    lock.lock();
-    try {
-      for (Chunk chunk = memory.first(); chunk != null; chunk = chunk.next()) {
-        for (long at = chunk.base; at < Math.min(chunk.end, recoveredEnd); at++) {
-          Message message = chunk.message(at);
-          if (message != null && chunk.deadline(at) != 0 && topic.expires(message)) {
-            long derived = topic.recoveredDeadlineNanos(message);
-            chunk.put(at, message, choose.applyAsLong(chunk.deadline(at), derived));
-          }
-        }
-      }
-    } finally {
-      lock.unlock();
-    }
+    recovery.recover(state);
   }
 
   /** Takes over that it stamps its messages. */
@@ -1070,27 +757,15 @@ public final class Partition {
 
   /** Takes over that everything before an offset was purged. */
   void recoverPurge(long before) {
-    lock.lock();
-    try {
+    runLocked(() -> {
       skipTo(before);
       forget(before);
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 
-  /** Takes over what the log says that is kept for late subscribers. */
+  /** Restores an eviction and the read marks. */
   public void recover(LogRecord.History state) {
-    lock.lock();
-    try {
-      history.evict(state.first());
-      readMarks.add(0, state.first());
-      for (int i = 0; i + 1 < state.read().size(); i += 2) {
-        readMarks.add(state.read().get(i), state.read().get(i + 1));
-      }
-    } finally {
-      lock.unlock();
-    }
+    eviction.recover(state);
   }
 
   /** Goes on at that offset at the least: what lies before may have been seen by somebody. */

@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.core.port.LogNeeds;
 import java.util.function.BooleanSupplier;
@@ -28,6 +29,17 @@ public record TopicRules(
     Retainer retainer,
     BooleanSupplier shuttingDown,
     Function<String, BrokerTopic> successor) {
+
+  /** Keeps the retained message of each topic. Any thread. */
+  public interface Retainer {
+    /**
+     * Retains a message that is about to be published; an empty one clears the topic's.
+     *
+     * @return the listener to publish it with, which undoes this if the message is refused
+     * @throws io.blipmq.api.BlipException.QueueFull if there is no memory for it
+     */
+    PublishListener retain(String topic, Message message, PublishListener listener);
+  }
 
   /** Decides how long the log keeps dead letters that a group has acknowledged. Any thread. */
   public interface DeadLetterRetention {

@@ -1,23 +1,23 @@
 /**
- * Topics and their logs: publishing, order, history, limits.
+ * Topics and partitions: publishing, ordering, history and limits.
  *
  * <pre>
- *   publish ─▶ BrokerTopic ─▶ PartitionAppender ─▶ Partition ─▶ Chunk ─▶ Chunk ─▶ …     memory, read by PartitionReader
- *                  │            │           │
- *                  │            │           ├─▶ History, SparseIndex: how far back, in memory and in the log
- *                  │            │           ├─▶ PartitionMemory: what is given back, and when
- *                  │            │           └─▶ PartitionReader.wake(), for those that were waiting
- *                  │            ├─▶ Backpressure: is there room?
- *                  │            └─▶ MessageLog (QoS 1, durable first, then visible)
- *                  ├─▶ SplitBatch (what one append can't take)
- *                  ├─▶ DelayedMessages (visible later)
- *                  ├─▶ IdDeduplication ─▶ DedupWindow (the ids that applications give)
- *                  └─▶ ProducerDeduplication (knows again what is sent twice)
+ *   publish ─▶ BrokerTopic ─▶ PartitionAppender ─▶ Partition ─▶ Chunk ─▶ Chunk ─▶ …  ◀─ PartitionReader
+ *                  │            │                    ├─▶ History, SparseIndex   how far back it reaches
+ *                  │            │                    ├─▶ HistoryEviction        what the log may delete
+ *                  │            │                    ├─▶ PartitionMemory        when memory is released
+ *                  │            │                    └─▶ PartitionRecovery      checkpoints and replay
+ *                  │            ├─▶ Backpressure     whether there is room
+ *                  │            └─▶ MessageLog       QoS 1: durable first, then visible
+ *                  ├─▶ SplitBatch                    batches that need several appends
+ *                  ├─▶ DelayedMessages               messages that become visible later
+ *                  ├─▶ IdDeduplication ─▶ DedupWindow   duplicates by the application's id
+ *                  └─▶ ProducerDeduplication         duplicates by the client's sequence number
  * </pre>
  *
- * <p>Whoever publishes does the topic's work on its own thread; the log's thread makes QoS 1
- * messages visible. A partition's lock covers its writers only; followers read without it. Whoever
- * holds it takes no other lock of the engine; a subscription may take it while it holds its own.
+ * <p>A publisher does the topic's work on its own thread, and the log's thread makes QoS 1 messages
+ * visible. A partition's lock covers only its writers; readers do not take it. A thread that holds
+ * it takes no other lock of the engine, but a subscription may take it while holding its own.
  */
 @NullMarked
 package io.blipmq.core.topic;

@@ -1,0 +1,229 @@
+package io.blipmq.core.topic;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Decides which of a partition's messages the log may delete. It tracks what has been read, because
+ * unread history stays longer and is counted when it goes. Any thread; shares the partition's lock.
+ */
+public final class HistoryEviction {
+  /** History is evicted by age in at most this many steps per age limit. */
+  private static final int AGE_STEPS = 64;
+
+  private final Partition partition;
+  private final BrokerTopic topic;
+  private final History history;
+  private final List<PartitionReader> readers;
+  private final ReadMarks read = new ReadMarks();
+
+  /** The offset of the last eviction record, whether or not the log has confirmed it. */
+  private long evicting;
+
+  HistoryEviction(Partition partition, History history, List<PartitionReader> readers) {
+    this.partition = partition;
+    this.topic = partition.topic();
+    this.history = history;
+    this.readers = readers;
+    if (topic.hasDeadLetters()) {
+      read.add(0, topic.firstOffset());
+    }
+  }
+
+  /** Requires the lock. */
+  ReadMarks marks() {
+    return read;
+  }
+
+  /** Returns the marks, updated with the current readers' positions. Requires the lock. */
+  ReadMarks currentMarks() {
+    readers.forEach(read::add);
+    return read;
+  }
+
+  /**
+   * Returns the kept messages before an offset that have been read, or settled if they are dead
+   * letters, as pairs of from (inclusive) and to (exclusive).
+   */
+  public List<Long> readRanges(long before) {
+    return partition.locked(() ->
+        currentMarks().toList(history.firstKept()).stream()
+            .map(offset -> Math.min(offset, before))
+            .toList());
+  }
+
+  /** Returns whether any of the kept messages has been read. */
+  public boolean wasRead() {
+    return !readRanges(Long.MAX_VALUE).isEmpty();
+  }
+
+  /** Counts the unread messages before an offset as dropped; call it before purging them. */
+  void dropUnread(long before) {
+    countUnread(
+        partition.locked(() -> {
+          long end = Math.min(before, partition.visible());
+          long from = Math.min(Math.max(partition.purged(), partition.first()), end);
+          long unread = currentMarks().missing(from, end, List.of());
+          read.add(0, end);
+          return unread;
+        }));
+  }
+
+  /** Counts the unsettled dead letters that their limit has pushed out. Requires the lock. */
+  void countDroppedDeadLetters() {
+    if (topic.hasDeadLetters()) {
+      long kept = history.firstKept();
+      countUnread(read.missing(0, kept, readers));
+      read.add(0, kept);
+    }
+  }
+
+  private void countUnread(long messages) {
+    if (messages > 0) {
+      topic.tally().dropped(DropReason.UNREAD, messages);
+      partition.services().tally().dropped(DropReason.UNREAD, messages);
+    }
+  }
+
+  /** Returns who may still ask the log for messages between two offsets, both included. */
+  LogNeeds.Need need(long first, long last) {
+    record Snapshot(LogNeeds.Need need, List<PartitionReader> readers, boolean isFinal) {}
+    Snapshot now =
+        partition.locked(() -> {
+          if (partition.isRemoved()) {
+            return new Snapshot(LogNeeds.Need.NONE, List.of(), true);
+          }
+          return last >= partition.visible()
+              ? new Snapshot(LogNeeds.Need.REQUIRED, List.of(), true)
+              : new Snapshot(needWithoutReaders(first, last), List.copyOf(readers), false);
+        });
+    if (now.readers().stream().anyMatch(reader -> reader.needs(first, last))) {
+      return LogNeeds.Need.REQUIRED;
+    }
+    return !now.isFinal() && now.need() == LogNeeds.Need.NONE && topic.hasDeadLetters()
+        ? topic.deadLetterRetention().needOfAcknowledged(partition, first, last)
+        : now.need();
+  }
+
+  private LogNeeds.Need needWithoutReaders(long first, long last) {
+    if (last < history.firstLogged()) {
+      return LogNeeds.Need.NONE;
+    }
+    ReadMarks marks = currentMarks();
+    if (history.exact()) {
+      return topic.hasDeadLetters() && marks.contains(first, last + 1)
+          ? LogNeeds.Need.NONE
+          : LogNeeds.Need.REQUIRED;
+    }
+    return marks.contains(history.firstLogged(), last + 1)
+        ? LogNeeds.Need.HISTORY
+        : LogNeeds.Need.UNREAD_HISTORY;
+  }
+
+  /** Evicts the history that is older than an age, once a whole step of it is. */
+  void evictOlderThan(long ageMillis) {
+    long before =
+        partition.locked(() -> {
+          boolean due =
+              !history.exact()
+                  && oldBefore(ageMillis + ageMillis / AGE_STEPS) > history.firstLogged();
+          return due ? oldBefore(ageMillis) : 0L;
+        });
+    if (before > 0) {
+      evict(before);
+    }
+  }
+
+  private long oldBefore(long ageMillis) {
+    return history.oldBefore(topic.olderThan(ageMillis), partition.visible());
+  }
+
+  /** Evicts the history before an offset. This takes effect when the log has the record of it. */
+  void evict(long before) {
+    if (topic.hasDeadLetters()) {
+      topic.deadLetterRetention().evictAcknowledged(partition, before);
+      return;
+    }
+    Optional<LogRecord> record =
+        partition.locked(() -> {
+          if (partition.isRemoved() || history.exact() || before <= history.firstLogged()) {
+            return Optional.empty();
+          }
+          evicting = Math.max(evicting, before);
+          return Optional.of(record(before, currentMarks().toList(before)));
+        });
+    record.ifPresent(eviction ->
+        partition
+            .services()
+            .log()
+            .orElseThrow()
+            .append(eviction, Durability.MEMORY, new Evicted(before)));
+  }
+
+  private LogRecord record(long first, List<Long> readRanges) {
+    return new LogRecord.History(topic.id(), partition.index(), first, readRanges);
+  }
+
+  /** Whether an eviction waits for the log. Requires the lock. */
+  boolean isEvicting() {
+    return evicting > history.firstLogged();
+  }
+
+  /** The first kept offset for a checkpoint, which must not undo an earlier eviction record. */
+  long firstForCheckpoint() {
+    return history.exact() ? history.firstLogged() : Math.max(history.firstLogged(), evicting);
+  }
+
+  /** Appends a record of what has been read, or settled in the case of dead letters. */
+  void checkpoint(Consumer<LogRecord> log) {
+    partition.runLocked(() -> {
+      List<Long> ranges = currentMarks().toList(firstForCheckpoint());
+      if (!partition.isRemoved() && !ranges.isEmpty()) {
+        log.accept(record(firstForCheckpoint(), ranges));
+      }
+    });
+  }
+
+  /** Restores an eviction and the read marks from the log. */
+  void recover(LogRecord.History state) {
+    partition.runLocked(() -> {
+      history.evict(state.first());
+      read.add(0, state.first());
+      for (int i = 0; i + 1 < state.read().size(); i += 2) {
+        read.add(state.read().get(i), state.read().get(i + 1));
+      }
+    });
+  }
+
+  /** Applies an eviction when the log has its record. */
+  private final class Evicted implements MessageLog.AppendListener {
+    private final long before;
+
+    Evicted(long before) {
+      this.before = before;
+    }
+
+    @Override
+    public void appended(Durability durability) {
+      countUnread(
+          partition.locked(() -> {
+            long unread = read.missing(history.firstLogged(), before, readers);
+            history.evict(before);
+            read.add(0, before);
+            return unread;
+          }));
+    }
+
+    @Override
+    public void failed(BlipException reason) {
+      // The history stays, and a later round tries again.
+      partition.runLocked(() -> evicting = evicting == before ? 0 : evicting);
+    }
+  }
+}

@@ -1,0 +1,157 @@
+package io.blipmq.core.topic;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.port.LogRecord;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongBinaryOperator;
+
+/**
+ * Writes a partition's state to a checkpoint, and restores it from the log. One thread recovers,
+ * while others at most ask which records are still needed. Shares the partition's lock.
+ */
+public final class PartitionRecovery {
+  private final Partition partition;
+  private final BrokerTopic topic;
+  private final ChunkChain chain;
+  private final History history;
+  private final PartitionMemory memory;
+
+  /** The highest next offset in a checkpoint. */
+  private long checkpointed;
+
+  /** Whether a checkpoint's state has been restored. */
+  private boolean restored;
+
+  /** The TTLs of the messages before this offset were derived from the wall clock. */
+  private long recoveredEnd;
+
+  PartitionRecovery(
+      Partition partition, ChunkChain chain, History history, PartitionMemory memory) {
+    this.partition = partition;
+    this.topic = partition.topic();
+    this.chain = chain;
+    this.history = history;
+    this.memory = memory;
+  }
+
+  /** Requires the lock. */
+  long checkpointed() {
+    return checkpointed;
+  }
+
+  /** Appends the partition's state. */
+  public void checkpoint(Consumer<LogRecord> log) {
+    partition.runLocked(() -> {
+      history.trim(partition.visible(), chain.bytes(), topic);
+      if (partition.isRemoved()) {
+        return;
+      }
+      checkpointed = chain.next();
+      log.accept(
+          new LogRecord.PartitionState(
+              topic.id(),
+              partition.index(),
+              chain.next(),
+              partition.eviction().firstForCheckpoint(),
+              chain.bytes(),
+              history.allLandmarks(chain.next())));
+      partition.eviction().checkpoint(log);
+      Stamps stamps = partition.stamps();
+      if (stamps != null && stamps.from() != Long.MAX_VALUE) {
+        log.accept(stamps.state());
+      }
+    });
+  }
+
+  /** Returns the compact form of the partition's topic, if the log has all that matters of it. */
+  public Optional<DormantTopic> dormant() {
+    return partition.locked(() -> {
+      long end = partition.visible();
+      List<Long> marks = history.allLandmarks(end);
+      if (marks.isEmpty() || partition.hasLost() || partition.eviction().isEvicting()) {
+        return Optional.empty();
+      }
+      long first = Math.max(history.firstLogged(), marks.get(0));
+      long bytes = chain.bytes() - marks.get(1);
+      return end - first > DormantTopic.MAX_MESSAGES
+          ? Optional.empty()
+          : Optional.of(
+              new DormantTopic(
+                  topic.id(), topic.name(), first, end, bytes, marks.get(2), marks.getLast()));
+    });
+  }
+
+  /** Puts messages from the log back at their offsets. */
+  void recover(long firstOffset, List<Message> messages, long arrival) {
+    EngineServices services = partition.services();
+    services.arrivals().seen(arrival);
+    partition.runLocked(() -> {
+      partition.skipTo(firstOffset);
+      for (Message message : messages) {
+        chain.put(message, topic.recoveredDeadlineNanos(message), arrival);
+        services.budget().take(message.memoryBytes());
+      }
+      Stamps stamps = partition.stamps();
+      if (stamps != null && !messages.isEmpty()) {
+        stamps.recover(messages.getLast().createdMillis());
+      }
+      chain.counted(messages.size(), false);
+      partition.show(chain.next());
+      recoveredEnd = chain.next();
+    });
+    if (chain.rolled()) {
+      partition.tend(services.budget().pressure());
+    }
+  }
+
+  /**
+   * Restores a checkpoint's state. At a start, all its messages are only in the log. A broker that
+   * has read the log since an earlier checkpoint keeps its messages in memory, and only skips the
+   * offsets of messages that were never logged.
+   */
+  void recover(LogRecord.PartitionState state) {
+    partition.runLocked(() -> {
+      if (state.nextOffset() > chain.next() && !restored) {
+        memory.releaseAll();
+        chain.restore(state.nextOffset(), state.bytes());
+        memory.restored();
+        partition.show(chain.next());
+        history.restore(
+            chain.tail(), state.firstKept(), state.landmarks(), partition.services().millis());
+        partition.markRead(0, state.firstKept());
+      } else {
+        partition.skipTo(state.nextOffset());
+        if (history.exact()) {
+          history.moveTo(state.firstKept());
+        }
+      }
+      restored = true;
+    });
+  }
+
+  /** Derives the TTLs of recovered messages again, now that the clock's jumps are known. */
+  public void restartTtls() {
+    changeTtls((before, derived) -> derived);
+  }
+
+  /** Counts the downtime that was hidden by a clock that was behind at the start. */
+  public void shortenTtls() {
+    changeTtls(Math::min);
+  }
+
+  private void changeTtls(LongBinaryOperator choose) {
+    partition.runLocked(() -> {
+      for (Chunk chunk = memory.first(); chunk != null; chunk = chunk.next()) {
+        for (long at = chunk.base; at < Math.min(chunk.end, recoveredEnd); at++) {
+          Message message = chunk.message(at);
+          if (message != null && chunk.deadline(at) != 0 && topic.expires(message)) {
+            long derived = topic.recoveredDeadlineNanos(message);
+            chunk.put(at, message, choose.applyAsLong(chunk.deadline(at), derived));
+          }
+        }
+      }
+    });
+  }
+}
