@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class Admission {
   private Admission() {}
 
-  /** Refuses a publication that has a message above the limit; returns whether it has. */
+  /** Refuses a publication that has a message above the size limit; returns true if it did. */
   static boolean refuseTooLarge(
       SizeLimit limit, Publication publication, PublishListener listener) {
     List<Message> messages = publication.messages();
@@ -40,7 +40,7 @@ final class Admission {
     topic.deduplicate(partition, marked, undoing);
   }
 
-  /** Returns the listener to go on with; null if the publication is refused, or was sent before. */
+  /** Returns the listener to publish with; null if the publication is refused or is a duplicate. */
   static @Nullable PublishListener admit(
       TopicRules rules, Publication publication, PublishListener listener) {
     List<Message> messages = publication.messages();

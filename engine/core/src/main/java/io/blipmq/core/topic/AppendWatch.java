@@ -3,17 +3,17 @@ package io.blipmq.core.topic;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits for a partition's next message without following it, so it holds nothing back. After each
- * {@link Partition#await}, the next append or the deletion of the topic runs the action once, on
- * any thread; it must not block.
+ * Waits for a partition's next message without being one of its readers, so it holds nothing back.
+ * After each {@link Partition#await}, the next append or the deletion of the topic runs the action
+ * once, on any thread; the action must not block.
  *
  * <p>The partition keeps a waiting watch until then. So share one watch among the clients that wait
- * for a partition, instead of making one for each wait.
+ * for a partition, instead of creating one for each wait.
  */
 public final class AppendWatch extends PartitionReader {
   private final Runnable action;
 
-  /** A watch that does not wait yet. */
+  /** Creates a watch that is not waiting yet. */
   public AppendWatch(Runnable action) {
     this.action = action;
   }

@@ -4,15 +4,15 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Numbers publications across partitions in the order in which they are stored. Only partitions
- * with a follower that reads in that order draw numbers; other messages have the number 0, which
- * comes before all others. Any thread.
+ * with a reader that needs that order draw numbers; other messages have the number 0, which sorts
+ * first. Any thread.
  *
- * <p>The journal keeps the numbers, so they have to rise across restarts. Counting starts from the
+ * <p>The journal stores the numbers, so they have to rise across restarts. Counting starts from the
  * wall clock, with room for a million numbers a millisecond, and skips every number that is read
  * from the journal.
  */
 public final class ArrivalClock {
-  /** Stands for the arrival of a message that has not come yet. */
+  /** The arrival number of a message that has not been published yet. */
   public static final long NONE = Long.MAX_VALUE;
 
   private static final int BITS_PER_MILLISECOND = 20;
@@ -24,7 +24,7 @@ public final class ArrivalClock {
     this.last = new AtomicLong(Math.max(0, nowMillis << BITS_PER_MILLISECOND));
   }
 
-  /** No message has a larger number yet. */
+  /** Returns the highest number given out so far. */
   public long last() {
     return last.get();
   }

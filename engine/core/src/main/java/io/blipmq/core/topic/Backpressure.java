@@ -6,16 +6,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a partition has room for more: what its topic may hold, and how far behind the readers
- * are that hold publishers back. Guarded by the partition's lock.
+ * Decides whether a partition has room for more messages, by its topic's retention and by the lag
+ * of the readers that block publishers. Guarded by the partition's lock.
  *
- * <p>In a topic that holds publishers back when it is full, what counts is what lies between the
- * reader that is furthest behind and the end; without a reader, what the last one had read does not
- * count. So the retention evicts nothing that someone has still to read: as long as everything is
- * admitted here, {@code next - retention} is not beyond that reader.
+ * <p>If a full topic blocks or refuses publishers, only the messages after the slowest reader count
+ * against its limit; without readers, those after the position of the last one that left. So
+ * retention never evicts an unread message: as long as every append is admitted here, {@code next -
+ * retention} does not pass that reader.
  *
- * <p>It goes by the readers' positions, not by what they have settled: that is behind the
- * subscription's lock, which a partition must not take. Credit bounds the difference.
+ * <p>It uses the readers' positions instead of their settlements, which are guarded by the
+ * subscription's lock that a partition must not take. Credit bounds the difference.
  */
 final class Backpressure {
   private final BrokerTopic topic;
@@ -24,10 +24,10 @@ final class Backpressure {
   private final List<PartitionReader> readers;
   private boolean limited;
 
-  /** Offsets below may be given out without asking the readers that hold publishers back. */
+  /** Offsets below this one can be assigned without asking the readers that block publishers. */
   private long roomBelow;
 
-  /** What the last reader had read when it left, and the bytes of that. */
+  /** The position of the last reader when it left, and the bytes before that position. */
   private long consumed;
 
   private long consumedBytes;
@@ -41,7 +41,7 @@ final class Backpressure {
     this.limited = topicHoldsBack();
   }
 
-  /** Whether anything holds publishers back, or ever did. */
+  /** Whether the topic or any reader limits publishers, or ever did. */
   boolean isLimited() {
     return limited;
   }
@@ -50,17 +50,17 @@ final class Backpressure {
     return topic.options().whenFull() != WhenFull.EVICT_OLDEST;
   }
 
-  /** Whether publishers wait for room in the topic, or are refused. */
+  /** Whether publishers wait when the topic is full; otherwise they are refused. */
   boolean publishersWait() {
     return topic.options().whenFull() == WhenFull.BLOCK;
   }
 
-  /** Whether there is room for so many for sure, without asking anybody. */
+  /** Whether the cached limit shows that this many messages fit. */
   boolean isThere(int messages) {
     return chain.next() + messages <= roomBelow && !topicHoldsBack();
   }
 
-  /** Whether so much is more than the topic ever has room for. */
+  /** Whether a publication exceeds the topic's whole retention. */
   boolean neverFits(int messages, long bytes) {
     Retention most = topic.retention();
     return topicHoldsBack()
@@ -68,7 +68,7 @@ final class Backpressure {
             || (most.bytes() > 0 && bytes > most.bytes()));
   }
 
-  /** Whether the topic may hold so much more. */
+  /** Whether the topic's retention has room for a publication. */
   boolean inTopic(int messages, long bytes, long visible) {
     if (fits(messages, bytes)) {
       return true;
@@ -103,7 +103,7 @@ final class Backpressure {
     return Math.max(history.bytesBeforeKept(), last == null ? consumedBytes : bytesRead(last));
   }
 
-  /** Bytes of what lies before a reader, or a little less where that is in the log. */
+  /** The bytes before a reader's position; slightly less if that position is only in the log. */
   private long bytesRead(PartitionReader reader) {
     long position = reader.position();
     Chunk chunk = reader.chunk();
@@ -111,11 +111,11 @@ final class Backpressure {
   }
 
   /**
-   * The reader that has no room for so many messages, or null; then they and those that fit behind
-   * them need not ask again, so that publishers seldom read what readers write.
+   * Returns a reader that has no room for this many messages, or null. In that case it caches the
+   * limit, so that publishers rarely read the fields that readers write.
    *
-   * @param unit whether a reader that has read everything takes more than it has room for, because
-   *     the messages would never fit
+   * @param unit whether a reader that has caught up accepts more than its capacity, because the
+   *     messages would otherwise never fit
    */
   @Nullable PartitionReader fullReader(int messages, boolean unit) {
     long room = Long.MAX_VALUE;
@@ -132,18 +132,19 @@ final class Backpressure {
     return null;
   }
 
-  /** The limits of readers have changed; what is there now holds publishers back if so. */
+  /**
+   * Invalidates the cached limit; {@code limits} says whether the changed reader limits publishers.
+   */
   void changed(boolean limits) {
     limited |= limits;
     roomBelow = 0;
   }
 
-  /** The topic's retention has changed. */
   void retentionChanged() {
     limited |= topicHoldsBack();
   }
 
-  /** A reader is about to leave. */
+  /** Remembers the position of the last reader before it leaves. */
   void leaves(PartitionReader reader) {
     if (readers.size() == 1 && readers.contains(reader)) {
       consumed = reader.position();

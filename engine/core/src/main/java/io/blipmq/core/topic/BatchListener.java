@@ -7,15 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns how a batch ended. {@link #confirmed} and {@link #refused} speak of all its messages;
- * otherwise {@link #answered} is called instead.
+ * Receives the outcome of a batch. {@link #confirmed} and {@link #refused} apply to all its
+ * messages; for any other outcome, {@link #answered} is called instead.
  */
 public interface BatchListener extends PublishListener {
-  /** The messages are in several places, or some were refused: runs in the order of the batch. */
+  /** Reports, in batch order, messages that were stored in several places or partly refused. */
   void answered(List<Run> runs);
 
   /**
-   * Messages that stand one behind the other in a partition, or were refused for the same reason.
+   * Messages with consecutive offsets in one partition, or refused for the same reason.
    *
    * @param refusal null if they were accepted
    * @param text what to do about the refusal; empty if there is none
@@ -28,7 +28,7 @@ public interface BatchListener extends PublishListener {
       int count,
       Durability durability) {
 
-    /** Whether a run goes on where this one ends. */
+    /** Whether another run continues this one. */
     boolean isFollowedBy(Run next) {
       boolean alike =
           refusal == next.refusal && partition == next.partition && durability == next.durability;

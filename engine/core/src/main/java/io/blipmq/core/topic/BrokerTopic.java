@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 
 // style: the one handle of a topic, for publishers, administration and recovery
 /**
- * A topic: its partitions, its options, and the way in for publishers. Any thread. A handle may be
- * kept; once somebody has deleted the topic, publishing to it is refused with topic not found. If
- * it has gone by itself, messages go to the next topic of its name.
+ * A topic: its partitions, its options, and the entry point for publishers. Any thread. Callers may
+ * keep the handle. After an explicit deletion, publishing fails with topic not found; after an
+ * automatic one, messages go to the next topic of the same name.
  */
 public final class BrokerTopic implements TopicEntry {
-  /** What the names of topics with dead letters begin with. */
+  /** The prefix of dead-letter topics. */
   public static final String DEAD_LETTERS = "$dlq/";
 
   private final int id;
@@ -48,10 +48,10 @@ public final class BrokerTopic implements TopicEntry {
 
   private volatile TopicOrigin origin;
 
-  /** When it last got a deduplication id, in milliseconds since 1970; 0 for never. */
+  /** When it last stored a deduplication id, in milliseconds since 1970; 0 for never. */
   private volatile long dedupMillis;
 
-  /** A topic without messages. */
+  /** Creates an empty topic. */
   public BrokerTopic(LogRecord.TopicCreated created, TopicRules rules) {
     this.id = created.topic();
     this.name = created.name();
@@ -80,17 +80,16 @@ public final class BrokerTopic implements TopicEntry {
     return name;
   }
 
-  /** Whether it may go by itself. */
+  /** Returns how it was created, which decides whether it can be deleted automatically. */
   public TopicOrigin origin() {
     return origin;
   }
 
-  /** The offset that it began at. */
   long firstOffset() {
     return firstOffset;
   }
 
-  /** The record that creates it again, for a checkpoint. */
+  /** Returns the record that recreates it, for a checkpoint. */
   public LogRecord.TopicCreated created() {
     return new LogRecord.TopicCreated(
         id, name, options, origin, firstOffset, dedupMillis, settings());
@@ -100,7 +99,7 @@ public final class BrokerTopic implements TopicEntry {
     return options;
   }
 
-  /** Its settings that differ from the defaults. */
+  /** Returns the settings that differ from the defaults. */
   public TopicSettings settings() {
     return partitions.getFirst().stamps() == null ? settings : settings.withBrokerTimestamps();
   }
@@ -119,19 +118,17 @@ public final class BrokerTopic implements TopicEntry {
     return false;
   }
 
-  /** Who publishes to it. */
   public PublisherCount publishers() {
     return publishers;
   }
 
-  /** Whether it has been deleted. */
   public boolean deleted() {
     return deleted;
   }
 
   /**
    * Publishes messages as a unit, in the partition that the routing picks for the first one. Never
-   * blocks; the listener learns how it ended.
+   * blocks; the listener receives the outcome.
    *
    * @throws BlipException.InvalidRequest if the routing names a partition that does not exist
    */
@@ -140,10 +137,11 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   /**
-   * Publishes messages that need not be alike. What one append can't take is cut into parts that
-   * one can, in order; each of them may be accepted or not. Never blocks.
+   * Publishes messages that may differ in QoS, delay or partition. A batch that does not fit one
+   * append is split into ordered parts, and each part is accepted or refused separately. Never
+   * blocks.
    *
-   * @param unit whether all go to one partition, or none is accepted
+   * @param unit whether all messages go to one partition and are accepted or refused together
    * @throws BlipException.InvalidRequest if a unit mixes QoS or has a delay, or the producer's
    *     sequence is too large
    * @throws BlipException.TooLarge if there are too many parts
@@ -153,11 +151,11 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   /**
-   * Publishes a message that is kept in memory only, if it can be accepted without waiting.
+   * Publishes a memory-only message if it can be accepted without waiting.
    *
-   * @param partition the one that {@link #partition} names
-   * @return its offset; negative if nothing has been done, and {@link #publish(Partition,
-   *     Publication, PublishListener)} has to say why or to wait
+   * @param partition the partition that {@link #partition} has chosen
+   * @return its offset; negative if nothing was done, and the caller has to use {@link
+   *     #publish(Partition, Publication, PublishListener)}, which waits or reports the reason
    */
   public long publishAtOnce(Partition partition, Message message) {
     message.published();
@@ -172,7 +170,7 @@ public final class BrokerTopic implements TopicEntry {
     return offset;
   }
 
-  /** The same for several messages: all or none. */
+  /** Publishes several memory-only messages without waiting: all of them or none. */
   public boolean publishAtOnce(Partition partition, List<Message> messages) {
     Message.published(messages);
     long cost = 0;
@@ -202,7 +200,7 @@ public final class BrokerTopic implements TopicEntry {
         && !rules.shuttingDown().getAsBoolean();
   }
 
-  /** Publishes messages as a unit, in a partition that {@link #partition} has named. */
+  /** Publishes messages as a unit, in a partition that {@link #partition} has chosen. */
   public void publish(Partition partition, Publication publication, PublishListener listener) {
     Publication open = publication.fromPublisher();
     // Dead letters were accepted once, and the broker has added headers since.
@@ -232,12 +230,12 @@ public final class BrokerTopic implements TopicEntry {
     }
   }
 
-  /** Notes that it has a deduplication id from that time on, in milliseconds since 1970. */
+  /** Notes that it stored a deduplication id at that time, in milliseconds since 1970. */
   public void gotDedupId(long millis) {
     dedupMillis = Math.max(dedupMillis, millis);
   }
 
-  /** Hands a publication that came too late for this topic to the next one of its name. */
+  /** Forwards a publication that missed this closed topic to the next topic of the same name. */
   void forward(Publication publication, PublishListener listener) {
     Partition partition;
     try {
@@ -251,15 +249,15 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   /**
-   * Publishes what the broker itself made, which may restrict who gets it, repeat an id, and exceed
-   * the size limit.
+   * Publishes the broker's own messages, which may be restricted to one group, repeat a
+   * deduplication id, or exceed the size limit.
    */
   public void publishOwn(Publication publication, PublishListener listener) {
     publishOwn(
         partition(publication.messages().get(0), publication.routing()), publication, listener);
   }
 
-  /** Does the same in a partition that {@link #partition} has named. */
+  /** Publishes the broker's own messages in a partition that {@link #partition} has chosen. */
   public void publishOwn(Partition partition, Publication publication, PublishListener listener) {
     PublishListener admitted = Admission.admit(rules, publication, listener);
     if (admitted != null) {
@@ -287,7 +285,7 @@ public final class BrokerTopic implements TopicEntry {
     return delayed;
   }
 
-  /** Whether a delayed message or a deduplication id keeps it from going by itself. */
+  /** Whether a delayed message or a deduplication id prevents its automatic deletion. */
   boolean isHeld() {
     return !delayed.isNone() || (dedupMillis != 0 && rules.dedup().isLive(dedupMillis));
   }
@@ -332,12 +330,12 @@ public final class BrokerTopic implements TopicEntry {
     return Math.floorMod(roundRobin.getAndIncrement(), partitions.size());
   }
 
-  /** Whether its messages are those that subscriptions have given up on. */
+  /** Whether this is a dead-letter topic. */
   public boolean hasDeadLetters() {
     return name.startsWith(DEAD_LETTERS);
   }
 
-  /** What the topic keeps: its own retention, or the broker's default. */
+  /** Returns its own retention, or the broker's default. */
   Retention retention() {
     return options
         .retention()
@@ -353,16 +351,16 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   /**
-   * When a message's TTL is over that is published now; 0 for never.
+   * Returns when the TTL of a message that is published now ends; 0 for never.
    *
-   * @param waitedNanos how long the broker has had it already
+   * @param waitedNanos how long the broker has already held the message
    */
   long deadlineNanos(Message message, long waitedNanos) {
     long ttl = ttlMillis(message);
     return ttl == 0 ? 0 : services.nanos() - waitedNanos + Math.min(ttl, FAR_MILLIS) * 1_000_000;
   }
 
-  /** When a message's TTL is over that was published before a restart; 0 for never. */
+  /** Returns when the TTL of a message from the log ends; 0 for never. */
   long recoveredDeadlineNanos(Message message) {
     long ttl = ttlMillis(message);
     if (ttl == 0) {
@@ -394,7 +392,7 @@ public final class BrokerTopic implements TopicEntry {
 
   private static final long FAR_MILLIS = Duration.ofDays(36_500).toMillis();
 
-  /** How long a message lives, by itself or by its topic; 0 for ever. */
+  /** Returns the message's own TTL, or else the topic's; 0 for none. */
   public long ttlMillis(Message message) {
     long ttl = message.ttlMillis();
     return ttl == 0 ? defaultTtlMillis : ttl;
@@ -405,20 +403,20 @@ public final class BrokerTopic implements TopicEntry {
     return ttl == 0 ? rules.defaultTtlMillis() : ttl;
   }
 
-  /** Whether the TTL of a message is over that was published some time ago. */
+  /** Whether a message has outlived its TTL, counted from its creation time. */
   public boolean isExpired(Message message) {
     return expires(message) && recoveredDeadlineNanos(message) <= services.nanos();
   }
 
-  /** Whether a message's TTL can be over some time. */
+  /** Whether a TTL applies to a message. */
   public boolean expires(Message message) {
     return ttlMillis(message) != 0;
   }
 
   /**
-   * Changes the settings that are named; under the registry lock.
+   * Applies the given settings. Requires the registry lock.
    *
-   * @return the record of it
+   * @return the record to append
    * @throws BlipException.InvalidRequest if a setting cannot be undone
    */
   public LogRecord.TopicAltered alter(TopicSettings changes) {
@@ -441,9 +439,9 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   /**
-   * Changes what can be changed; the number of partitions can't. Under the registry lock.
+   * Replaces the options; the number of partitions cannot change. Requires the registry lock.
    *
-   * @return the record of it
+   * @return the record to append
    */
   public LogRecord.TopicAltered alter(TopicOptions changed) {
     if (changed.partitions() != partitions.size()) {
@@ -463,11 +461,12 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   /**
-   * From now on, each partition replaces the creation time of a message by the later of now and its
-   * previous stamp, so that times never go back; see {@link Partition#stampedFrom}. The topic then
-   * stays until it is deleted. Does not wait for the log; calling it again is cheap.
+   * Turns on broker timestamps: each partition replaces a message's creation time with the later of
+   * now and its previous timestamp, so times never decrease; see {@link Partition#stampedFrom}. The
+   * topic is then never deleted automatically. Does not wait for the log; calling it again is
+   * cheap.
    *
-   * @return this topic, or the next one of its name if this one has gone by itself
+   * @return this topic, or its successor if this one has been deleted automatically
    */
   public BrokerTopic stampMessages() {
     for (Partition partition : partitions) {
@@ -479,16 +478,16 @@ public final class BrokerTopic implements TopicEntry {
     return this;
   }
 
-  /** Keeps it from going by itself. */
+  /** Exempts it from automatic deletion. */
   void declare() {
     origin = TopicOrigin.DECLARED;
   }
 
   /**
-   * Lets go of messages, for everybody who has still to read them; under the registry lock.
+   * Deletes messages for all readers. Requires the registry lock.
    *
-   * @param before for each partition, the first offset that is left
-   * @return the record of it
+   * @param before for each partition, the first offset that remains
+   * @return the record to append
    */
   public LogRecord.TopicPurged purge(List<Long> before) {
     for (int i = 0; i < partitions.size(); i++) {
@@ -497,49 +496,49 @@ public final class BrokerTopic implements TopicEntry {
     return purged();
   }
 
-  /** What of it was purged. */
+  /** Returns the record of all purges so far. */
   public LogRecord.TopicPurged purged() {
     return new LogRecord.TopicPurged(id, partitions.stream().map(Partition::purged).toList());
   }
 
-  /** Takes over what the log says. */
+  /** Replays a change of options and settings. */
   public void recover(LogRecord.TopicAltered record) {
     apply(record.settings());
     alter(record.options());
   }
 
-  /** Takes over what the log says. */
+  /** Replays a purge. */
   public void recover(LogRecord.TopicPurged record) {
     for (int i = 0; i < Math.min(partitions.size(), record.before().size()); i++) {
       partitions.get(i).recoverPurge(record.before().get(i));
     }
   }
 
-  /** Ends everything that reads it or waits for it. */
+  /** Marks it as deleted, and ends its readers and waiting publishers. */
   public void delete() {
     deleted = true;
     partitions.forEach(Partition::delete);
   }
 
-  /** Applies retention and overflow policies, and gives back memory that nobody needs. */
+  /** Applies retention and overflow policies, and releases unused memory. */
   public void tend(MemoryPressure pressure) {
     partitions.forEach(partition -> partition.tend(pressure));
   }
 
-  /** Lets history in the log go that is older than an age; 0 for none. */
+  /** Evicts the history in the log that is older than an age; 0 means no limit. */
   public void evictOlderThan(long ageMillis) {
     if (ageMillis > 0 && services.journaled()) {
       partitions.forEach(partition -> partition.eviction().evictOlderThan(ageMillis));
     }
   }
 
-  /** What was delivered and what was not; made when there is something to count. */
+  /** Returns its delivery and drop counters, which are created on first use. */
   public TrafficCounters tally() {
     TrafficCounters made = trafficCounters;
     return made != null ? made : makeTally();
   }
 
-  /** The same, if there is anything. */
+  /** Returns its counters if they have been created. */
   public Optional<TrafficCounters> counted() {
     return Optional.ofNullable(trafficCounters);
   }
@@ -553,7 +552,7 @@ public final class BrokerTopic implements TopicEntry {
     return made;
   }
 
-  /** To be called now and then, so that rates are of the last seconds. One message has none. */
+  /** Samples the counters for the rates; call it regularly. A topic with one message needs none. */
   public void note() {
     if (trafficCounters != null || published() > 1) {
       tally().note(this::published, services.nanos());
@@ -568,7 +567,7 @@ public final class BrokerTopic implements TopicEntry {
     return published;
   }
 
-  /** How many messages have come and gone in a second lately. */
+  /** Returns the recent publish rate plus the delivery rate. */
   public double messagesPerSecond() {
     TrafficCounters counted = trafficCounters;
     if (counted == null) {
@@ -578,7 +577,7 @@ public final class BrokerTopic implements TopicEntry {
     return rates.publishedPerSecond() + rates.deliveredPerSecond();
   }
 
-  /** How many of its messages are not visible yet. */
+  /** Returns the number of its delayed messages. */
   public long delayed() {
     return delayed.waiting();
   }
@@ -592,7 +591,6 @@ public final class BrokerTopic implements TopicEntry {
     return published;
   }
 
-  /** What the topic has done and holds. */
   public TopicStats stats(List<SubscriptionStats> subscriptions) {
     TrafficCounters counted = trafficCounters;
     return new TopicStats(

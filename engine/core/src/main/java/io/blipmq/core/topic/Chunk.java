@@ -6,10 +6,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stretch of a partition's log. Chunks form a chain that grows at its end and is cut off at its
- * beginning: a chunk that nobody will read any more points to itself. If it still led to those
- * behind it, the garbage collector would keep and copy all of them for as long as it had not looked
- * at the old one.
+ * A range of slots in a partition. Chunks form a chain that grows at the tail and is cut at the
+ * head. A chunk that has been cut off points to itself: if it still pointed to its successors, the
+ * garbage collector would keep and copy all of them until it had collected the old chunk.
  *
  * <p>Written by the partition's writer under its lock. A reader may look at slots below the
  * partition's {@code visible} offset, having read that with acquire semantics first: the writer
@@ -21,24 +20,24 @@ import org.jspecify.annotations.Nullable;
  * does.
  */
 public final class Chunk {
-  /** Larger gaps between messages of a page divide it. */
+  /** A page is split into chunks at gaps of more than this many offsets. */
   private static final int LARGEST_HOLE = 16;
 
   /** The offset of the first slot. */
   final long base;
 
-  /** What the partition had appended before this chunk: messages, bytes, droppable messages. */
+  /** The partition's totals before this chunk: messages, bytes, droppable messages. */
   final long countBefore;
 
   final long bytesBefore;
   final long droppableBefore;
 
-  /** The offset behind the last slot that will ever be used. */
+  /** The offset after the last slot that will ever be used. */
   long end;
 
   volatile @Nullable Chunk next;
 
-  /** Whether it has messages of QoS 1, which a log would have too. */
+  /** Whether it has QoS 1 messages, which a log would also have. */
   boolean loggable;
 
   private final @Nullable Message[] messages;
@@ -54,15 +53,15 @@ public final class Chunk {
     this.messages = new @Nullable Message[size];
   }
 
-  /** A chunk without slots that nothing will ever follow. */
+  /** Returns an empty chunk that never gets a successor. */
   public static Chunk none() {
     return new Chunk(0, 0, 0, 0, 0);
   }
 
   /**
-   * What was read from the log, as the first of a chain of its own.
+   * Converts a page from the log into a separate chain, and returns its first chunk.
    *
-   * @param deadline when the TTL of a message is over that was published long ago
+   * @param deadline returns when the TTL of a stored message ends
    */
   public static Chunk of(LogPage page, ToLongFunction<Message> deadline) {
     Chunk first = null;
@@ -99,7 +98,7 @@ public final class Chunk {
     return messages[(int) (offset - base)];
   }
 
-  /** When the message's TTL is over, by the engine's clock; 0 for never. */
+  /** Returns when the message's TTL ends, on the monotonic clock; 0 for never. */
   public long deadline(long offset) {
     long[] all = deadlines;
     return all == null ? 0 : all[(int) (offset - base)];
@@ -122,7 +121,7 @@ public final class Chunk {
     }
   }
 
-  /** The first message that is there, of those before an offset. */
+  /** Returns the first message before an offset, skipping empty slots. */
   @Nullable Message first(long before) {
     for (long at = base; at < Math.min(end, before); at++) {
       Message message = message(at);
@@ -133,7 +132,7 @@ public final class Chunk {
     return null;
   }
 
-  /** The last message that is there. */
+  /** Returns the last message, skipping empty slots. */
   @Nullable Message last() {
     for (long at = end - 1; at >= base; at--) {
       Message message = message(at);
@@ -144,23 +143,22 @@ public final class Chunk {
     return null;
   }
 
-  /** The first offset in this chunk. */
   public long base() {
     return base;
   }
 
-  /** The offset behind this chunk. */
+  /** Returns the offset after this chunk. */
   public long end() {
     return end;
   }
 
-  /** The chunk behind this one; null if there is none yet, or this one has left the chain. */
+  /** Returns the next chunk; null if there is none yet, or this one has left the chain. */
   public @Nullable Chunk next() {
     Chunk following = next;
     return following == this ? null : following;
   }
 
-  /** Takes it out of the chain, with nobody left to read it. Under the partition's lock. */
+  /** Removes it from the chain once no reader is left. Requires the partition's lock. */
   void unlink() {
     next = this;
   }

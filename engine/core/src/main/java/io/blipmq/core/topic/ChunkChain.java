@@ -7,9 +7,9 @@ import java.lang.invoke.VarHandle;
 import java.util.Objects;
 
 /**
- * The growing end of a partition's log. Guarded by the partition's lock, but for the numbers that
- * say they are not: those are written with release semantics, so that an append pays for one fence,
- * that of the partition's visible offset.
+ * The tail of a partition, where messages are appended. Guarded by the partition's lock, except for
+ * the counters marked "any thread". Those are written with release semantics, so an append pays for
+ * only one fence, that of the partition's visible offset.
  */
 final class ChunkChain {
   private static final VarHandle BYTES = handle("bytes");
@@ -20,7 +20,7 @@ final class ChunkChain {
   private static final int LARGEST_CHUNK = 256;
   private static final long CHUNK_BYTES = 256 << 10;
 
-  /** The only chunk that is held here: what comes before it is its readers' to keep. */
+  /** The only chunk referenced here; readers and the history keep earlier ones alive. */
   private Chunk tail;
 
   private long next;
@@ -29,13 +29,13 @@ final class ChunkChain {
   private long droppable;
   private long published;
 
-  /** Messages and bytes emptied since something was last kept behind them. */
+  /** The messages and bytes of refused publications since the last accepted one. */
   private int emptied;
 
   private long emptiedBytes;
   private volatile boolean rolled;
 
-  /** An empty chain that begins at an offset. */
+  /** Creates an empty chain that begins at an offset. */
   ChunkChain(long firstOffset) {
     tail = new Chunk(firstOffset, FIRST_CHUNK, 0, 0, 0);
     next = firstOffset;
@@ -79,12 +79,12 @@ final class ChunkChain {
     return (long) DROPPABLE.getAcquire(this);
   }
 
-  /** Messages published since the start, refused ones too; never less than before. Any thread. */
+  /** Messages published since the start, including refused ones; never decreases. Any thread. */
   long published() {
     return (long) PUBLISHED.getAcquire(this);
   }
 
-  /** Whether a chunk has been begun since the last {@link #tended}. Any thread. */
+  /** Whether a new chunk has begun since the last {@link #tended}. Any thread. */
   boolean rolled() {
     return rolled;
   }
@@ -117,26 +117,26 @@ final class ChunkChain {
     PUBLISHED.setRelease(this, published + messages);
   }
 
-  /** Goes on at a later offset; readers pass over the gap. */
+  /** Continues at a later offset; readers skip the gap. */
   void skipTo(long offset) {
     roll(offset);
     next = offset;
   }
 
-  /** Takes over where a checkpoint says that the chain ends. */
+  /** Continues at the offset and byte count of a checkpoint. */
   void restore(long offset, long bytesBefore) {
     bytes = Math.max(bytes, bytesBefore);
     skipTo(Math.max(offset, next));
   }
 
-  /** Begins a chunk, so that what is there can leave memory. */
+  /** Begins a new chunk, so that the existing messages can leave memory. */
   void divide() {
     if (next > tail.base) {
       roll(next);
     }
   }
 
-  /** Empties the slots of a publication, which lie at or behind that chunk. */
+  /** Empties the slots of a refused publication, which are in or after the given chunk. */
   void empty(Chunk from, long firstOffset, Publication publication) {
     int messages = publication.count();
     emptied += messages;
@@ -150,17 +150,17 @@ final class ChunkChain {
     }
   }
 
-  /** What has been emptied is not taken back any more: something behind it was not. */
+  /** Makes the emptied slots permanent, because a later publication was accepted. */
   void keepPlaces() {
     emptied = 0;
     emptiedBytes = 0;
   }
 
   /**
-   * Takes back the places at the end, from an offset on, that have become empty: a publisher that
-   * is refused again and again must not use up what a retention keeps.
+   * Reuses the empty slots at the end, down to an offset. Otherwise a publisher that is refused
+   * repeatedly would use up the topic's retention.
    *
-   * @return the bytes of them that do not count any more
+   * @return the bytes that no longer count
    */
   long takeBack(long from) {
     long end = next;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * number and the header's value. Checkpoints hold it, so it is part of the journal's format.
  */
 record DedupId(long high, long low) implements Comparable<DedupId> {
-  /** Whether any of the messages has one. */
+  /** Whether any of the messages has a deduplication id. */
   static boolean isInAny(List<Message> messages) {
     for (int i = 0; i < messages.size(); i++) {
       if (text(messages.get(i)) != null) {

@@ -12,11 +12,12 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * The ids of the messages that were stored lately. They take at most an eighth of the memory limit;
- * beyond that the oldest are evicted, also while a log is read. Guarded by {@link IdDeduplication}.
+ * The deduplication ids of recently stored messages. They take at most an eighth of the memory
+ * limit; beyond that the oldest are evicted, also during replay. Guarded by {@link
+ * IdDeduplication}.
  */
 final class DedupWindow {
-  /** What an id takes in both collections. */
+  /** The memory that an id takes in both collections together. */
   private static final int ID_BYTES = 144;
 
   private static final int IDS_PER_RECORD = 128;
@@ -45,7 +46,7 @@ final class DedupWindow {
     return entry != null && !isExpired(entry, nowMillis);
   }
 
-  /** Adds an id, unless its window is over or it has a later one. */
+  /** Adds an id, unless its window has ended or it is already known with a later time. */
   void add(DedupId id, long sinceMillis) {
     long now = services.millis();
     Entry entry = new Entry(id, sinceMillis);
@@ -91,13 +92,13 @@ final class DedupWindow {
   }
 
   /**
-   * Walks through the ids, up to the one that is the newest now. The window may change meanwhile.
+   * Iterates over the ids, up to the one that is the newest now. The window may change meanwhile.
    */
   final class Slices {
     private NavigableSet<Entry> left =
         byAge.isEmpty() ? Collections.emptyNavigableSet() : byAge.headSet(byAge.last(), true);
 
-    /** The next ids; none at the end. */
+    /** Returns the next ids; an empty record marks the end. */
     LogRecord.DedupIds next() {
       List<Long> numbers = new ArrayList<>();
       Iterator<Entry> entries = left.iterator();

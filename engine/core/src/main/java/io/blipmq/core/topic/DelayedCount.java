@@ -5,7 +5,7 @@ import io.blipmq.api.ErrorCode;
 
 /** Counts the delayed messages of one topic. Any thread. */
 final class DelayedCount {
-  /** Those that wait for their time, and those whose publish has not been answered yet. */
+  /** The messages that wait for their due time, and those whose publish is not answered yet. */
   private int waiting;
 
   private int underWay;
@@ -22,7 +22,7 @@ final class DelayedCount {
     return waiting == 0 && underWay == 0;
   }
 
-  /** A publish has begun. */
+  /** Counts a publish that has begun. */
   synchronized void begin() {
     underWay++;
   }
@@ -31,7 +31,7 @@ final class DelayedCount {
     underWay--;
   }
 
-  /** Returns a listener that ends the publish, and passes its answer on. */
+  /** Returns a listener that counts the publish as finished, and forwards its outcome. */
   PublishListener ending(PublishListener listener) {
     return new PublishListener() {
       @Override

@@ -25,16 +25,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages that become visible later. They have no offset until then: at its time a message is
- * appended to its topic like one that is published then. Charged to the memory budget from the
- * start. Any thread.
+ * The broker's delayed messages. They have no offset until they are due, and are then appended to
+ * their topic like a new message. They are charged to the memory budget from the start. Any thread.
  */
 public final class DelayedMessages {
   private static final Logger LOG = Logger.of(DelayedMessages.class);
   private static final long FAR_MILLIS = Duration.ofDays(36_500).toMillis();
   private static final long RETRY_NANOS = 1_000_000_000;
 
-  /** What one takes beside its message, in bytes. */
+  /** The overhead of one delayed message, in bytes. */
   private static final int DELAYED_BYTES = 112;
 
   private static final Comparator<Delayed> BY_TIME =
@@ -45,12 +44,11 @@ public final class DelayedMessages {
   private final Map<Long, Delayed> waiting = new ConcurrentHashMap<>();
   private final AtomicLong lastId = new AtomicLong();
 
-  /** None yet. */
   public DelayedMessages(EngineServices services) {
     this.services = services;
   }
 
-  /** Takes a message that will be published to that partition, or to the one of its key. */
+  /** Accepts a delayed message for the given partition, or for the partition of its key. */
   void publish(Partition partition, Publication publication, PublishListener listener) {
     BrokerTopic topic = partition.topic();
     if (publication.count() != 1) {
@@ -137,7 +135,7 @@ public final class DelayedMessages {
     return record.dueMillis() - Math.min(record.message().delayMillis(), FAR_MILLIS);
   }
 
-  /** A delayed message that the journal holds, perhaps not for the first time. */
+  /** Replays a delayed message; checkpoints repeat the record. */
   public void recover(BrokerTopic topic, LogRecord.Delay record) {
     lastId.accumulateAndGet(record.delayed(), Math::max);
     Delayed delayed =
@@ -159,7 +157,7 @@ public final class DelayedMessages {
     return isNew;
   }
 
-  /** False if it is gone already. */
+  /** Returns false if the message has already been removed. */
   private boolean remove(long id) {
     Delayed removed = waiting.remove(id);
     if (removed != null) {
@@ -169,17 +167,17 @@ public final class DelayedMessages {
     return removed != null;
   }
 
-  /** Numbers up to that one are taken. */
+  /** Notes that the ids up to this one are in use. */
   public void recoverLast(long number) {
     lastId.accumulateAndGet(number, Math::max);
   }
 
-  /** The largest number so far. */
+  /** Returns the highest id so far. */
   public long last() {
     return lastId.get();
   }
 
-  /** One has become visible in a log that is being read, or was cancelled. */
+  /** Removes a message that was cancelled, or whose release has been replayed. */
   public void forget(long id) {
     Delayed delayed = waiting.get(id);
     if (delayed != null && remove(id)) {
@@ -187,7 +185,7 @@ public final class DelayedMessages {
     }
   }
 
-  /** Starts the timers of what has been recovered. */
+  /** Starts the timers of the recovered messages. */
   public void recovered() {
     long now = services.millis();
     for (Delayed delayed : byTime()) {
@@ -223,9 +221,9 @@ public final class DelayedMessages {
   }
 
   /**
-   * What a checkpoint has to write down, each by itself; what is gone by then writes nothing. False
-   * while the log has still to say whether it takes one's release, or its end: it must be asked
-   * again before the checkpoint is complete.
+   * Returns one checkpoint writer for each message; it writes nothing if the message is gone by
+   * then. A writer returns false while the message's release or cancellation waits for the log, and
+   * must then be called again before the checkpoint is complete.
    */
   public List<Predicate<Consumer<LogRecord>>> checkpoint() {
     List<Predicate<Consumer<LogRecord>>> all = new ArrayList<>();
@@ -235,7 +233,7 @@ public final class DelayedMessages {
     return all;
   }
 
-  /** Forgets those of a topic that has been deleted. */
+  /** Removes the delayed messages of a deleted topic. */
   public void topicDeleted(BrokerTopic topic) {
     if (topic.delayed() == 0) {
       return;
@@ -248,10 +246,10 @@ public final class DelayedMessages {
     }
   }
 
-  /** One that waits for its time. */
+  /** A message that is not due yet. */
   public record Waiting(long id, String topic, long dueMillis, Message message) {}
 
-  /** Returns the one of that number, if it still waits. */
+  /** Returns the message with this id, if it is still waiting. */
   public Optional<Waiting> find(long id) {
     return Optional.ofNullable(waiting.get(id)).map(Delayed::shown);
   }
@@ -267,11 +265,11 @@ public final class DelayedMessages {
   }
 
   /**
-   * The next that become visible, in the order of their times.
+   * Returns a page of messages, ordered by due time.
    *
-   * @param topic whose; empty for all
-   * @param key only those with this key; null for all
-   * @param afterMillis only those due behind this time, or then with a larger id than the next
+   * @param topic only messages of this topic; empty for all
+   * @param key only messages with this key; null for all
+   * @param afterMillis only messages due after this time, or at it with an id above {@code afterId}
    */
   public List<Waiting> list(
       String topic, @Nullable String key, long afterMillis, long afterId, int most) {
@@ -293,10 +291,10 @@ public final class DelayedMessages {
   }
 
   /**
-   * Makes one visible now, whatever its time. If there is no room for it, it stays as it was.
+   * Delivers a message now, before its due time. If the topic has no room, it keeps waiting.
    *
-   * @param done told when the log has it
-   * @return false if there is none of that number, or not any more
+   * @param done called when the log has the release
+   * @return false if no message with this id is waiting
    */
   public boolean release(long id, AppendListener done) {
     Delayed delayed = waiting.get(id);
@@ -308,7 +306,7 @@ public final class DelayedMessages {
     return true;
   }
 
-  /** Has one never become visible; as {@link #release}. */
+  /** Cancels a message; the listener and result are those of {@link #release}. */
   public boolean cancel(long id, AppendListener done) {
     Delayed delayed = waiting.get(id);
     if (delayed == null || !services.timers().cancel(delayed)) {
@@ -325,15 +323,15 @@ public final class DelayedMessages {
     private final int chosen;
     private final Message message;
 
-    /** When the broker got it. */
+    /** When the broker received it. */
     private volatile long sinceNanos = services.nanos();
 
     private boolean recovered;
 
-    /** Whether its release, or its end, is on its way to the journal. Guarded by this. */
+    /** Whether its release or cancellation is being written to the journal. Guarded by this. */
     private boolean releasing;
 
-    /** Who wants to know how its release ends; null for nobody. Of who fires it. */
+    /** The listener of an early release, or null. Set by the thread that releases it. */
     private volatile @Nullable AppendListener released;
 
     Delayed(long id, BrokerTopic topic, int chosen, Message message, long dueMillis) {
@@ -374,7 +372,7 @@ public final class DelayedMessages {
       return new Waiting(id, topic.name(), dueMillis(), message);
     }
 
-    /** Waits for its time, or a little if that has come. */
+    /** Waits for its due time again, but for at least a second. */
     private void waitAgain() {
       synchronized (this) {
         releasing = false;
@@ -383,7 +381,7 @@ public final class DelayedMessages {
       services.timers().schedule(this, services.nanos() + Math.max(RETRY_NANOS, left));
     }
 
-    /** It has been taken out of the timers. */
+    /** Cancels it; the caller has already cancelled its timer. */
     void cancel(AppendListener done) {
       synchronized (this) {
         releasing = true;
@@ -425,7 +423,7 @@ public final class DelayedMessages {
           : topic.partition(message, Routing.byKey());
     }
 
-    /** In the journal no release may come before what it releases. */
+    /** Writes nothing during a release, because the record must not follow that of its release. */
     synchronized boolean checkpoint(Consumer<LogRecord> log) {
       if (!waiting.containsKey(id) || isInMemoryOnly()) {
         return true;

@@ -10,29 +10,28 @@ import io.blipmq.core.port.LogRecord;
 import java.util.List;
 
 /**
- * An implicit topic that only waits for somebody to read its few messages, which are in the log. It
- * holds no more than a checkpoint would say of the topic, and so takes about a quarter of the
- * memory. Immutable.
+ * An automatically created topic whose few unread messages are only in the log. It holds no more
+ * than a checkpoint stores, and so takes about a quarter of a topic's memory. Immutable.
  *
  * @param first the offset of its first message
- * @param next the offset behind its last message
- * @param bytes what the messages would take in memory
+ * @param next the offset after its last message
+ * @param bytes the memory that the messages would take
  * @param oldestMillis when the first message was created, in milliseconds since 1970
  * @param newestMillis when the last message was created
  */
 public record DormantTopic(
     int id, String name, long first, long next, long bytes, long oldestMillis, long newestMillis)
     implements TopicEntry {
-  /** A topic with more messages than this is worth its memory. */
+  /** A topic with more messages than this stays awake. */
   static final int MAX_MESSAGES = 64;
 
-  /** The record that creates it again. */
+  /** Returns the record that recreates it. */
   public LogRecord.TopicCreated created() {
     return new LogRecord.TopicCreated(
         id, name, TopicOptions.defaults(), LogRecord.TopicOrigin.IMPLICIT, first, 0);
   }
 
-  /** The record that says where its partition stands. */
+  /** Returns the record of its partition's state. */
   public LogRecord.PartitionState state() {
     List<Long> landmarks =
         next - first == 1
@@ -41,12 +40,12 @@ public record DormantTopic(
     return new LogRecord.PartitionState(id, 0, next, first, bytes, landmarks);
   }
 
-  /** Who may still ask the log for messages up to an offset. */
+  /** Returns who may still ask the log for messages up to an offset. */
   public LogNeeds.Need need(long last) {
     return last < first ? LogNeeds.Need.NONE : LogNeeds.Need.UNREAD_HISTORY;
   }
 
-  /** Its figures, as after a restart. */
+  /** Returns its statistics, with counters at zero as after a restart. */
   public TopicStats stats() {
     return new TopicStats(
         name,

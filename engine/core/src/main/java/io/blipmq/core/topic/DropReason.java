@@ -1,17 +1,17 @@
 package io.blipmq.core.topic;
 
-/** Why a subscription does not get a message, or nobody does. */
+/** Why a message was not delivered. */
 public enum DropReason {
-  /** It was behind by its capacity. */
+  /** The subscription's backlog exceeded its capacity. */
   CAPACITY,
-  /** The topic's retention let go of it first. */
+  /** The topic's retention removed it first. */
   RETENTION,
-  /** It was in memory only, and left it. */
+  /** It was only in memory, and was evicted. */
   MEMORY,
-  /** Its TTL was over. */
+  /** Its TTL ended. */
   EXPIRED,
   /** It left the topic's history before anybody had read it. */
   UNREAD,
-  /** The log had it and cannot read it any more. */
+  /** The log can no longer read it. */
   DAMAGE
 }

@@ -9,7 +9,7 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import java.util.List;
 
-/** A publication that came again, and is answered but not stored. Holds no messages. Any thread. */
+/** A repeated publication, which is answered but not stored. Holds no messages. Any thread. */
 final class Duplicate implements MessageLog.AppendListener {
   private final int count;
   private final QoS qos;
@@ -28,8 +28,8 @@ final class Duplicate implements MessageLog.AppendListener {
   }
 
   /**
-   * The original is stored, but perhaps not as durably as this one asks for, or as the policy says.
-   * So this one is confirmed with a record that is appended behind it.
+   * Confirms the duplicate once a record appended after the original is durable. The original is
+   * stored, but perhaps less durably than this publish or the fsync policy requires.
    */
   void confirmStored(EngineServices services) {
     if (!services.journaled() || qos == QoS.AT_MOST_ONCE) {
@@ -56,7 +56,7 @@ final class Duplicate implements MessageLog.AppendListener {
     confirm(durability);
   }
 
-  /** Never as full: that would say that the message is not there. */
+  /** Never reports "storage full", which would tell the publisher that nothing was stored. */
   @Override
   public void failed(BlipException reason) {
     boolean full = reason.code() == ErrorCode.STORAGE_FULL;

@@ -10,15 +10,15 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * What topics and subscriptions of one broker share.
+ * The services that all topics and subscriptions of one broker share.
  *
  * @param clock the wall clock, and the ages of stored times
- * @param log where QoS 1 messages go first, if anywhere
- * @param pages memory for what is read back from the log, which is part of the budget
- * @param pins what holds back space in the log
- * @param tally what the broker as a whole has delivered and not
+ * @param log the log that stores QoS 1 messages before they are visible, if there is one
+ * @param pages the memory for pages read from the log, which is part of the budget
+ * @param pins the partitions that keep segments of the log from being deleted
+ * @param tally the broker's delivery and drop counters
  * @param arrivals orders publications across partitions
- * @param reclaim finds memory that nobody needs any more; called when the budget is used up
+ * @param reclaim releases unused memory; called when the budget is used up
  */
 public record EngineServices(
     Environment environment,
@@ -47,7 +47,7 @@ public record EngineServices(
     return log.isPresent();
   }
 
-  /** Takes memory for something new; if there is none, looks for some once. */
+  /** Charges memory to the budget. If it is full, reclaims memory and tries once more. */
   boolean takeMemory(long bytes) {
     if (budget.tryTake(bytes)) {
       return true;

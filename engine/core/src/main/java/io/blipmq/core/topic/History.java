@@ -9,25 +9,25 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The old end of a partition: how much of what has been published is still there for late
- * subscribers, and how much of that is in memory. Guarded by the partition's lock, but for {@link
- * #firstKept}, which any thread reads.
+ * The old end of a partition: which messages are still there for late subscribers, and which of
+ * those are in memory. Guarded by the partition's lock, except for {@link #firstKept}, which any
+ * thread reads.
  *
  * <pre>
  *          firstKept            head            visible
  *   ─ ─ ─ ─ ─ ▐▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▐███████████████▌
- *     gone     in the log only:    in memory
- *              landmarks
+ *     gone     only in the log:    in memory
+ *              SparseIndex
  * </pre>
  *
- * <p>Without a log everything that is kept is in memory. With one, it reaches back into the log.
+ * <p>Without a log, all kept messages are in memory. With one, the history reaches back into it.
  *
- * <p>A retention that somebody configured is kept to the message, but where bytes and age are
- * counted in the log: there to the next landmark, and never to less than was asked for.
+ * <p>A configured retention is <em>exact</em>: it is enforced to the message. In the log, its bytes
+ * and age are enforced only to the next index entry, but never keep less than requested.
  *
- * <p>Otherwise the broker's default says what stays in memory, in whole chunks, so that publishing
- * need not look at old messages; and the log keeps what is behind {@link #evicted}, until it is too
- * old or space is short. What is in memory can be read for as long as it is there, evicted or not.
+ * <p>Otherwise the broker's default decides what stays in memory, in whole chunks, so that
+ * publishing need not look at old messages. The log keeps the messages from {@link #evicted} on,
+ * until they are too old or space is short. Messages in memory stay readable, even if evicted.
  */
 final class History {
   private final boolean logged;
@@ -37,13 +37,13 @@ final class History {
   private boolean exact;
   private volatile long firstKept;
 
-  /** Bytes of the messages in {@code head} that lie before {@code firstKept}; only if exact. */
+  /** The bytes of the messages in {@code head} before {@code firstKept}; only if exact. */
   private long headBytes;
 
-  /** By default the log keeps nothing before this offset for late subscribers. */
+  /** Without a configured retention, the log keeps no history before this offset. */
   private volatile long evicted;
 
-  /** The offset behind the last chunk with something for the log that has left memory. */
+  /** The end of the last chunk that has left memory and has messages in the log. */
   private long logEnd;
 
   /** When the last message before {@code logEnd} was created, or a later time. */
@@ -78,12 +78,12 @@ final class History {
     return first == null ? 0 : first.createdMillis();
   }
 
-  /** Whether somebody configured it. */
+  /** Whether the retention was configured, and is therefore enforced exactly. */
   boolean exact() {
     return exact;
   }
 
-  /** Bytes of what lies before an offset, or a little less where that is in the log. */
+  /** The bytes before an offset; slightly less if the offset is only in the log. */
   long bytesBefore(long offset) {
     return offset < head.base ? sparseIndex.bytesAt(offset) : following(offset).bytesAt(offset);
   }
@@ -96,7 +96,7 @@ final class History {
     moveTo(exact || logged ? firstKept : Math.max(firstKept, head.base));
   }
 
-  /** Takes over what a checkpoint says; memory begins at that chunk. */
+  /** Restores a checkpoint's state; memory begins at the given chunk. */
   void restore(Chunk first, long kept, List<Long> marks, long nowMillis) {
     head = first;
     headBytes = 0;
@@ -119,8 +119,9 @@ final class History {
   }
 
   /**
-   * Landmarks of everything that the log keeps, in memory too, as a checkpoint has them. Of the
-   * default, the last one is at the last offset, so that a start knows when all of it is too old.
+   * Returns the index entries for a checkpoint, including those of chunks in memory. Without a
+   * configured retention, the last entry is at the last offset, so that a start knows when the
+   * whole history has expired.
    */
   List<Long> allLandmarks(long next) {
     if (!exact && !logged) {
@@ -143,12 +144,12 @@ final class History {
     return all.toList();
   }
 
-  /** Whether the log keeps something of a chunk. */
+  /** Whether the log keeps any message of a chunk. */
   private boolean isLogged(Chunk chunk) {
     return exact ? firstKept < chunk.end : chunk.loggable && evicted < chunk.end;
   }
 
-  /** Lets go of what the retention does not keep. */
+  /** Removes the messages that the retention no longer keeps. */
   void trim(long visible, long bytesAppended, BrokerTopic topic) {
     if (logged && !exact) {
       trimMemory(visible, bytesAppended);
@@ -165,7 +166,7 @@ final class History {
     }
   }
 
-  /** Bytes of what has left, or a little less where that is in the log. */
+  /** The bytes before the first kept message; slightly less if that message is only in the log. */
   long bytesBeforeKept() {
     if (firstKept >= head.base) {
       return head.bytesBefore + headBytes;
@@ -173,14 +174,16 @@ final class History {
     return sparseIndex.isEmpty() ? 0 : sparseIndex.bytesBefore(0);
   }
 
-  /** Lets go of everything that can be read; where there is a log, it has left memory before. */
+  /** Removes all visible messages, unless there is a log; then they have already left memory. */
   void clear(long visible) {
     if (!logged) {
       moveTo(visible);
     }
   }
 
-  /** Leaves to the log what lies further back than so many bytes; only what can be read already. */
+  /**
+   * Drops from memory the visible messages that are more than {@code most} bytes behind the end.
+   */
   void leaveMemory(long visible, long bytesAppended, long most) {
     leaveChunks(visible, 0, bytesAppended - most);
   }
@@ -193,7 +196,7 @@ final class History {
     }
   }
 
-  /** Leaves to the log whole chunks before an offset, and those before so many bytes. */
+  /** Drops from memory the whole chunks that end before an offset or before a byte count. */
   private void leaveChunks(long visible, long offset, long bytes) {
     Chunk following = head.next;
     while (following != null
@@ -217,7 +220,7 @@ final class History {
     }
   }
 
-  /** The log need not keep what lies before an offset; of the default only. */
+  /** Ends the history in the log before an offset; only without a configured retention. */
   void evict(long before) {
     evicted = Math.max(evicted, before);
     if (exact) {
@@ -232,15 +235,15 @@ final class History {
     }
   }
 
-  /** Lets go of everything before that offset, wherever it is. */
+  /** Removes all messages before an offset, from memory and from the log. */
   void purge(long before) {
     evicted = Math.max(evicted, before);
     moveTo(before);
   }
 
   /**
-   * The offset before which everything that the log keeps is old by its creation time, as far as
-   * landmarks say; of the default only.
+   * Returns the offset before which all history is old, as far as the index shows; only without a
+   * configured retention.
    */
   long oldBefore(LongPredicate old, long visible) {
     int last = 0;
@@ -268,7 +271,7 @@ final class History {
     return found || !sparseIndex.isEmpty() ? Math.max(evicted, at) : evicted;
   }
 
-  /** Passes over the empty chunks that a start leaves where messages of QoS 0 were. */
+  /** Skips the empty chunks that a restart leaves in place of QoS 0 messages. */
   private static Chunk withMessages(Chunk from) {
     Chunk chunk = from;
     Chunk following = chunk.next;
@@ -280,8 +283,8 @@ final class History {
   }
 
   /**
-   * What is kept for late subscribers; of the default only. Whatever is in the log only counts as
-   * QoS 1 and as not expired.
+   * Classifies the history; only without a configured retention. Messages that are only in the log
+   * count as QoS 1 and as not expired.
    */
   TopicContents contents(ReadMarks read, long visible, long nowNanos) {
     boolean kept = !sparseIndex.isEmpty() && evicted < logEnd;
@@ -313,7 +316,7 @@ final class History {
     return first != null && old.test(first.createdMillis());
   }
 
-  /** Lets go of everything before that offset. */
+  /** Removes all messages before an offset. */
   void moveTo(long offset) {
     long target = Math.max(offset, firstKept);
     Chunk following = head.next;
@@ -342,7 +345,7 @@ final class History {
     }
   }
 
-  /** The chunk of an offset, the last one if it is yet to come; null if it is not in memory. */
+  /** Returns an offset's chunk, the tail for a future offset, or null if it is not in memory. */
   @Nullable Chunk inMemory(long offset, List<PartitionReader> followers) {
     Chunk chunk = head;
     if (offset < head.base) {
@@ -363,7 +366,7 @@ final class History {
     return logged && offset < chunk.base ? null : chunk;
   }
 
-  /** The first chunk in memory that ends behind an offset, or the last one. */
+  /** Returns the first chunk in memory that ends after an offset, or the tail. */
   Chunk following(long offset) {
     return following(head, offset);
   }
@@ -379,8 +382,8 @@ final class History {
   }
 
   /**
-   * The first kept offset of a message created at or after that time, or one before it if it is in
-   * the log; the end if there is none.
+   * Returns the first kept offset created at or after a time, or the end if there is none. Within
+   * the log, it may return an earlier offset.
    */
   long offsetAt(long createdMillis, long visible) {
     if (firstKept < head.base && !sparseIndex.isEmpty()) {

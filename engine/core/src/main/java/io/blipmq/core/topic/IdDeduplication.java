@@ -34,10 +34,10 @@ import java.util.function.Predicate;
  * its original is.
  */
 public final class IdDeduplication {
-  /** What a duplicate takes while it waits for its original. */
+  /** The memory that a duplicate takes while it waits for its original. */
   private static final long WAITING_BYTES = 256;
 
-  /** A topic notes the time a moment before the id's window begins. */
+  /** Allows for a topic noting an id's time shortly before the id's window begins. */
   private static final long CLAIM_MILLIS = 1_000;
 
   private final EngineServices services;
@@ -47,7 +47,7 @@ public final class IdDeduplication {
   private final Map<DedupId, CompletableFuture<Void>> pending = new HashMap<>();
   private long duplicates;
 
-  /** Remembers ids for that long; not at all if it is zero. */
+  /** Creates one that remembers ids for this long; zero turns deduplication off. */
   public IdDeduplication(EngineServices services, Duration window) {
     this.services = services;
     this.windowMillis = window.toMillis();
@@ -119,14 +119,14 @@ public final class IdDeduplication {
     duplicates += messages;
   }
 
-  /** Takes over what the log says. */
+  /** Restores the ids of stored messages. */
   public void recover(LogRecord.Publish record) {
     if (record.dedupMillis() != 0) {
       remember(DedupId.of(record.topic(), record.messages()), record.dedupMillis());
     }
   }
 
-  /** Takes over what the log says. */
+  /** Restores the id of a delayed message. */
   public void recover(LogRecord.Delay record) {
     if (!record.isAgain()) {
       remember(
@@ -135,7 +135,7 @@ public final class IdDeduplication {
     }
   }
 
-  /** Takes over what the log says. */
+  /** Restores the ids of a checkpoint. */
   public synchronized void recover(LogRecord.DedupIds record) {
     window.recover(record);
   }
@@ -147,9 +147,7 @@ public final class IdDeduplication {
     }
   }
 
-  /**
-   * What a checkpoint has to write down: each call appends a slice, or returns false at the end.
-   */
+  /** Returns a checkpoint writer: each call appends a slice of ids, or returns false at the end. */
   public synchronized Predicate<Consumer<LogRecord>> checkpoint() {
     DedupWindow.Slices slices = window.new Slices();
     return log -> {
@@ -165,7 +163,7 @@ public final class IdDeduplication {
     };
   }
 
-  /** Gives back the memory of ids whose window is over. */
+  /** Removes the ids whose window has ended, and releases their memory. */
   public synchronized void expire() {
     window.expire();
   }
@@ -186,7 +184,9 @@ public final class IdDeduplication {
       this.listener = listener;
     }
 
-    /** Takes all ids if they are free; else none, and returns the outcome of each original. */
+    /**
+     * Claims all ids if they are free. Otherwise claims none, and returns each original's outcome.
+     */
     List<CompletableFuture<Void>> take() {
       List<CompletableFuture<Void>> originals = new ArrayList<>();
       synchronized (IdDeduplication.this) {

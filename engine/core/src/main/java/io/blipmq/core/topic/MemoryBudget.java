@@ -9,21 +9,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The broker's one limit for memory. Any thread.
+ * The broker's memory limit, and the memory in use. Any thread.
  *
- * <p>Messages leave it by themselves: they are consumed, or left to the log. Topics, subscriptions,
- * filters and sessions stay until somebody deletes them, and a restart needs the same memory for
- * them again. So this <em>state</em> may take only half of the limit.
+ * <p>Messages release their memory by themselves: they are consumed, or remain only in the log.
+ * Topics, subscriptions, filters and sessions stay until they are deleted, and need the same memory
+ * again after a restart. So this <em>state</em> may take only half of the limit.
  *
- * <p>Where messages have filled the limit, it gives way by an eighth for state and by a quarter for
- * consumers and what they have not settled: or nobody could come and consume.
+ * <p>When messages have filled the limit, state may exceed it by an eighth, and consumers with
+ * their unsettled messages by a quarter. Otherwise no consumer could connect to drain them.
  *
  * <p>A journal may hold more state than its share, if it was written with a higher limit. The
  * broker then leaves a little room above that state for subscriptions, sessions and messages, so
- * that everything can be read and deleted. The room follows the state down.
+ * that everything can be read and deleted. That room shrinks with the state.
  */
 public final class MemoryBudget {
-  /** What a text takes beside its characters. */
+  /** The overhead of a string, in bytes. */
   private static final long TEXT_BYTES = 48;
 
   private static final long LEAST_FREE_BYTES = 8 << 10;
@@ -40,7 +40,7 @@ public final class MemoryBudget {
   /** The configured limit, or more while recovered state leaves no room below that. */
   private volatile long limit;
 
-  /** The least that the state has been since a start found it above its share; otherwise 0. */
+  /** The lowest state since a start that found it above its share; otherwise 0. */
   private volatile long recoveredState;
 
   private final AtomicLong retained = new AtomicLong();
@@ -49,7 +49,6 @@ public final class MemoryBudget {
   private final AtomicLong stateRefusals = new AtomicLong();
   private volatile @Nullable Thread overdrawing;
 
-  /** A budget of that many bytes. */
   public MemoryBudget(long limitBytes) {
     this(limitBytes, 0);
   }
@@ -74,12 +73,12 @@ public final class MemoryBudget {
     }
   }
 
-  /** What a text takes at the most: a character has up to two bytes. */
+  /** Returns the most memory that a string can take: two bytes for each character. */
   public static long textBytes(String text) {
     return TEXT_BYTES + 2L * text.length();
   }
 
-  /** Takes bytes if they are there. */
+  /** Charges bytes if they fit within the limit. */
   public boolean tryTake(long bytes) {
     if (used.addAndGet(bytes) <= limit) {
       return true;
@@ -88,7 +87,9 @@ public final class MemoryBudget {
     return false;
   }
 
-  /** Takes bytes that exist already, even beyond the limit; a negative number gives them back. */
+  /**
+   * Charges bytes that are already allocated, even beyond the limit; a negative number releases.
+   */
   public void take(long bytes) {
     used.addAndGet(bytes);
   }
@@ -115,19 +116,19 @@ public final class MemoryBudget {
   }
 
   /**
-   * Takes bytes of unsettled messages, even beyond the limit.
+   * Charges the bytes of unsettled messages, even beyond the limit.
    *
-   * @param held what the same subscription has taken so in a partition, these included
-   * @return as {@link #isWithinShare}
+   * @param held the bytes that the subscription holds in this partition, including these
+   * @return the result of {@link #isWithinShare}
    */
   public boolean takeShared(long bytes, long held) {
     return isWithinShare(held, used.addAndGet(bytes));
   }
 
   /**
-   * Whether who holds so much of unsettled messages may take more: once memory is short, only as
-   * long as it is less than a quarter of what is left. So whoever does not settle leaves room to
-   * the others. Where messages fill the limit, a quarter more is there to consume them.
+   * Returns whether a subscription that holds this many unsettled bytes may take more. Once memory
+   * is short, it must hold less than a quarter of what is left, so one that settles nothing leaves
+   * room for the others. What is left includes the extra quarter of the limit for consumers.
    */
   public boolean isWithinShare(long held) {
     return isWithinShare(held, used.get());
@@ -137,15 +138,14 @@ public final class MemoryBudget {
     return held <= 0 || !isShort(usedNow) || held < (limit + limit / 4 - usedNow) / 4;
   }
 
-  /** Gives bytes back. */
   public void release(long bytes) {
     used.addAndGet(-bytes);
   }
 
   /**
-   * Refuses new state that there is no room for; takes nothing.
+   * Checks that new state fits, without charging it.
    *
-   * @param what it is, for the error
+   * @param what names the state in the error
    * @throws BlipException.QueueFull if the share for state or the whole limit is used up
    */
   public void checkState(long bytes, String what) {
@@ -153,7 +153,10 @@ public final class MemoryBudget {
     checkState(bytes, what, recovered == 0 ? 0 : recovered + configuredLimit / 32);
   }
 
-  /** Does the same for a topic or a retained message, which get no room above recovered state. */
+  /**
+   * Like {@link #checkState}, for a topic or retained message: these get no room above recovered
+   * state.
+   */
   public void checkContent(long bytes, String what) {
     checkState(bytes, what, 0);
   }
@@ -174,9 +177,9 @@ public final class MemoryBudget {
   }
 
   /**
-   * Refuses a consumer that there is no room for; takes nothing.
+   * Checks that a new consumer fits, without charging it.
    *
-   * @throws BlipException.QueueFull if there is none
+   * @throws BlipException.QueueFull if it does not
    */
   public void checkConsumer(long bytes) {
     check(bytes, "another consumer", limit + limit / 4);
@@ -192,7 +195,7 @@ public final class MemoryBudget {
     }
   }
 
-  /** Takes bytes for state that exists already; a negative number gives them back. */
+  /** Charges state that is already allocated; a negative number releases it. */
   public void takeState(long bytes) {
     used.addAndGet(bytes);
     if (state.addAndGet(bytes) < recoveredState) {
@@ -206,7 +209,6 @@ public final class MemoryBudget {
     takeState(bytes);
   }
 
-  /** How short it is. */
   public MemoryPressure pressure() {
     return isShort(used.get()) ? MemoryPressure.HIGH : MemoryPressure.NONE;
   }
@@ -219,17 +221,16 @@ public final class MemoryBudget {
     return used.get();
   }
 
-  /** What topics, subscriptions and sessions take that somebody has to delete. */
+  /** Returns the memory that topics, subscriptions, sessions and tables take. */
   public long stateBytes() {
     return state.get();
   }
 
-  /** The most that state may take. */
   public long stateLimitBytes() {
     return configuredLimit / 2 + Math.min(retained.get(), retainedAllowance);
   }
 
-  /** The most that state may take for the sake of what frees state: an eighth more. */
+  /** Returns the limit for state that helps to free state, which is an eighth higher. */
   public long overdraftBytes() {
     return stateLimitBytes() + configuredLimit / 16;
   }
@@ -244,7 +245,7 @@ public final class MemoryBudget {
     }
   }
 
-  /** Whether state takes so much that topics should go before their time. */
+  /** Whether state is so short that idle topics should be deleted early. */
   public boolean isStateShort() {
     return state.get() > stateLimitBytes() - configuredLimit / 16;
   }

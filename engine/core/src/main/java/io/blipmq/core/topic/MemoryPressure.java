@@ -1,13 +1,13 @@
 package io.blipmq.core.topic;
 
-/** How short memory is. */
+/** How close the memory in use is to the limit. */
 public enum MemoryPressure {
   /** There is room. */
   NONE,
 
-  /** Most of the limit is used: what can be read from the log leaves memory. */
+  /** Most of the limit is in use: messages that are also in the log leave memory. */
   HIGH,
 
-  /** The limit is reached: nothing is kept that nobody asked for. */
+  /** The limit is reached: only the messages that a reader or a retention needs stay. */
   OUT
 }

@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Looks at messages of a partition without being one of its readers: nothing is consumed, held back
- * or kept for it. For threads that may wait, since what is not in memory comes from the log, a page
- * at a time, which is charged to the memory budget for as long as it is looked at.
+ * Reads a partition's messages without being one of its readers, so nothing is consumed or held
+ * back. For threads that may wait: messages that are not in memory come from the log, one page at a
+ * time, and the page is charged to the memory budget meanwhile.
  */
 public final class MessageScan {
   private static final int PAGE_BYTES = 256 << 10;
@@ -22,15 +22,15 @@ public final class MessageScan {
   private final Partition partition;
   private final Visitor visitor;
 
-  /** The next offset to be looked at. */
+  /** The next offset to read. */
   private long at;
 
   private boolean stopped;
 
-  /** Sees messages in the order of their offsets. */
+  /** Receives messages in the order of their offsets. */
   @FunctionalInterface
   public interface Visitor {
-    /** Whether to go on. */
+    /** Returns whether to continue. */
     boolean see(long offset, Message message);
   }
 
@@ -41,12 +41,12 @@ public final class MessageScan {
   }
 
   /**
-   * Shows what is there from an offset to before another.
+   * Visits the stored messages from one offset (inclusive) to another (exclusive).
    *
-   * @return the offset behind the last that was looked at
+   * @return the offset after the last one that was read
    * @throws BlipException.StorageFailed if the log cannot be read
    * @throws BlipException.TimedOut if it cannot be read in time
-   * @throws BlipException.QueueFull if there is no memory for a page of it
+   * @throws BlipException.QueueFull if there is no memory for a page
    */
   public static long run(Partition partition, long from, long to, Visitor visitor) {
     MessageScan scan = new MessageScan(partition, visitor, from);

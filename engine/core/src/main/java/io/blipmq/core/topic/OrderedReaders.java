@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The followers of a partition that merge it with others by {@link ArrivalClock}. Those that have
- * read everything learn of the next publication while it is stored, before it is visible: a wake-up
- * could be overtaken by what the same publisher stores next. Guarded by the partition's lock.
+ * The readers that merge a partition with others by {@link ArrivalClock}. A reader that has caught
+ * up is told of the next publication while that is stored, before it is visible: an ordinary
+ * wake-up could be overtaken by the same publisher's next message. Guarded by the partition's lock.
  */
 final class OrderedReaders {
   private final List<PartitionReader> idle = new ArrayList<>(1);
@@ -19,7 +19,7 @@ final class OrderedReaders {
     }
   }
 
-  /** Returns whether any are left. */
+  /** Removes a reader; returns whether any are left. */
   boolean remove(PartitionReader reader) {
     if (reader.ordered) {
       reader.ordered = false;
@@ -40,7 +40,7 @@ final class OrderedReaders {
     }
   }
 
-  /** A publication is being stored. */
+  /** Tells the waiting readers that a publication is being stored. */
   void arrived() {
     for (int i = 0; i < idle.size(); i++) {
       PartitionReader reader = idle.get(i);

@@ -22,18 +22,17 @@ import org.jspecify.annotations.Nullable;
 
 // style: the one way in for writers, readers and the log; its parts live in files of their own
 /**
- * One sequence of messages: the log that publishers append to and followers read.
+ * One ordered sequence of messages, which publishers append to and readers follow.
  *
- * <p><b>Writers</b> come in by the {@link PartitionAppender}, hold the lock for as long as it takes
- * to store references, and make messages readable by moving {@code visible} beyond them. The {@link
- * Backpressure} says whether they may, and {@link PartitionMemory} what of it stays in memory; both
- * have the same lock.
+ * <p><b>Writers</b> enter through the {@link PartitionAppender}, hold the lock only to store
+ * references, and make messages readable by advancing {@code visible}. {@link Backpressure} admits
+ * them, and {@link PartitionMemory} decides which messages stay in memory; both share this lock.
  *
- * <p><b>Readers</b> take no lock: they read {@code visible}, then slots below it, see {@link
+ * <p><b>Readers</b> take no lock: they read {@code visible}, then the slots below it; see {@link
  * Chunk}.
  *
- * <p><b>Locks.</b> A subscription may call in here while it holds its own lock; the partition never
- * calls a follower or a listener while it holds this one.
+ * <p><b>Locks.</b> A subscription may call the partition while it holds its own lock. The partition
+ * never calls a reader or a listener while it holds this one.
  *
  * <p><b>A purge</b> sets a floor below which no reader gets an offset. One record holds the floors
  * of all partitions, so a crash cannot leave half a purge. Moving the groups or emptying the slots
@@ -56,21 +55,21 @@ public final class Partition {
   private final PartitionRecovery recovery;
   private final PartitionAppender appender;
 
-  /** Offsets that the log had and cannot read any more; null where there are none. */
+  /** The offsets that the log can no longer read; null if there are none. */
   private volatile @Nullable SettledRanges lost;
 
-  /** Null while no follower merges this partition with others. */
+  /** Null while no reader merges this partition with others. */
   private @Nullable OrderedReaders orderedReaders;
 
-  /** Null unless it stamps its messages. Set under the lock. */
+  /** Null unless the broker sets the timestamps. Set under the lock. */
   private volatile @Nullable Stamps stamps;
 
-  /** Nobody gets anything that lies before. */
+  /** Messages before this offset have been purged. */
   private volatile long purged;
 
   private boolean deleted;
 
-  /** Whether its topic is going by itself, and takes no more messages. */
+  /** Whether its topic is being deleted automatically, and accepts no more messages. */
   private boolean closed;
 
   private volatile long visible;
@@ -108,12 +107,12 @@ public final class Partition {
     return index;
   }
 
-  /** The offset behind the last message that can be read. */
+  /** Returns the offset after the last readable message. */
   public long visible() {
     return visible;
   }
 
-  /** Messages appended since the broker started, those that can't be read yet included. */
+  /** Returns the messages appended since the broker started, including invisible ones. */
   public long count() {
     return chain.count();
   }
@@ -134,14 +133,14 @@ public final class Partition {
   }
 
   /**
-   * The offset below which nobody may be given a message any more, because somebody configured a
-   * retention; 0 where only the broker's default applies.
+   * Returns the offset below which a configured retention forbids deliveries; 0 if the topic has no
+   * retention of its own.
    */
   public long retentionFloor() {
     return history.exact() ? firstKept() : 0;
   }
 
-  /** The oldest offset that a new subscription can start at, by the retention as it is now. */
+  /** Applies the retention, and returns the oldest offset that a new subscription can start at. */
   public long firstKept() {
     lock.lock();
     try {
@@ -160,7 +159,7 @@ public final class Partition {
     return recovery;
   }
 
-  /** Runs an action under the lock. It allocates, so paths that messages take do not use it. */
+  /** Runs an action under the lock. The lambda allocates, so hot paths do not use this. */
   <T> T locked(Supplier<T> action) {
     lock.lock();
     try {
@@ -194,25 +193,25 @@ public final class Partition {
     return services;
   }
 
-  /** Whether its topic is gone, or going. Under the lock. */
+  /** Whether its topic has been deleted or closed. Requires the lock. */
   boolean isDeleted() {
     return deleted || closed;
   }
 
   /**
-   * Lets readers see what lies below; appenders do so under the lock. That is free before they look
-   * for readers that wait, see {@link #appended}: the fence between the two is the lock's.
+   * Makes the offsets below {@code end} readable. Requires the lock. Appenders unlock before they
+   * look for waiting readers in {@link #appended}, and the unlock is the fence between the two.
    */
   void show(long end) {
     VISIBLE.setRelease(this, end);
   }
 
-  /** The offset below which readers or the log know of what was appended. Under the lock. */
+  /** Returns the offset below which readers or a checkpoint know the slots. Requires the lock. */
   long told() {
     return Math.max(visible, recovery.checkpointed());
   }
 
-  /** Something can be read that could not be before. */
+  /** Wakes the waiting readers after new messages have become visible. */
   void appended() {
     waitingReaders.wakeAll();
     if (chain.rolled()) {
@@ -225,12 +224,12 @@ public final class Partition {
     return appender.publishersWait();
   }
 
-  /** The publishers that there is no room for, if there are any. */
+  /** Describes the publishers that it blocks or refuses, if there are any. */
   public Optional<HeldPublishers> heldPublishers() {
     return appender.held();
   }
 
-  /** A follower that publishers may wait for has moved on. */
+  /** Admits waiting publishers after a reader has advanced. */
   public void roomMade() {
     appender.roomMade();
   }
@@ -241,7 +240,7 @@ public final class Partition {
     return stamps;
   }
 
-  /** The offset from which on messages are stamped; {@link Long#MAX_VALUE} if none are. */
+  /** Returns the first offset with a broker timestamp; {@link Long#MAX_VALUE} if there is none. */
   public long stampedFrom() {
     Stamps clock = stamps;
     return clock == null ? Long.MAX_VALUE : clock.from();
@@ -256,7 +255,7 @@ public final class Partition {
     return clock == null ? 0 : clock.lastMillis();
   }
 
-  /** Stamps messages from now on, and tells the log; false if its topic has gone by itself. */
+  /** Turns on broker timestamps and records that; false if its topic has been closed. */
   boolean startStamping() {
     return unlessClosed(() -> {
       if (!deleted) {
@@ -265,7 +264,7 @@ public final class Partition {
     });
   }
 
-  /** Stamps messages from the next one on, which tells the log. */
+  /** Turns on broker timestamps; the next message records that in the log. */
   Stamps stampNextMessage() {
     return locked(() -> {
       Stamps clock = stamps == null ? new Stamps(this) : stamps;
@@ -274,14 +273,14 @@ public final class Partition {
     });
   }
 
-  // ---- followers
+  // ---- readers
 
-  /** Whether there is one. Takes no lock. */
+  /** Whether it has a reader. Takes no lock. */
   boolean isFollowed() {
     return followed;
   }
 
-  /** Adds a follower, which shows the chunk of its {@link ReadPosition} already. */
+  /** Adds a reader, which must already announce the chunk of its {@link ReadPosition}. */
   public void follow(PartitionReader reader, boolean limits) {
     runLocked(() -> {
       readers.add(reader);
@@ -290,7 +289,7 @@ public final class Partition {
     });
   }
 
-  /** How far a follower lets publishers go has changed, other than by its reading on. */
+  /** Notes that a reader's limit for publishers has changed other than by reading. */
   public void limitChanged(boolean limits) {
     lock.lock();
     try {
@@ -300,7 +299,7 @@ public final class Partition {
     }
   }
 
-  /** Removes a follower; publishers that waited for it go on. */
+  /** Removes a reader, and admits the publishers that waited for it. */
   public void unfollow(PartitionReader reader) {
     boolean sweep;
     lock.lock();
@@ -322,13 +321,13 @@ public final class Partition {
     roomMade();
   }
 
-  /** The place of an offset: the nearest that is still there for everybody, or the end. */
+  /** Returns the position nearest to an offset that a new subscription can read, or the end. */
   public ReadPosition place(long offset) {
     return locked(
         () -> place(services.journaled() ? Math.max(offset, history.firstKept()) : offset, 0));
   }
 
-  /** The place of an offset from which on a follower had still to read. */
+  /** Returns the position of an offset for an existing reader, which may be before the history. */
   public ReadPosition resume(long offset) {
     lock.lock();
     try {
@@ -350,7 +349,7 @@ public final class Partition {
     return new ReadPosition(chunk, Math.max(at, chunk.base), notBeforeMillis);
   }
 
-  /** The place of an offset that a follower has come to in the log, if it is in memory. */
+  /** Returns the position of an offset if that is in memory, for a reader coming from the log. */
   public Optional<ReadPosition> placeInMemory(long offset) {
     lock.lock();
     try {
@@ -363,9 +362,9 @@ public final class Partition {
   }
 
   /**
-   * Whether a chunk had left memory before its reader was seen there. A place is handed out without
-   * being kept: who enters memory shows its chunk, then asks, and looks for its place again if the
-   * chunk is gone. If not, it stays for as long as it is shown.
+   * Whether a chunk left memory before its reader announced it. A position does not pin its chunk.
+   * So a reader announces the chunk, calls this, and looks up its position again if the chunk is
+   * gone. Otherwise the chunk stays for as long as the reader announces it.
    */
   public boolean isGone(Chunk chunk) {
     lock.lock();
@@ -376,7 +375,7 @@ public final class Partition {
     }
   }
 
-  /** The place of the first kept message created at or after that time. */
+  /** Returns the position of the first kept message created at or after a time. */
   public ReadPosition placeAt(long createdMillis) {
     return locked(() -> {
       history.trim(visible, chain.bytes(), topic);
@@ -385,13 +384,13 @@ public final class Partition {
     });
   }
 
-  /** Wakes the follower at the next append; true if there is something to read already. */
+  /** Wakes the reader at the next append; returns true if there is already something to read. */
   public boolean await(PartitionReader reader, long position) {
     waitingReaders.add(reader);
     return visible > position;
   }
 
-  /** From now on publications are numbered by the {@link ArrivalClock}, for this follower. */
+  /** Numbers publications by the {@link ArrivalClock} from now on, for this reader. */
   public void order(PartitionReader reader) {
     runLocked(() -> {
       if (orderedReaders == null) {
@@ -402,9 +401,9 @@ public final class Partition {
   }
 
   /**
-   * For an ordered follower that found nothing visible at its position: a lower bound for the
-   * arrival of what is stored there. If nothing is, returns {@link ArrivalClock#NONE}, and tells
-   * the follower when something has {@link PartitionReader#arrived}.
+   * For an ordered reader that found nothing visible, returns a lower bound for the arrival of the
+   * message stored at its position. If none is stored, returns {@link ArrivalClock#NONE}, and calls
+   * {@link PartitionReader#arrived} for the next one.
    */
   public long awaitArrival(PartitionReader reader, long position) {
     lock.lock();
@@ -421,7 +420,7 @@ public final class Partition {
     }
   }
 
-  /** Numbers a publication that is being stored; 0 if nobody needs that. Under the lock. */
+  /** Numbers a publication that is being stored; 0 if no reader needs that. Requires the lock. */
   long arrive() {
     OrderedReaders readers = orderedReaders;
     if (readers == null) {
@@ -431,7 +430,7 @@ public final class Partition {
     return services.arrivals().next();
   }
 
-  /** Applies retention and overflow policies, and gives back memory that nobody needs. */
+  /** Applies retention and overflow policies, and releases unused memory. */
   void tend(MemoryPressure pressure) {
     List<PartitionReader> all;
     lock.lock();
@@ -478,7 +477,7 @@ public final class Partition {
     });
   }
 
-  /** About how many bytes lie between two offsets; of what only groups need still, nothing. */
+  /** Estimates the bytes between two offsets, not counting messages before the history. */
   public long bytes(long from, long to) {
     return locked(() -> {
       long before = Math.max(history.bytesBefore(from), history.bytesBeforeKept());
@@ -492,8 +491,8 @@ public final class Partition {
   }
 
   /**
-   * Lets go of all messages before an offset, but of no more than can be read: nobody gets them any
-   * more. Under the broker's registry lock, so that nobody comes in between.
+   * Deletes the visible messages before an offset, for all readers. Requires the registry lock, so
+   * that no subscription is created meanwhile.
    */
   void purge(long before) {
     List<PartitionReader> all;
@@ -516,7 +515,7 @@ public final class Partition {
     }
   }
 
-  /** Whether a follower that stands in a chunk is so far behind that it should use the log. */
+  /** Whether a reader in this chunk is so far behind that it should read from the log. */
   public boolean isBehindMemory(Chunk chunk, MemoryPressure pressure) {
     return memory.isBehind(chunk, pressure);
   }
@@ -528,7 +527,7 @@ public final class Partition {
     return eviction.need(first, last);
   }
 
-  /** Whether an offset is among those that memory has; there, what is missing never was. */
+  /** Whether an offset is in memory, where an empty slot means that the publish was refused. */
   public boolean isInMemory(long offset) {
     return offset < visible
         && placeInMemory(offset).filter(one -> one.offset() == offset).isPresent();
@@ -544,12 +543,12 @@ public final class Partition {
     return history.firstLogged();
   }
 
-  /** What a follower has read so far; it is about to go on elsewhere. */
+  /** Marks a reader's progress as read, before it moves to another position. */
   public void noteRead(PartitionReader reader) {
     runLocked(() -> eviction.marks().add(reader));
   }
 
-  /** Notes that somebody who is no follower has read from an offset to before another. */
+  /** Marks a range as read by a client that has no subscription; {@code to} is exclusive. */
   public void markRead(long from, long to) {
     lock.lock();
     try {
@@ -570,8 +569,8 @@ public final class Partition {
   }
 
   /**
-   * Up to where what follows an offset has to be read from the log; that offset if it is in memory,
-   * or yet to come.
+   * Returns the end of the range from this offset that has to be read from the log; the offset
+   * itself if it is in memory or in the future.
    */
   public long endInLog(long offset) {
     lock.lock();
@@ -583,16 +582,16 @@ public final class Partition {
   }
 
   /**
-   * Reads messages from the log, from one offset to before another.
+   * Reads messages from the log, from one offset (inclusive) to another (exclusive).
    *
-   * @param place of the page before, 0 for none
+   * @param place the log position that the previous page returned; 0 for none
    */
   public void read(long from, long to, long place, int maxBytes, MessageLog.PageListener listener) {
     var request = new ReadRequest(topic.id(), index, from, to, place, maxBytes);
     services.log().orElseThrow().read(request, listener);
   }
 
-  /** What was read, as chunks. */
+  /** Converts a page from the log into chunks. */
   public Chunk chunks(LogPage page) {
     for (int i = 0; i < page.lost().size(); i += 2) {
       lost(page.lost().get(i), page.lost().get(i + 1));
@@ -603,7 +602,9 @@ public final class Partition {
     return Chunk.of(page, topic::recoveredDeadlineNanos);
   }
 
-  /** The log cannot read what it had from an offset (inclusive) to another (exclusive). */
+  /**
+   * Notes that the log can no longer read the offsets from one (inclusive) to another (exclusive).
+   */
   public void lost(long from, long to) {
     runLocked(() -> {
       SettledRanges all = lost == null ? new SettledRanges(0) : lost;
@@ -635,9 +636,9 @@ public final class Partition {
     eviction.checkpoint(log);
   }
 
-  // ---- going by itself, for the one partition of an implicit topic
+  // ---- automatic deletion, for the one partition of an implicit topic
 
-  /** The most important thing that it holds. */
+  /** Classifies its contents, to decide whether the topic can be deleted automatically. */
   public TopicContents contents() {
     List<PartitionReader> all;
     TopicContents contents;
@@ -666,8 +667,8 @@ public final class Partition {
   }
 
   /**
-   * Takes no more messages, unless it has got one since it ended at that offset. Under the registry
-   * lock.
+   * Stops accepting messages, unless it is busy or no longer ends at this offset; returns whether
+   * it did. Requires the registry lock.
    */
   public boolean close(long end) {
     return locked(() -> {
@@ -676,12 +677,11 @@ public final class Partition {
     });
   }
 
-  /** Whether it was closed. */
   boolean isClosed() {
     return !unlessClosed(() -> {});
   }
 
-  /** Does something that keeps it from being closed; returns false if it is too late. */
+  /** Runs an action that prevents closing; returns false if it is already closed. */
   boolean unlessClosed(Runnable hold) {
     lock.lock();
     try {
@@ -724,7 +724,6 @@ public final class Partition {
     roomMade();
   }
 
-  /** What it holds, and what has been published to it. */
   PartitionStats stats() {
     long end = visible;
     long bytes;
@@ -737,7 +736,7 @@ public final class Partition {
     return new PartitionStats(index, Math.min(end, history.firstKept()), end, bytes, count());
   }
 
-  // ---- recovery, by one thread, while others ask at the most what is needed of the log
+  // ---- recovery
 
   /** Puts messages from the log back at their offsets. */
   public void recover(long firstOffset, List<Message> messages, long arrival) {
@@ -749,13 +748,13 @@ public final class Partition {
     recovery.recover(state);
   }
 
-  /** Takes over that it stamps its messages. */
+  /** Restores its broker timestamps. */
   public void recover(LogRecord.Stamped state) {
     stampNextMessage().recover(state);
     topic.declare();
   }
 
-  /** Takes over that everything before an offset was purged. */
+  /** Replays a purge. */
   void recoverPurge(long before) {
     runLocked(() -> {
       skipTo(before);
@@ -768,7 +767,7 @@ public final class Partition {
     eviction.recover(state);
   }
 
-  /** Goes on at that offset at the least: what lies before may have been seen by somebody. */
+  /** Advances to this offset if it is behind, because a reader may have seen the earlier ones. */
   public void skipTo(long offset) {
     lock.lock();
     try {

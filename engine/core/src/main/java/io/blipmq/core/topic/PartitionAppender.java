@@ -19,15 +19,14 @@ import java.util.concurrent.locks.ReentrantLock;
 
 // style: one state machine, from admission to the journal's answer
 /**
- * Where messages come into a partition. Any thread; whoever publishes holds the partition's lock
- * for as long as it takes to store references.
+ * Appends messages to a partition. Any thread; the publisher holds the partition's lock only while
+ * it stores references.
  *
- * <p>A message gets its offset when it is stored. A QoS 1 message of a journaled broker is stored
- * at once, so that its offset can go into the journal's record, but stays invisible until the
- * journal has answered; what is published behind it in the meantime waits with it, so that there is
- * one order. The journal answers in the order of its appends, and these are made under the lock, so
- * {@code pending} is a queue. If the journal refuses, the slot becomes empty and readers pass over
- * it.
+ * <p>A message gets its offset when it is stored. With a journal, a QoS 1 message is stored at
+ * once, so that its offset can go into the journal's record, but stays invisible until the journal
+ * has answered. Later messages wait behind it, so there is one order. The journal answers in the
+ * order of its appends, and these are made under the lock, so {@code pending} is a queue. If the
+ * journal refuses, the slot becomes empty and readers skip it.
  *
  * <p>Empty slots at the end of the partition are reused, unless a checkpoint has recorded them: no
  * reader has seen them. Otherwise a publisher that retries on a full disk would use up the topic's
@@ -38,7 +37,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * position names. Only offsets of QoS 0 messages that no group has settled can be assigned again.
  */
 final class PartitionAppender {
-  /** What became of a publication, where there is no first offset to answer. */
+  /** The outcomes of a publication other than its first offset. */
   private static final long PENDING = -1;
 
   private static final long WAITING = -2;
@@ -62,7 +61,7 @@ final class PartitionAppender {
 
   private volatile boolean publishersWait;
 
-  /** Where the partition ended when it had no room, and since when; guarded by the lock. */
+  /** The partition's end when it first refused a publisher, and that time; guarded by the lock. */
   private long refusedAt = -1;
 
   private long refusedNanos;
@@ -118,7 +117,7 @@ final class PartitionAppender {
     return store(publication, 0, listener, 0);
   }
 
-  /** Holds a publication back if there is no room for it; {@code PENDING} if there is. */
+  /** Queues or refuses a publication that does not fit; returns {@code PENDING} if it fits. */
   private long hold(Publication publication, PublishListener listener, long cost) {
     if (backpressure.neverFits(publication.count(), cost)) {
       return NEVER_FITS;
@@ -148,7 +147,7 @@ final class PartitionAppender {
     return topicFull ? TOPIC_FULL : FULL;
   }
 
-  /** The publishers that there has been no room for since something was accepted last. */
+  /** Describes the publishers that were blocked or refused since the last accepted publication. */
   Optional<HeldPublishers> held() {
     lock.lock();
     try {
@@ -167,8 +166,8 @@ final class PartitionAppender {
   /**
    * Appends messages.
    *
-   * @param delayed the number of the delayed message that this is; 0 for any other message
-   * @param waitedNanos how long the broker has had them
+   * @param delayed the id of the delayed message being released; 0 for any other message
+   * @param waitedNanos how long the broker has already held them
    */
   private long store(
       Publication publication, long delayed, PublishListener listener, long waitedNanos) {
@@ -226,7 +225,7 @@ final class PartitionAppender {
     } else if (outcome == PENDING) {
       endAnswered();
     } else if (outcome == WAITING) {
-      // room that was made just before this publisher was seen to wait
+      // A reader may have made room just before it could see that this publisher waits.
       roomMade();
     } else {
       services.budget().release(cost);
@@ -286,7 +285,7 @@ final class PartitionAppender {
     finish(outcome, publication, listener, message.memoryBytes());
   }
 
-  /** Whether messages can be stored as they are. */
+  /** Whether messages can take the fast path: the topic is open, and sets no timestamps. */
   private boolean isPlain() {
     return !partition.isDeleted() && partition.stamps() == null;
   }
@@ -295,7 +294,7 @@ final class PartitionAppender {
     return waiting.isEmpty() && backpressure.isThere(messages);
   }
 
-  /** Whether there is no room for messages, or others wait for it. */
+  /** Whether the messages do not fit, or other publishers are already waiting. */
   private boolean mustWait(int messages, long cost) {
     return backpressure.isLimited()
         && !isThere(messages)
@@ -309,10 +308,9 @@ final class PartitionAppender {
   }
 
   /**
-   * Appends a message that is kept in memory only and has been charged to the memory budget, if
-   * nothing stands in its way.
+   * Appends a memory-only message that has been charged to the budget, if it need not wait.
    *
-   * @return its offset; negative if it has to be published with somebody to be told how it ended
+   * @return its offset; negative if the caller has to publish it with a listener
    */
   long appendAtOnce(Message message) {
     long offset;
@@ -331,7 +329,7 @@ final class PartitionAppender {
     return offset;
   }
 
-  /** The same for several messages: all, or none if there is no room for each of them. */
+  /** Appends several memory-only messages: all of them, or none if they do not all fit. */
   boolean appendAtOnce(List<Message> messages, long cost) {
     lock.lock();
     try {
@@ -350,14 +348,14 @@ final class PartitionAppender {
     return true;
   }
 
-  /** Shows readers what has been put into memory and need not be journaled. */
+  /** Counts memory-only messages and makes them visible. */
   private void stored(int messages) {
     chain.counted(messages, true);
     chain.published(messages);
     showAnswered();
   }
 
-  /** Shows readers all that stands before what the journal has still to answer. */
+  /** Makes everything visible up to the first publication that waits for the journal. */
   private void showAnswered() {
     partition.show(pending.isEmpty() ? chain.next() : pending.getFirst().first);
   }
@@ -397,7 +395,7 @@ final class PartitionAppender {
     }
   }
 
-  /** Ends what the log answered while it was being given it, now that the lock is free. */
+  /** Handles the answers that the log gave within an append, now that the lock is free. */
   private void endAnswered() {
     Runnable answer = answeredAtOnce.poll();
     while (answer != null) {
@@ -455,7 +453,7 @@ final class PartitionAppender {
     }
   }
 
-  /** A reader that publishers may wait for has moved on. */
+  /** Admits the waiting publishers that now fit. */
   void roomMade() {
     if (!publishersWait) {
       return;

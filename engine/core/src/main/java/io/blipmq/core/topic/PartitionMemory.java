@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The memory that a partition's messages take of the broker's budget: how much of it is kept for
- * those who follow close behind, and when it is given back. Guarded by the partition's lock, but
- * for {@link #isBehind}.
+ * Accounts for the memory of a partition's messages: how many stay in memory for readers that are
+ * close behind, and when memory is released. Guarded by the partition's lock, except for {@link
+ * #isBehind}.
  */
 final class PartitionMemory {
   private static final long SMALLEST_WINDOW = 512 << 10;
@@ -20,7 +20,7 @@ final class PartitionMemory {
   /** The first chunk of the chain. */
   private Chunk first;
 
-  /** The bytes of all that was ever appended and has been given back. */
+  /** The total bytes released so far. */
   private long released;
 
   PartitionMemory(
@@ -37,12 +37,12 @@ final class PartitionMemory {
     return first;
   }
 
-  /** What messages take now. */
+  /** Returns the memory that the messages take now. */
   long bytes() {
     return chain.bytes() - released;
   }
 
-  /** Leaves to the log what should not stay in memory. */
+  /** Drops from memory the messages that should be only in the log. */
   void leave(MemoryPressure pressure, long visible) {
     if (pressure == MemoryPressure.OUT) {
       leaveNothing(visible);
@@ -70,7 +70,7 @@ final class PartitionMemory {
     return false;
   }
 
-  /** How far a follower may be behind, in bytes, before it goes over to the log. */
+  /** Returns how many bytes a reader may lag before it switches to the log. */
   private long window(MemoryPressure pressure) {
     return switch (pressure) {
       case NONE -> Math.clamp(services.budget().limitBytes() / 16, SMALLEST_WINDOW, LARGEST_WINDOW);
@@ -80,8 +80,8 @@ final class PartitionMemory {
   }
 
   /**
-   * Whether a follower that stands in a chunk is so far behind that it should use the log. Where it
-   * would miss messages there, memory has to be short.
+   * Whether a reader in this chunk is so far behind that it should read from the log. If it would
+   * miss QoS 0 messages there, it switches only when memory is short.
    */
   boolean isBehind(Chunk chunk, MemoryPressure pressure) {
     boolean misses = chain.droppable() > chunk.droppableBefore;
@@ -97,7 +97,7 @@ final class PartitionMemory {
         && (pressure == MemoryPressure.OUT || chunk.base >= history.firstLogged());
   }
 
-  /** Gives back what nobody needs. */
+  /** Releases the memory of the messages that no reader needs. */
   void release() {
     long floor = history.head().bytesBefore;
     if (history.firstKept() >= chain.next()) {
@@ -116,9 +116,8 @@ final class PartitionMemory {
   }
 
   /**
-   * Cuts off the chunks before all that a late subscriber can begin with or a follower shows. A
-   * follower reads ahead of what it shows, never behind; for how it begins, see {@link
-   * Partition#isGone}.
+   * Cuts off the chunks before the history and before every reader's announced chunk. A reader
+   * never reads behind the chunk that it announces; see {@link Partition#isGone} for how it enters.
    */
   void unlink() {
     long least = history.head().base;
@@ -133,13 +132,12 @@ final class PartitionMemory {
     }
   }
 
-  /** Gives back everything. */
   void releaseAll() {
     services.budget().release(bytes());
     released = chain.bytes();
   }
 
-  /** The chain goes on from elsewhere, and holds nothing. */
+  /** Notes that the chain continues from a checkpoint, and holds no messages. */
   void restored() {
     released = chain.bytes();
   }

@@ -4,21 +4,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reader of a partition, as the partition sees it. A follower that has found nothing to read
- * calls {@link Partition#await}; the next append wakes it once. The partition calls these methods
- * without holding a lock.
+ * A reader, as the partition sees it. A reader that finds nothing calls {@link Partition#await},
+ * and the next append wakes it once. The partition calls these methods without holding a lock.
  */
 public abstract class PartitionReader {
-  /** Whether this follower is on the partition's list of those that wait; owned by Partition. */
+  /** Whether it is among the partition's waiting readers; owned by Partition. */
   final AtomicBoolean waiting = new AtomicBoolean();
 
   @Nullable PartitionReader nextWaiting;
 
-  /** Whether it has stopped following; owned by Partition. */
+  /** Whether it has stopped reading; owned by Partition. */
   volatile boolean gone;
 
   /**
-   * Whether it is one of the {@link OrderedReaders}, and an idle one; under the partition's lock.
+   * Whether it is one of the {@link OrderedReaders}, and whether it is idle; guarded by the
+   * partition's lock.
    */
   boolean ordered;
 
@@ -30,17 +30,16 @@ public abstract class PartitionReader {
    */
   protected void arrived() {}
 
-  /** There may be something to read. */
+  /** Called when there may be something to read. */
   protected abstract void wake();
 
-  /** What lies before {@link Partition#purged} is gone. */
+  /** Called when the messages before {@link Partition#purged} have been deleted. */
   protected abstract void purged();
 
-  /** The topic has been deleted. */
   protected abstract void topicDeleted();
 
   /**
-   * The chunk it will read next, from which on everything stays in memory; null if it reads from
+   * The chunk that it reads next, which stays in memory with its successors; null if it reads from
    * the log. Any thread.
    */
   protected abstract @Nullable Chunk chunk();
@@ -49,21 +48,21 @@ public abstract class PartitionReader {
   protected abstract long position();
 
   /**
-   * Applies its overflow policy and the topic's retention now, instead of when it reads next, and
-   * goes over to the log if it is too far behind for memory. Unless memory is out, publishers do
-   * not wait for a consumer that is busy with it: that one does it then.
+   * Applies its overflow policy and the topic's retention now instead of at its next read, and
+   * switches to the log if it is too far behind. Unless memory has run out, the caller does not
+   * wait for a consumer that holds the subscription's lock: that consumer does the work.
    */
   protected abstract void enforce(MemoryPressure memoryPressure);
 
   /**
-   * The first offset that it has read or was moved over, or reads next if there is none; {@code
-   * Long.MAX_VALUE} if its reading makes no difference to what is kept. Any thread.
+   * The first offset that it has read or skipped, or else its position; {@code Long.MAX_VALUE} if
+   * its reading does not affect what is kept. Any thread.
    */
   protected abstract long start();
 
   /**
-   * From {@link #start} to before this offset it has read everything; of dead letters, settled. Any
-   * thread.
+   * The end of the range from {@link #start} that it has read, or settled in the case of dead
+   * letters. Any thread.
    */
   protected abstract long readTo();
 
@@ -76,11 +75,11 @@ public abstract class PartitionReader {
   protected abstract boolean needs(long first, long last);
 
   /**
-   * How far publishers may go ahead of {@link #position}, for the policies that hold them back;
-   * {@code Long.MAX_VALUE} for the others.
+   * How many messages publishers may be ahead of {@link #position} under the policies block and
+   * fail; {@code Long.MAX_VALUE} under the others.
    */
   protected abstract long publisherLimit();
 
-  /** Whether publishers wait at that limit, or are refused. */
+  /** Whether publishers wait at that limit; otherwise they are refused. */
   protected abstract boolean publishersWait();
 }

@@ -14,14 +14,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers how far each producer has come, so that what it sends again after a reconnect is not
- * stored twice. A producer numbers its publications upwards; a number that was stored is not stored
- * again, one that was refused may be. What is known already is confirmed with an unknown offset,
- * once the first copy is confirmed.
+ * Remembers each producer's stored sequence numbers, so that a publication that is resent after a
+ * reconnect is stored only once. Sequence numbers rise; a refused one may be used again. A
+ * duplicate is confirmed without an offset, once its original is confirmed.
  *
- * <p>Only the {@value #MOST} producers that published last are remembered, fewer where they would
- * take more than an eighth of the memory limit. What is forgotten is stored again if it comes
- * again. Any thread.
+ * <p>Only the {@value #MOST} most recent producers are remembered, or fewer if they would take more
+ * than an eighth of the memory limit. The duplicates of a forgotten producer are stored. Any
+ * thread.
  */
 public final class ProducerDeduplication {
   private static final int MOST = 10_000;
@@ -31,23 +30,22 @@ public final class ProducerDeduplication {
   private final EngineServices services;
   private final long mostBytes;
 
-  /** Ranges of numbers, of all producers together. */
+  /** The number of sequence ranges of all producers together. */
   private final AtomicLong ranges = new AtomicLong();
 
-  /** Those that published last are the last. */
+  /** Ordered from the least to the most recently used. */
   private final LinkedHashMap<Long, Producer> producers = new LinkedHashMap<>(16, 0.75f, true);
 
-  /** None yet. */
   public ProducerDeduplication(EngineServices services) {
     this.services = services;
     this.mostBytes = services.budget().limitBytes() / 8;
   }
 
   /**
-   * Whether to go on with a publication.
+   * Checks whether a publication is new.
    *
-   * @return the listener to go on with; null if the publication is known, and its listener has been
-   *     or will be answered
+   * @return the listener to publish with; null for a duplicate, whose listener has been or will be
+   *     answered
    */
   @Nullable PublishListener admit(Publication publication, PublishListener listener) {
     if (publication.producer() == 0) {
@@ -56,19 +54,19 @@ public final class ProducerDeduplication {
     return producer(publication.producer()).admit(publication, listener);
   }
 
-  /** A publication that the journal holds. */
+  /** Replays the sequence number of a stored publication. */
   public void recover(long producer, long sequence) {
     if (producer != 0) {
       producer(producer).recover(sequence);
     }
   }
 
-  /** A producer's state, as a checkpoint has it. */
+  /** Restores a producer's state from a checkpoint. */
   public void recover(LogRecord.ProducerState state) {
     producer(state.producer()).recover(state);
   }
 
-  /** What a checkpoint has to write down, each by itself. */
+  /** Returns one checkpoint writer for each producer. */
   public List<Consumer<Consumer<LogRecord>>> checkpoint() {
     List<Consumer<Consumer<LogRecord>>> all = new ArrayList<>();
     synchronized (producers) {
@@ -94,19 +92,19 @@ public final class ProducerDeduplication {
   /**
    * One producer. Guarded by its own monitor, which is never held while a listener is called.
    *
-   * <p>What it has stored are few ranges of numbers, where its batches are whole. A batch that is
-   * cut up is a range of its own, or many, while only some of its parts are stored.
+   * <p>Whole batches merge into a few ranges of sequence numbers. A split batch adds one or more
+   * ranges while only some of its parts are stored.
    */
   private final class Producer {
-    /** What it always remembers, and what it remembers at most. */
+    /** The number of ranges that it always keeps, and the most that it keeps. */
     private static final int FEW_RANGES = 256;
 
     private static final int MOST_RANGES = 16_384;
 
-    /** Beyond {@value #FEW_RANGES} ranges, it remembers those of so many batches. */
+    /** Beyond {@value #FEW_RANGES} ranges, it keeps only those of this many recent batches. */
     private static final long BATCHES = 32;
 
-    /** The last that a range can have; the number behind it stands for the same batch. */
+    /** The highest number in a range; the number after it stands for the same batch. */
     private static final long LAST = Long.MAX_VALUE - 1;
 
     private final Map<Long, List<Duplicate>> underWay = new HashMap<>();
@@ -143,7 +141,7 @@ public final class ProducerDeduplication {
       log.accept(new LogRecord.ProducerState(id, stored.floor(), numbers));
     }
 
-    /** Others are remembered in its place. */
+    /** Stops counting its ranges, because it has been evicted. */
     synchronized void forget() {
       forgotten = true;
       ranges.addAndGet(-stored.size());
@@ -188,7 +186,9 @@ public final class ProducerDeduplication {
       }
     }
 
-    /** With a whole batch, all parts that it might be cut into are stored. */
+    /**
+     * Notes a stored sequence number. A whole batch covers every part that it could be split into.
+     */
     private void stored(long sequence) {
       long last = Math.min(sequence, LAST);
       add(Publication.isWhole(sequence) ? sequence - Publication.WHOLE : last, last + 1);
@@ -210,7 +210,7 @@ public final class ProducerDeduplication {
     }
   }
 
-  /** Keeps the producer's state while it passes an answer on. */
+  /** Forwards the outcome, and records it in the producer's state. */
   private record Noting(Producer producer, long sequence, PublishListener listener)
       implements PublishListener {
     @Override

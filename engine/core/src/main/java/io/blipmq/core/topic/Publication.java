@@ -13,13 +13,13 @@ import java.util.List;
  * Messages to be published as a unit, all with the same QoS; the list is not copied and must not
  * change.
  *
- * @param atLeast what a QoS 1 confirmation must at least be worth
+ * @param atLeast the minimum durability of a QoS 1 confirmation
  * @param deadlineNanos how long it may wait for room; 0 if it may not
- * @param producer who sends it, 0 if it does not matter
- * @param sequence the producer's number of this publication, rising
+ * @param producer the sender's id; 0 if retries need no deduplication
+ * @param sequence the producer's rising number for this publication
  * @param routing how the partition is chosen
- * @param dedupMillis when the window of its deduplication ids begins; the engine sets it, 0 if it
- *     has none that count
+ * @param dedupMillis when the window of its deduplication ids begins; set by the engine, and 0 if
+ *     it is not deduplicated
  */
 public record Publication(
     List<Message> messages,
@@ -35,13 +35,13 @@ public record Publication(
   /** The lowest bits of a sequence say which part of a producer's batch it is. */
   static final int PART_BITS = 16;
 
-  /** The part that a whole batch is. */
+  /** The part number of a batch that was not split. */
   static final int WHOLE = (1 << PART_BITS) - 1;
 
   /** Only subscriptions of this name get a message with this header. */
   public static final String ONLY_FOR = LogRecord.Publish.ONLY_FOR;
 
-  /** One as it comes from a publisher. */
+  /** Creates one as a publisher sends it, without a deduplication time. */
   public Publication(
       List<Message> messages,
       Durability atLeast,
@@ -52,12 +52,12 @@ public record Publication(
     this(messages, atLeast, deadlineNanos, producer, sequence, routing, 0);
   }
 
-  /** Without a producer, routed by key, with the default deadline. */
+  /** Creates one without a producer, routed by key, with the default deadline. */
   public static Publication of(List<Message> messages) {
     return of(messages, DEADLINE_NANOS);
   }
 
-  /** Without a producer, routed by key, at whatever durability the log gives. */
+  /** Creates one without a producer, routed by key, with the log's usual durability. */
   public static Publication of(List<Message> messages, long deadlineNanos) {
     return new Publication(messages, Durability.MEMORY, deadlineNanos, 0, 0, Routing.byKey());
   }
@@ -76,12 +76,12 @@ public record Publication(
         Routing.byKey());
   }
 
-  /** Whether a sequence stands for a whole batch; who publishes without batches passes it over. */
+  /** Whether a sequence stands for a whole batch; publishers without batches must skip those. */
   public static boolean isWhole(long sequence) {
     return (sequence & WHOLE) == WHOLE;
   }
 
-  /** What a publisher may send: without the header that only the broker sets. */
+  /** Returns it without the header that only the broker may set. */
   Publication fromPublisher() {
     for (int i = 0; i < messages.size(); i++) {
       if (isRestricted(messages.get(i))) {

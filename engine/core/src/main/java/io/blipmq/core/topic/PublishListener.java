@@ -4,8 +4,8 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 
 /**
- * Learns how a publication ended. Exactly one of confirmed and refused is called, once, by any
- * thread (perhaps before {@code publish} returns); it must not block.
+ * Receives the outcome of a publication. Exactly one of confirmed and refused is called, once, by
+ * any thread (perhaps before {@code publish} returns); it must not block.
  */
 public interface PublishListener {
   /**

@@ -3,8 +3,8 @@ package io.blipmq.core.topic;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * How many publish to a topic: connections that say when they begin and end, and the program that
- * the broker is in, which counts as one. Any thread.
+ * Counts a topic's publishers: connections, which report when they start and stop, and the
+ * embedding program, which counts as one. Any thread.
  *
  * <p>Topic handles and threads cannot be counted, because they are never closed. Counting recent
  * publishers would cost every message a clock reading, and the rates show that already.
@@ -18,27 +18,26 @@ public final class PublisherCount {
     this.topic = topic;
   }
 
-  /** The topic's number. */
+  /** Returns the topic's id. */
   public int topic() {
     return topic;
   }
 
-  /** A connection has begun to publish. */
+  /** Counts a connection that has begun to publish. */
   public void came() {
     connections.incrementAndGet();
   }
 
-  /** One that came is gone, or publishes elsewhere. */
+  /** Stops counting a connection that has closed or publishes elsewhere. */
   public void left() {
     connections.decrementAndGet();
   }
 
-  /** The program that the broker is in publishes. */
+  /** Counts the embedding program. */
   public void program() {
     program = true;
   }
 
-  /** How many there are now. */
   public int count() {
     return connections.get() + (program ? 1 : 0);
   }

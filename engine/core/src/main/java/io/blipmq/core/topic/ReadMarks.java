@@ -5,25 +5,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which messages of a partition somebody has read, so that those that nobody has are kept longer,
- * and counted when they leave. Of dead letters, which of them all groups are done with. Guarded by
- * the partition's lock.
+ * Tracks which messages of a partition have been read, so that unread ones are kept longer and are
+ * counted when they are evicted. For dead letters, it tracks those that a group has settled.
+ * Guarded by the partition's lock.
  *
- * <p>Readers go from where they start to where they are, so there are as many ranges as there were
- * gaps between readers. Beyond {@value #MOST} the shortest is forgotten: what it had counts as
- * unread.
+ * <p>Each reader covers one range, so there are as many ranges as there were gaps between readers.
+ * Beyond {@value #MOST} ranges, the shortest is forgotten and counts as unread.
  */
 final class ReadMarks {
   private static final int MOST = 64;
 
   private @Nullable SettledRanges read;
 
-  /** What a follower has read. */
+  /** Marks the range that a reader has read. */
   void add(PartitionReader reader) {
     add(reader.start(), reader.readTo());
   }
 
-  /** What lies from an offset (inclusive) to another (exclusive). */
+  /** Marks the offsets from one (inclusive) to another (exclusive). */
   void add(long from, long to) {
     if (from < to) {
       SettledRanges all = read == null ? new SettledRanges(0) : read;
@@ -53,14 +52,14 @@ final class ReadMarks {
     return ranges.get(at + 1) - ranges.get(at);
   }
 
-  /** Whether all from an offset (inclusive) to another (exclusive) has been read. */
+  /** Whether all offsets from one (inclusive) to another (exclusive) have been read. */
   boolean contains(long from, long to) {
     return from >= to || (read != null && read.contains(from, to));
   }
 
   /**
-   * How many offsets from one (inclusive) to another (exclusive) nobody has read, and none of these
-   * followers will come to.
+   * Counts the unread offsets from one (inclusive) to another (exclusive) that none of these
+   * readers will reach.
    */
   long missing(long from, long to, List<PartitionReader> followers) {
     SettledRanges all = new SettledRanges(from);
@@ -72,7 +71,7 @@ final class ReadMarks {
     return all.missing(from, to);
   }
 
-  /** What has been read from an offset on, as the log's {@code History} has it. */
+  /** Returns the read ranges from an offset on, in the format of the log's {@code History}. */
   List<Long> toList(long from) {
     return read == null ? List.of() : read.toList(from);
   }

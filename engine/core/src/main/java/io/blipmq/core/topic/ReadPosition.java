@@ -3,10 +3,9 @@ package io.blipmq.core.topic;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a follower stands.
+ * A reader's position in a partition.
  *
- * @param chunk what it reads next; null if it has to be read from the log
- * @param notBeforeMillis messages that were created before are passed over, up to the first one
- *     that was not
+ * @param chunk the chunk to read next; null if the offset has to be read from the log
+ * @param notBeforeMillis the reader skips messages until one was created at or after this time
  */
 public record ReadPosition(@Nullable Chunk chunk, long offset, long notBeforeMillis) {}

@@ -5,10 +5,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What a partition remembers of messages that are kept in the log but not in memory: at some of
- * their offsets, how many bytes lie before it and when that message was created. However long the
- * history, there are no more than {@value #MOST}: where another one would be too much, every second
- * is forgotten. Guarded by the partition's lock.
+ * An index of the messages that are only in the log. For some offsets, it has the bytes before them
+ * and their creation time. It never has more than {@value #MOST} entries: when it is full, every
+ * second one is dropped. Guarded by the partition's lock.
  */
 final class SparseIndex {
   private static final int MOST = 64;
@@ -35,7 +34,7 @@ final class SparseIndex {
     return values[index * FIELDS + 1];
   }
 
-  /** Bytes before the last one at or before an offset. */
+  /** Returns the byte count of the last entry at or before an offset. */
   long bytesAt(long offset) {
     int next = 0;
     while (next < size && offset(next) <= offset) {
@@ -48,7 +47,7 @@ final class SparseIndex {
     return values[index * FIELDS + 2];
   }
 
-  /** Adds one behind the others. */
+  /** Appends an entry. */
   void add(long offset, long bytesBefore, long createdMillis) {
     if (size == MOST) {
       for (int i = 1; i < MOST / 2; i++) {
@@ -65,7 +64,7 @@ final class SparseIndex {
     size++;
   }
 
-  /** Forgets those before which everything has left: all but the last at or before an offset. */
+  /** Drops the entries before an offset, except the last one at or before it. */
   void leave(long offset) {
     int first = 0;
     while (first + 1 < size && offset(first + 1) <= offset) {
@@ -81,7 +80,7 @@ final class SparseIndex {
     size = 0;
   }
 
-  /** As the log's {@code PartitionState} has them. */
+  /** Returns the entries in the format of the log's {@code PartitionState}. */
   List<Long> toList() {
     List<Long> list = new ArrayList<>(size * FIELDS);
     for (int i = 0; i < size * FIELDS; i++) {

@@ -13,16 +13,15 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A batch that one append can't take, cut into parts that one can: messages for one partition with
- * one QoS and without a delay. Where there may be room for some messages and not for others, or
- * some may be duplicates, each is a part. The parts are answered by any threads; the one that
- * answers the last of them tells what became of the batch.
+ * A batch that needs several appends. Each part has messages for one partition, with one QoS and no
+ * delay. If some messages may find no room or be duplicates, each message is its own part. Parts
+ * are answered on any thread, and the last answer reports the outcome of the batch.
  */
 final class SplitBatch {
   /**
-   * The first part of a batch whose messages are parts of their own. If the topic was altered, a
-   * batch that is sent again may be cut up otherwise. Then its parts have other numbers, and are
-   * not taken for stored because others are.
+   * The first part number of a batch that is split into single messages. If the topic was altered,
+   * a resent batch may be split differently. Its parts then have other numbers, so they are not
+   * mistaken for parts that were stored.
    */
   private static final int ONE_BY_ONE = 0x8000;
 
@@ -93,7 +92,7 @@ final class SplitBatch {
     return message.qos() == next.qos() && !message.isDelayed() && !next.isDelayed();
   }
 
-  /** Whether some messages of a batch may find no room, or be duplicates, and others not. */
+  /** Whether only some messages of a batch may find no room or be duplicates. */
   private static boolean oneByOne(BrokerTopic topic, Publication batch) {
     return batch.deadlineNanos() == 0
         || topic.options().whenFull() != WhenFull.EVICT_OLDEST

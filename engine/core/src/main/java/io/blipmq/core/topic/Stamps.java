@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  * last stamp from a checkpoint and from the messages after it.
  */
 final class Stamps implements MessageLog.AppendListener {
-  /** Readers can use the times before this one for messages without a stamp. */
+  /** Readers can use earlier times for messages without a broker timestamp. */
   private static final long FIRST_MILLIS = 2;
 
   private final Partition partition;
   private volatile long from = Long.MAX_VALUE;
   private volatile long lastMillis;
 
-  /** Why the log lacks the record; null if it has it, or has not answered yet. */
+  /** Why the log refused the record; null if it has the record or has not answered yet. */
   private volatile @Nullable BlipException refusal;
 
   Stamps(Partition partition) {
@@ -52,8 +52,8 @@ final class Stamps implements MessageLog.AppendListener {
   }
 
   /**
-   * Makes sure that the log knows of stamps from an offset on. The first offset can go down:
-   * offsets are used again if their messages were refused, or were of QoS 0 before a restart.
+   * Records in the log that timestamps begin at an offset. The first offset can decrease: offsets
+   * are reused if their messages were refused, or had QoS 0 before a restart.
    */
   void begin(long offset) {
     if (offset < from || refusal != null) {
@@ -95,7 +95,7 @@ final class Stamps implements MessageLog.AppendListener {
     refusal = reason;
   }
 
-  /** Keeps the stamp of a publication until its publisher may be told, outside the lock. */
+  /** Holds a publication's timestamp until the publisher can be told, outside the lock. */
   static final class Reporting implements PublishListener {
     private final PublishListener listener;
     private volatile long millis;

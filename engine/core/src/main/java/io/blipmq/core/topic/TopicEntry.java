@@ -2,9 +2,8 @@ package io.blipmq.core.topic;
 
 /** A topic as the broker lists it: ready for use, or dormant. */
 public sealed interface TopicEntry permits BrokerTopic, DormantTopic {
-  /** The number that the journal knows it by. */
+  /** Returns the id that the journal uses for it. */
   int id();
 
-  /** Its name. */
   String name();
 }

@@ -7,14 +7,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * What all topics of a broker have in common.
+ * The rules and services that all topics of a broker share.
  *
- * @param defaultRetention for topics that have none of their own
- * @param deadLetters for topics with dead letters
- * @param defaultTtlMillis for messages whose topic has none either; 0 for none
+ * @param defaultRetention the retention of topics that have none of their own
+ * @param deadLetters the retention of dead-letter topics
+ * @param defaultTtlMillis the TTL if neither the message nor its topic has one; 0 for none
  * @param sizeLimit how large a published message may be
  * @param shuttingDown whether publishes are refused
- * @param successor returns the topic that takes over from a closed one of that name
+ * @param successor returns the topic that replaces a closed one of that name
  */
 public record TopicRules(
     EngineServices services,

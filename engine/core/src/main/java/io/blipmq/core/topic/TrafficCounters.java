@@ -11,9 +11,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /**
- * What was delivered and what was not, and how fast messages go: of a topic, or of the broker. Any
- * thread. Nothing is done for a rate when a message goes: twice in ten seconds somebody notes how
- * far the counts have come.
+ * The delivery and drop counters and the rates of a topic, or of the broker. Any thread. Rates cost
+ * nothing per message: they come from samples of the counters, taken twice in ten seconds.
  */
 public final class TrafficCounters {
   private static final long PERIOD_NANOS = 5_000_000_000L;
@@ -22,19 +21,19 @@ public final class TrafficCounters {
   private final LongAdder delivered = new LongAdder();
   private final Map<DropReason, LongAdder> drops = new EnumMap<>(DropReason.class);
 
-  /** The last note and the one before it; guarded by this. */
+  /** The last two samples; guarded by this. */
   private Note older;
 
   private Note newer;
 
-  /** How many had been missed when somebody looked last, and when that had grown. */
+  /** The number of missed messages at the last sample, and when it last grew. */
   private long missed;
 
   private long missedNanos;
 
   private record Note(long published, long delivered, long nanos) {}
 
-  /** Nothing yet, but that so many were published. */
+  /** Creates counters at zero, with the number of messages published so far. */
   public TrafficCounters(long published, long nowNanos) {
     for (DropReason reason : DropReason.values()) {
       drops.put(reason, new LongAdder());
@@ -43,22 +42,18 @@ public final class TrafficCounters {
     older = newer;
   }
 
-  /** So many were handed to consumers. */
   public void delivered(long messages) {
     delivered.add(messages);
   }
 
-  /** So many will not be. */
   public void dropped(DropReason reason, long messages) {
     adder(reason).add(messages);
   }
 
-  /** What was handed to consumers. */
   public long delivered() {
     return delivered.sum();
   }
 
-  /** What was not. */
   public DropStats drops() {
     return new DropStats(
         sum(DropReason.CAPACITY),
@@ -77,7 +72,7 @@ public final class TrafficCounters {
     return Objects.requireNonNull(drops.get(reason));
   }
 
-  /** To be called now and then, so that rates are of the last seconds. */
+  /** Samples the counters for the rates; call it regularly. */
   public synchronized void note(LongSupplier published, long nowNanos) {
     noteMissed(nowNanos);
     if (nowNanos - newer.nanos() >= PERIOD_NANOS) {
@@ -95,15 +90,14 @@ public final class TrafficCounters {
   }
 
   /**
-   * How long ago a subscription missed something last because it was too far behind, as far as it
-   * has been noted; empty if none ever has.
+   * Returns how long ago a lagging subscription last missed a message, as of the last sample; empty
+   * if none ever has.
    */
   public synchronized Optional<Duration> sinceMissed(long nowNanos) {
     noteMissed(nowNanos);
     return missed == 0 ? Optional.empty() : Optional.of(Duration.ofNanos(nowNanos - missedNanos));
   }
 
-  /** How fast messages go. */
   public synchronized Rates rates(long published, long nowNanos) {
     double seconds = (nowNanos - older.nanos()) / SECOND;
     return seconds <= 0

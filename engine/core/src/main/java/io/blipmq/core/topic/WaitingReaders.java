@@ -4,10 +4,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The followers that found nothing to read: a stack without a lock. A follower pushes itself and
- * looks once more; an appender first makes its messages visible and then takes the whole stack.
- * Whichever comes second sees the other, so no wake-up is lost, and an append costs one volatile
- * read when nobody sleeps. A follower is on the stack at most once.
+ * The readers that found nothing to read, as a lock-free stack. A reader pushes itself and checks
+ * once more; an appender first makes its messages visible and then takes the whole stack. Whichever
+ * comes second sees the other, so no wake-up is lost, and an append costs one volatile read when no
+ * reader waits. A reader is on the stack at most once.
  */
 final class WaitingReaders {
   private final AtomicReference<@Nullable PartitionReader> top = new AtomicReference<>();
@@ -24,10 +24,10 @@ final class WaitingReaders {
   }
 
   /**
-   * Notes that a reader has stopped following. Under the partition's lock.
+   * Notes that a reader has left. Requires the partition's lock.
    *
-   * @return whether to {@link #wakeAll}, because more are gone than are left: on a quiet topic
-   *     nothing else would take them off the stack
+   * @return whether to call {@link #wakeAll}, because more readers have left than remain: on a
+   *     quiet topic, nothing else would remove them from the stack
    */
   boolean left(PartitionReader reader, int followers) {
     reader.gone = true;
