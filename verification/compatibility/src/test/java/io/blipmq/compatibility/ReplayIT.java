@@ -1,10 +1,15 @@
 package io.blipmq.compatibility;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
+
 import io.blipmq.server.BlipServer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -21,6 +26,17 @@ final class ReplayIT {
     try (Session session = Session.start(folder)) {
       release.assertKept("session.txt", session.replay(release.facts("session.txt")));
     }
+  }
+
+  @Test
+  void behavesAsTheReleasesDid() throws Exception {
+    List<Facts> today = Behaviours.observe(folder);
+    List<Executable> checks = new ArrayList<>();
+    for (Release release : Release.with("behaviour.txt")) {
+      List<String> lost = Facts.lost(release.facts("behaviour.txt"), today);
+      checks.add(() -> release.assertKept("behaviour.txt", lost));
+    }
+    assertAll("today: " + today, checks);
   }
 
   static List<Release> withRedis() throws IOException {

@@ -81,6 +81,10 @@ final class Session implements AutoCloseable {
     return new Session(Broker.start(journal, Map.of()), folder);
   }
 
+  int port() {
+    return server.port();
+  }
+
   void set(String variable, String value) {
     variables.put(variable, List.of(value));
   }

@@ -6,7 +6,7 @@
  * </pre>
  *
  * <p>Both sides use the same probes: {@code JavaApi}, {@code Commands}, {@code Session}, {@code
- * OpenApi}, {@code Configuration}, {@code Meters}, {@code LogEvents} and {@code Frames}. The
+ * OpenApi}, {@code Configuration}, {@code Meters}, {@code LogEvents}, {@code Behaviours} and {@code Frames}. The
  * recorder compiles them against the release, so they use no test library.
  */
 @NullMarked
