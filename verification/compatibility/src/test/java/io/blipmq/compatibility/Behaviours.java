@@ -39,9 +39,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.eclipse.paho.client.mqttv3.IMqttDeliveryToken;
 import org.eclipse.paho.client.mqttv3.MqttCallback;
 import org.eclipse.paho.client.mqttv3.MqttClient;
-import org.eclipse.paho.client.mqttv3.MqttMessage;
 import org.eclipse.paho.client.mqttv3.MqttConnectOptions;
 import org.eclipse.paho.client.mqttv3.MqttException;
+import org.eclipse.paho.client.mqttv3.MqttMessage;
 import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 
 /**
@@ -84,7 +84,8 @@ final class Behaviours {
         on(folder, Map.of("BLIPMQ_DELIVERY_ACK_DEADLINE_MS", "500"), Behaviours::slowListener));
     Map<String, String> shortHistory = Map.of("BLIPMQ_WAL_HISTORY_AGE_MS", "200");
     programs.put("an unused automatic topic", on(folder, shortHistory, Behaviours::unusedTopic));
-    programs.put("the first offset of a new topic", on(folder, shortHistory, Behaviours::newTopics));
+    programs.put(
+        "the first offset of a new topic", on(folder, shortHistory, Behaviours::newTopics));
     List<Facts> outcomes = new ArrayList<>();
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       var futures = threads.invokeAll(programs.values(), 2, TimeUnit.MINUTES).iterator();
@@ -140,7 +141,8 @@ final class Behaviours {
 
   private String succeeds(String step) throws Exception {
     Answer answer = session.run(step);
-    require(answer.facts().stream().anyMatch(it -> it.matches("exit 0|status 200.*")), answer.text());
+    require(
+        answer.facts().stream().anyMatch(it -> it.matches("exit 0|status 200.*")), answer.text());
     return WORKS;
   }
 
@@ -249,7 +251,9 @@ final class Behaviours {
     for (int exits = 0; exits < 6; exits++) {
       try (var socket = new Socket(InetAddress.getLoopbackAddress(), session.port())) {
         socket.setSoTimeout((int) PATIENCE.toMillis());
-        socket.getOutputStream().write(HexFormat.of().parseHex((hello + subscribe).replace(" ", "")));
+        socket
+            .getOutputStream()
+            .write(HexFormat.of().parseHex((hello + subscribe).replace(" ", "")));
         var in = new DataInputStream(socket.getInputStream());
         int type = 0;
         while (type != 0x27) {
@@ -283,7 +287,8 @@ final class Behaviours {
         };
     try {
       var settings =
-          Map.of("BLIPMQ_CONNECTORS_WEBHOOKS", webhook, "BLIPMQ_DELIVERY_RETRY_BACKOFF_MAX_MS", "100");
+          Map.of(
+              "BLIPMQ_CONNECTORS_WEBHOOKS", webhook, "BLIPMQ_DELIVERY_RETRY_BACKOFF_MAX_MS", "100");
       return on(folder, settings, program).call();
     } finally {
       server.stop(0);
@@ -313,7 +318,8 @@ final class Behaviours {
     }
     confirmed.forEach(CompletableFuture::join);
     return eventually(
-        PATIENCE, () -> !session.run("GET /api/v1/topics?prefix=r&limit=1").text().contains("replies"));
+        PATIENCE,
+        () -> !session.run("GET /api/v1/topics?prefix=r&limit=1").text().contains("replies"));
   }
 
   private static boolean eventually(Duration limit, Callable<Boolean> condition) throws Exception {

@@ -45,10 +45,15 @@ final class Recorder {
       Facts.write(output.resolve("frames.txt"), Frames.record(server.port()));
     }
     recordExamples();
-    recordFiles("contracts.zip", "verification/testkit/src/main/java/io/blipmq/testkit/contract", "*Contract.java");
+    recordFiles(
+        "contracts.zip",
+        "verification/testkit/src/main/java/io/blipmq/testkit/contract",
+        "*Contract.java");
     recordFiles("manual.zip", "docs", "{http,cli}.md");
     List<Facts> behaviours = new ArrayList<>(Behaviours.observe(scratch()));
-    behaviours.stream().filter(Behaviours::failed).forEach(it -> System.out.println("Not in this release: " + it));
+    behaviours.stream()
+        .filter(Behaviours::failed)
+        .forEach(it -> System.out.println("Not in this release: " + it));
     behaviours.removeIf(Behaviours::failed);
     Facts.write(output.resolve("behaviour.txt"), behaviours);
     List<Facts> steps = new ArrayList<>(recordSteps("session.txt", () -> Session.start(scratch())));

@@ -28,16 +28,16 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
-import org.junit.platform.commons.support.AnnotationSupport;
-import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.platform.commons.annotation.Testable;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.commons.annotation.Testable;
+import org.junit.platform.commons.support.AnnotationSupport;
+import org.junit.platform.commons.support.HierarchyTraversalMode;
 
 /** Each release's own contract tests pass, unchanged, with today's embedded and remote broker. */
 final class ReleasedContractsIT {
@@ -117,7 +117,8 @@ final class ReleasedContractsIT {
               Files.readString(file).contains("abstract Door open()")
                   ? SUBCLASS.formatted(inPackage, name, "Door", "new Door(broker.get())")
                   : SUBCLASS.formatted(inPackage, name, "io.blipmq.api.BlipMQ", "broker.get()");
-          arguments.add(Files.writeString(sources.resolve("Running" + name + ".java"), source).toString());
+          arguments.add(
+              Files.writeString(sources.resolve("Running" + name + ".java"), source).toString());
           subclasses.add(inPackage.replaceAll("package |;", "") + ".Running" + name);
         }
       }
@@ -173,6 +174,7 @@ final class ReleasedContractsIT {
   }
 
   private static List<Method> methods(Class<?> type, Class<? extends Annotation> annotation) {
-    return AnnotationSupport.findAnnotatedMethods(type, annotation, HierarchyTraversalMode.TOP_DOWN);
+    return AnnotationSupport.findAnnotatedMethods(
+        type, annotation, HierarchyTraversalMode.TOP_DOWN);
   }
 }

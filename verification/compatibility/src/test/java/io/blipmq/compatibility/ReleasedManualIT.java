@@ -58,7 +58,8 @@ final class ReleasedManualIT {
       String output = outputs.get(number);
       // Tables and error texts may change.
       boolean forPrograms = command.contains("curl ") || command.contains("--json");
-      String shown = forPrograms ? examples.get(number).group(2).replaceAll("\"detail\":\".*", "") : "";
+      String shown =
+          forPrograms ? examples.get(number).group(2).replaceAll("\"detail\":\".*", "") : "";
       if (!output.endsWith(END + 0) || !pattern(shown).matcher(output).find()) {
         breaks.add("%s prints: %.500s".formatted(command, output));
       }
@@ -69,7 +70,8 @@ final class ReleasedManualIT {
   /** Matches the members that the page shows, in their order, with any others between them. */
   private static Pattern pattern(String shown) {
     var regex = new StringBuilder("(?s)");
-    for (MatchResult part : Pattern.compile("([^…,{}\\[\\]\\n]+)(…?)").matcher(shown).results().toList()) {
+    for (MatchResult part :
+        Pattern.compile("([^…,{}\\[\\]\\n]+)(…?)").matcher(shown).results().toList()) {
       String end = part.group(2).isEmpty() && !part.group(1).endsWith(":") ? "(?!\\d)" : "";
       regex.append("(?>.*?").append(Pattern.quote(part.group(1))).append(end).append(')');
     }
@@ -94,7 +96,9 @@ final class ReleasedManualIT {
               .directory(folder.toFile())
               .redirectErrorStream(true)
               .redirectOutput(output.toFile());
-      shell.environment().put("JAVA", Path.of(System.getProperty("java.home"), "bin", "java").toString());
+      shell
+          .environment()
+          .put("JAVA", Path.of(System.getProperty("java.home"), "bin", "java").toString());
       shell.environment().put("CLASSPATH", System.getProperty("java.class.path"));
       shell.environment().put("BLIPMQ_ADDR", Broker.address(server));
       shell.environment().put("no_proxy", "localhost,127.0.0.1");

@@ -6,8 +6,8 @@
  * </pre>
  *
  * <p>Both sides use the same probes: {@code JavaApi}, {@code Commands}, {@code Session}, {@code
- * OpenApi}, {@code Configuration}, {@code Meters}, {@code LogEvents}, {@code Behaviours} and {@code Frames}. The
- * recorder compiles them against the release, so they use no test library.
+ * OpenApi}, {@code Configuration}, {@code Meters}, {@code LogEvents}, {@code Behaviours} and {@code
+ * Frames}. The recorder compiles them against the release, so they use no test library.
  */
 @NullMarked
 package io.blipmq.compatibility;
