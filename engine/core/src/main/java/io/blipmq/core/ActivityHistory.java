@@ -9,12 +9,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the broker did in the last hour, ten seconds at a time, in a ring of fixed size. Written by
- * the engine's regular round, read by any thread. A time in which there was no round, because the
+ * The broker's activity in the last hour, in steps of ten seconds, as a ring of fixed size. Written
+ * by {@link Maintenance}, read by any thread. A step without a sample, for example while the
  * machine slept, is a gap.
  */
 public final class ActivityHistory {
-  /** How long a step is. */
   public static final Duration STEP = Duration.ofSeconds(10);
 
   private static final int STEPS = 360;
@@ -28,14 +27,14 @@ public final class ActivityHistory {
   private long openDropped;
 
   /**
-   * Ten seconds.
+   * One step of ten seconds.
    *
-   * @param number how many such steps there were since 1970
-   * @param published messages a second
-   * @param delivered messages a second
-   * @param dropped messages a second
-   * @param lag messages that subscriptions had not settled at the beginning
-   * @param memoryBytes what topics and subscriptions held at the beginning
+   * @param number the number of steps since 1970
+   * @param published messages per second
+   * @param delivered messages per second
+   * @param dropped messages per second
+   * @param lag the unsettled messages at its beginning
+   * @param memoryBytes the memory in use at its beginning
    */
   public record Step(
       long number, double published, double delivered, double dropped, long lag, long memoryBytes) {
@@ -44,17 +43,17 @@ public final class ActivityHistory {
     }
   }
 
-  /** Whether another step has begun, which is to be noted. */
+  /** Whether a new step has begun, so that {@link #note} should be called. */
   synchronized boolean isDue(long nowMillis) {
     return open == null || open.number() != nowMillis / STEP.toMillis();
   }
 
-  /** Another step begins. */
+  /** Completes the open step and begins the next one. */
   synchronized void note(long nowMillis, BrokerStats stats, long lag) {
     long number = nowMillis / STEP.toMillis();
     Step before = open;
     if (before != null && number == before.number() + 1) {
-      // Rounds come about once a second, not at the beginning of a step.
+      // Samples come about once a second, not exactly at the beginning of a step.
       double seconds = (nowMillis - openMillis) / MILLIS;
       ring[(int) (before.number() % STEPS)] =
           new Step(
@@ -72,10 +71,7 @@ public final class ActivityHistory {
     openDropped = stats.dropped();
   }
 
-  /**
-   * The steps that are over, from the oldest that is known to the last one; empty where there is a
-   * gap.
-   */
+  /** Returns the completed steps, oldest first; a gap is an empty element. */
   public synchronized List<Optional<Step>> steps() {
     List<Optional<Step>> steps = new ArrayList<>();
     long end = open == null ? 0 : open.number();

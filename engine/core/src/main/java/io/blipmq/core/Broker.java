@@ -53,16 +53,16 @@ import java.util.concurrent.locks.LockSupport;
 
 // style: the engine's one face to the protocols; what it does is elsewhere
 /**
- * The engine: topics, subscriptions and messages, without bytes on a wire. Any thread; nothing here
- * blocks on a disk, but {@link #open} and {@link #close}.
+ * The engine: topics, subscriptions and messages, independent of any protocol. Any thread; only
+ * {@link #open} and {@link #close} wait for the disk.
  */
 public final class Broker implements AutoCloseable {
-  /** What a partition keeps in memory for late subscribers at the most, unless it is told to. */
+  /** The most history that a partition keeps in memory, unless it has its own retention. */
   private static final long MOST_HISTORY_BYTES = 4 << 20;
 
   private static final Duration CHECKPOINT_PATIENCE = Duration.ofSeconds(20);
 
-  /** What may be left for the next start to read beyond the last checkpoint, in bytes. */
+  /** Closing writes a checkpoint if at least this many bytes follow the last one. */
   private static final long WORTH_A_CHECKPOINT = 4 << 20;
 
   private final EngineServices services;
@@ -82,7 +82,7 @@ public final class Broker implements AutoCloseable {
   private final Optional<RetryingLog> state;
   private volatile boolean abandoned;
 
-  /** What the journal held at the start: records, messages among them, and how long it took. */
+  /** The records and messages that the start read from the journal, and how long that took. */
   public record Recovered(long records, long messages, Duration took) {}
 
   private Broker(BrokerConfig config, Optional<MessageLog> log, Environment environment) {
@@ -167,9 +167,9 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Opens a broker and reads its log, if it has one; the broker closes the log with itself.
+   * Opens a broker and replays its log, if it has one. Closing the broker closes the log.
    *
-   * @throws BlipException.StorageFailed if the log can't be read
+   * @throws BlipException.StorageFailed if the log cannot be read
    */
   public static Broker open(
       BrokerConfig config, Optional<MessageLog> log, Environment environment) {
@@ -198,17 +198,16 @@ public final class Broker implements AutoCloseable {
   // ---- topics
 
   /**
-   * The topic to publish to, made if it is missing and the broker is configured so.
+   * Returns the topic to publish to, and creates it if the configuration allows.
    *
-   * @throws BlipException.TopicNotFound if it is not
-   * @throws BlipException.NotPermitted if the name begins with {@code $}: those are the broker's
-   *     own
+   * @throws BlipException.TopicNotFound if it is missing and cannot be created
+   * @throws BlipException.NotPermitted if the name begins with {@code $}, which is reserved
    */
   public BrokerTopic topic(String name) {
     return registry.topic(name);
   }
 
-  /** How large a message may be, for callers that keep one before they publish it. */
+  /** Returns the size limit, for callers that hold a message before they publish it. */
   public SizeLimit sizeLimit() {
     return registry.config().sizeLimit();
   }
@@ -218,17 +217,17 @@ public final class Broker implements AutoCloseable {
   /**
    * Attaches a consumer without credit.
    *
-   * @param ready run when a poll may find something, or the consumer has ended; by any thread, must
-   *     not block, and is not run again before the next poll
+   * @param ready runs when a poll may find something or the consumer has ended. It runs on any
+   *     thread, must not block, and does not run again before the next poll
    */
   public ConsumerState subscribe(String pattern, SubscribeOptions options, Runnable ready) {
     return registry.subscribe(TopicName.checkPattern(pattern), options.group(), options, ready);
   }
 
   /**
-   * Attaches a consumer without credit to the subscription of that name whose filters {@link
-   * #addFilter} adds, or to a new one without any. What several of its filters match is delivered
-   * once; it needs no topics to be there, and makes none.
+   * Attaches a consumer without credit to a subscription whose filters come from {@link
+   * #addFilter}, and creates it if it is missing. A message that matches several filters is
+   * delivered once. The subscription neither requires nor creates topics.
    *
    * @param name any text; empty for a subscription that ends with its consumer
    * @param ready as for {@link #subscribe}
@@ -252,7 +251,7 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * From now on the subscription of a consumer gets what matches a filter, too.
+   * Adds a filter to a consumer's subscription.
    *
    * @throws BlipException.QueueFull if there is no memory for it
    */
@@ -261,31 +260,30 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * From now on it does not get what only that filter matches; unsettled messages of it are
-   * forgotten.
+   * Removes a filter from a consumer's subscription, and forgets the unsettled messages that only
+   * this filter matches.
    *
-   * @return whether it had the filter
+   * @return whether the subscription had the filter
    */
   public boolean removeFilter(ConsumerState consumer, String filter) {
     return registry.locked(() -> subscriptions.removeFilter(consumer.subscription(), filter));
   }
 
-  /** The filters that were added to the subscription of that name; none if it does not exist. */
+  /** Returns the filters that were added to a named subscription; none if it does not exist. */
   public Set<String> filters(String name) {
     return subscriptions.named("", name).map(subscriptions::filters).orElse(Set.of());
   }
 
   /**
-   * Ends the named subscription to a topic or pattern, with what waits in it; false if there is
-   * none.
+   * Deletes a named subscription with its backlog; returns false if there is none.
    *
-   * @param pattern empty for one whose filters were added
+   * @param pattern its topic or pattern; empty for a subscription with added filters
    */
   public boolean deleteGroup(String pattern, String name) {
     return registry.deleteGroup(pattern, name);
   }
 
-  /** The durable table of that name, for what is no message on its way. */
+  /** Returns the durable table of that name, for state other than queued messages. */
   public Table table(String name) {
     return registry.tables().table(name);
   }
@@ -304,12 +302,14 @@ public final class Broker implements AutoCloseable {
     return topics.require(topic).options();
   }
 
-  /** A topic of the broker's own, made if it is missing; for callers that speak for the broker. */
+  /**
+   * Returns one of the broker's own topics, and creates it if it is missing. Checks no permission.
+   */
   public BrokerTopic ownTopic(String name) {
     return registry.ownTopic(name);
   }
 
-  /** Schedules a timeout to fire once, on the timers' thread. */
+  /** Schedules a timeout to fire once, on the timer thread. */
   public void schedule(Timeout timeout, Duration delay) {
     timers.wheel().schedule(timeout, services.nanos() + delay.toNanos());
   }
@@ -366,7 +366,7 @@ public final class Broker implements AutoCloseable {
     return subscriptions.named(pattern, group).isPresent();
   }
 
-  /** The memory limit, for sessions and buffers of the protocols. */
+  /** Returns the memory budget, which the protocols charge for sessions and buffers. */
   public MemoryBudget budget() {
     return services.budget();
   }
@@ -375,8 +375,9 @@ public final class Broker implements AutoCloseable {
 
   /**
    * Returns the administration for the broker's own code, which may do everything and is not
-   * audited. Changes of topics and groups do not wait for the log, so an event loop may make them:
-   * report them as done {@link #afterRecorded(String, ConsumerState.RecordedListener)}.
+   * audited. Changes of topics and groups do not wait for the log, so an event loop may make them.
+   * Use {@link #afterRecorded(String, ConsumerState.RecordedListener)} to learn when they are
+   * stored.
    */
   public Administration admin() {
     return admin;
@@ -401,12 +402,12 @@ public final class Broker implements AutoCloseable {
     registry.afterRecorded(topic, listener);
   }
 
-  /** The same for the last change of a group. */
+  /** Calls the listener when the log has the last change of a group. */
   public void afterRecorded(String pattern, String group, ConsumerState.RecordedListener listener) {
     registry.afterRecorded(pattern, group, listener);
   }
 
-  /** The same for a consumer's group, if that is new, and where it starts. */
+  /** Calls the listener when the log has a consumer's new group and its start position. */
   public void afterRecorded(ConsumerState consumer, ConsumerState.RecordedListener listener) {
     registry.afterRecorded(consumer, listener);
   }
@@ -421,12 +422,10 @@ public final class Broker implements AutoCloseable {
     return registry.deadLetters().count(topic, group);
   }
 
-  /** Says why something does not work. */
   public Explainer explainer() {
     return explainer;
   }
 
-  /** What the broker has done and holds. */
   public BrokerStats stats() {
     TrafficCounters tally = services.tally();
     long published = topics.published();
@@ -447,7 +446,7 @@ public final class Broker implements AutoCloseable {
         services.budget().limitBytes());
   }
 
-  /** Messages that subscriptions have not settled, each counted by every subscription. */
+  /** Returns the unsettled messages of all subscriptions; a message counts once for each. */
   public long lag() {
     long lag = 0;
     for (Subscription subscription : subscriptions.all()) {
@@ -456,23 +455,22 @@ public final class Broker implements AutoCloseable {
     return lag;
   }
 
-  /** The same of one named subscription; 0 if there is none. */
+  /** Returns the unsettled messages of a named subscription; 0 if it does not exist. */
   public long lag(String pattern, String name) {
     return subscriptions.named(pattern, name).map(Subscription::lag).orElse(0L);
   }
 
   /**
-   * The first topics behind a name, in the order of the names; figures are made for these alone.
+   * Returns a page of topics, ordered by name.
    *
-   * @param prefix what their names begin with; only one with a $ has the topics that the broker
-   *     speaks by
-   * @param after the name that they come behind; empty for the first ones
+   * @param prefix the beginning of their names; system topics are listed only if it begins with $
+   * @param after the last name of the previous page; empty for the first page
    */
   public List<TopicStats> topics(String prefix, String after, int most) {
     return new TopicListing(registry).page(prefix, after, most);
   }
 
-  /** The topics with most messages in and out in the last seconds, these first. */
+  /** Returns the topics with the highest recent message rates, busiest first. */
   public List<TopicStats> busiestTopics(String prefix, int most) {
     return new TopicListing(registry).busiest(prefix, most);
   }
@@ -482,7 +480,7 @@ public final class Broker implements AutoCloseable {
     return new TopicListing(registry).awake();
   }
 
-  /** What it did in the last hour. */
+  /** Returns the activity of the last hour. */
   public ActivityHistory history() {
     return history;
   }
@@ -493,15 +491,19 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Who holds back segments of the log, as it was a moment ago; a part of them, if many do.
+   * Returns the topics and groups that recently kept segments from being deleted; a sample if there
+   * are many.
    *
-   * @param segments by the numbers of their first records
+   * @param segments the numbers of the segments' first records
    */
   public Set<SegmentHolder> segmentHolders(Set<Long> segments) {
     return SegmentHolder.find(needs, segments);
   }
 
-  /** Says so while new topics, groups and sessions are refused for lack of memory. No lock. */
+  /**
+   * Returns a warning while new topics, groups and sessions are refused for lack of memory. Takes
+   * no lock.
+   */
   public Optional<String> stateProblem() {
     return services.budget().isStateFull()
         ? Optional.of(
@@ -510,7 +512,7 @@ public final class Broker implements AutoCloseable {
         : Optional.empty();
   }
 
-  /** Whether the log takes appends; fine without one. */
+  /** Returns whether the log accepts appends; healthy if there is no log. */
   public MessageLog.Health logHealth() {
     return services.log().map(MessageLog::health).orElse(MessageLog.Health.OK);
   }
@@ -520,7 +522,7 @@ public final class Broker implements AutoCloseable {
     return services.journaled();
   }
 
-  /** The most that a confirmation can be worth here. */
+  /** Returns the highest durability that a publish can get from this broker. */
   public Durability mostDurable() {
     return services
         .log()
@@ -529,22 +531,22 @@ public final class Broker implements AutoCloseable {
         .orElse(Durability.MEMORY);
   }
 
-  /** What the journal held at the start. */
+  /** Returns what the start read from the journal. */
   public Recovered recovered() {
     return recovered;
   }
 
-  /** Runs the timers that are due; for environments that are manual. */
+  /** Runs the timers that are due; for tests with a manual environment. */
   public void runTimers() {
     timers.wheel().advance(services.nanos());
   }
 
-  /** From now on publishes are refused; deliveries go on and can be settled. */
+  /** Refuses publishes from now on; deliveries continue and can be settled. */
   public void beginShutdown() {
     registry.beginShutdown();
   }
 
-  /** Ends every consumer, writes down what was settled, and closes the log. Idempotent. */
+  /** Ends every consumer, stores the settlements, and closes the log. Idempotent. */
   @Override
   public void close() {
     if (registry.end(
@@ -557,12 +559,12 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Ends the engine at once, as a crash would: for a node that does not lead its cluster any more.
+   * Stops the engine at once, as a crash would, on a node that no longer leads its cluster.
    * Consumers end, no timer fires, nothing more is appended, and the log is closed without a
    * checkpoint. Any thread, also while the broker closes; idempotent.
    *
-   * <p>Close all connections first. Whoever still waits for the log is told that it failed, though
-   * the cluster may have the record.
+   * <p>Close all connections first. Callers that still wait for the log get a failure, though the
+   * cluster may have their record.
    */
   public void abandon() {
     var reason = new BlipException.ShuttingDown("this node is no longer the leader; connect again");
@@ -573,7 +575,7 @@ public final class Broker implements AutoCloseable {
     services.log().ifPresent(MessageLog::close);
   }
 
-  /** So that the next start has little to read. */
+  /** Writes a checkpoint, so that the next start has little to replay. */
   private void lastCheckpoint() {
     boolean worthIt =
         jumps.takeCheckpointRequest() || logStats().sinceCheckpointBytes() >= WORTH_A_CHECKPOINT;

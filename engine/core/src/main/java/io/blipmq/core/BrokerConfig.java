@@ -7,22 +7,22 @@ import io.blipmq.core.subscription.SubscriptionSettings;
 import java.time.Duration;
 
 /**
- * How a broker behaves.
+ * The engine's configuration.
  *
- * @param subscriptions what subscriptions do that do not say otherwise
- * @param historyMessages how many messages a topic without a retention of its own keeps in memory
- *     for late subscribers
- * @param historyAge how long a journal keeps messages of such a topic for groups that come later;
- *     zero for as long as there is space
- * @param maxDeadLetters how many dead letters of a group and topic are kept at the most; 0 for no
- *     limit but that of memory, where there is no journal
- * @param defaultTtl for messages and topics that have none; zero for no limit
- * @param dedupWindow how long a topic remembers a message's deduplication id; zero for not at all
+ * @param subscriptions the default settings of subscriptions
+ * @param historyMessages how many messages a topic without its own retention keeps in memory for
+ *     late subscribers
+ * @param historyAge how long the journal keeps the messages of such a topic; zero for as long as
+ *     there is space
+ * @param maxDeadLetters the most dead letters kept for a group and topic; 0 for no limit, except
+ *     that of memory if there is no journal
+ * @param defaultTtl the TTL if neither the message nor its topic has one; zero for none
+ * @param dedupWindow how long a topic remembers a deduplication id; zero turns that off
  * @param maxMessageBytes the largest payload
- * @param memoryLimitBytes what topics and subscriptions may hold
- * @param createTopics whether a topic is made by its first use
- * @param retainedAllowanceBytes what retained messages may take beyond the half of the memory limit
- *     that is for state
+ * @param memoryLimitBytes the memory that messages, topics and subscriptions may take
+ * @param createTopics whether a topic is created by its first use
+ * @param retainedAllowanceBytes the memory that retained messages may take beyond the half of the
+ *     limit that is for state
  */
 public record BrokerConfig(
     SubscriptionSettings subscriptions,
@@ -36,7 +36,6 @@ public record BrokerConfig(
     boolean createTopics,
     long retainedAllowanceBytes) {
 
-  /** How long a journal keeps history unless it is said. */
   public static final Duration DEFAULT_HISTORY_AGE = Duration.ofDays(7);
 
   private static final long USUAL_STATE_BYTES = 256L << 20;
@@ -98,7 +97,7 @@ public record BrokerConfig(
         Math.max(0, most - memoryLimitBytes / 2));
   }
 
-  /** The defaults of the documentation, with that memory limit. */
+  /** Returns the documented defaults with this memory limit. */
   public static BrokerConfig defaults(long memoryLimitBytes) {
     return new BrokerConfig(
         new SubscriptionSettings(

@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The engine's regular round, once a second: retention by age, messages that expired unread, memory
- * that nobody needs.
+ * The engine's periodic round, once a second: it applies retention, drops expired messages,
+ * releases memory and starts checkpoints.
  */
 final class Maintenance extends Timeout {
   private static final Logger LOG = Logger.of(Maintenance.class);
@@ -31,7 +31,9 @@ final class Maintenance extends Timeout {
   private final AtomicBoolean started = new AtomicBoolean();
   private final ReentrantLock reclaiming = new ReentrantLock();
 
-  /** When the last round was and what it left; guarded by {@code reclaiming}. */
+  /**
+   * When {@link #reclaim} last ran, and the memory in use after it; guarded by {@code reclaiming}.
+   */
   private long lastReclaimNanos;
 
   private long lastUsedBytes;
@@ -53,7 +55,7 @@ final class Maintenance extends Timeout {
     this.historyAgeMillis = registry.config().historyAge().toMillis();
   }
 
-  /** Begins, once there is something to look after. */
+  /** Schedules the first round; later calls do nothing. */
   void start() {
     if (started.compareAndSet(false, true)) {
       schedule();
@@ -108,9 +110,9 @@ final class Maintenance extends Timeout {
   }
 
   /**
-   * Finds memory at once; called by publishers that got none. One does the work, the others wait
-   * for what it finds. Where the last round is only just over, there is nothing to be found but
-   * what has been taken since.
+   * Releases memory at once, for publishers that found the budget full. One thread does the work
+   * while the others wait. It skips the work if the last run has just ended and little memory has
+   * been taken since.
    */
   void reclaim() {
     MemoryBudget budget = registry.services().budget();

@@ -8,15 +8,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Who has still to settle something that a segment of the log has.
+ * A topic or group that keeps a segment of the log from being deleted.
  *
- * @param segment the number of its first record
- * @param group empty if nobody has, and the topic keeps it: by its retention, or as dead letters
+ * @param segment the number of the segment's first record
+ * @param group the group with unsettled messages in it; empty if the topic's retention or its dead
+ *     letters keep the segment
  */
 public record SegmentHolder(long segment, String topic, Optional<String> group) {
   private static final int MAX_GROUPS = 16;
 
-  /** Who holds back some segments, as the last round has found it; a part, if many do. */
+  /** Returns the holders of some segments as of the last round; a sample if there are many. */
   static Set<SegmentHolder> find(EngineNeeds needs, Set<Long> segments) {
     Set<SegmentHolder> holders = new LinkedHashSet<>();
     for (LogNeeds.Pin pin : needs.pins().get()) {

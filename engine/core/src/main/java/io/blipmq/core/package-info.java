@@ -10,11 +10,11 @@
  *     ├──────▶ schedule.Scheduler: recurring jobs
  *     └──────▶ explain.Explainer: why something does not work
  *
- *   imports run: embedded ──▶ core ──▶ admin, recovery ──▶ registry, explain
+ *   imports run: embedded ──▶ core ──▶ admin, recovery ──▶ explain ──▶ registry
  *                ──▶ subscription ──▶ topic ──▶ timer, port
  * </pre>
  *
- * <p>This package assembles; of its sub-packages only {@code embedded} knows it.
+ * <p>This package assembles the others. Of its subpackages, only {@code embedded} depends on it.
  */
 @NullMarked
 package io.blipmq.core;

@@ -54,15 +54,15 @@ import org.jspecify.annotations.Nullable;
 
 // style: every operation in one place; the work that takes more than a few lines is elsewhere
 /**
- * Every administrative operation, for one caller: its permission, its work, its wait for the log
- * and its audit event. The Java API, the native protocol and HTTP all call this class. Immutable;
- * any thread that may wait, unless it is {@linkplain #deferring deferring}.
+ * Every administrative operation, for one caller. An operation checks its permission, does its
+ * work, waits for the log and is audited. The Java API, the native protocol and HTTP all call this
+ * class. Immutable; for threads that may wait, unless it is {@linkplain #deferring deferring}.
  */
 public final class Administration implements Admin, RetainedSource<Message>, MessageAges {
-  /** No page of a list is longer. */
+  /** The most entries on one page of a list. */
   private static final int MAX_PAGE = 2_000;
 
-  /** How many pages of messages are searched at a time; each may hold some MiB. */
+  /** How many browse requests run at a time; each may hold a few MiB. */
   private static final int MAX_BROWSERS = 4;
 
   /** What all callers share. */
@@ -78,7 +78,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
   private final Caller caller;
   private final @Nullable Consumer<PendingChange> deferred;
 
-  /** Creates the broker's own, whose changes nobody waits for. */
+  /** Creates the broker's own administration, which does not wait for the log. */
   public Administration(Registry registry, Scheduler scheduler, Explainer explainer) {
     this(
         registry,
@@ -100,14 +100,15 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     this.deferred = deferred;
   }
 
-  /** Returns one for another caller, which waits until the log has its changes. */
+  /** Returns an administration for another caller, which waits until the log has its changes. */
   public Administration as(Caller other) {
     return new Administration(registry, shared, other, null);
   }
 
   /**
-   * Returns one for an event loop. It hands each change of a topic, a group or one delayed message
-   * over instead of waiting for it. The other operations still wait.
+   * Returns an administration for an event loop. It passes each change of a topic, a group or one
+   * delayed message to the consumer instead of waiting for the log. The other operations still
+   * wait.
    */
   public Administration deferring(Consumer<PendingChange> changes) {
     return new Administration(registry, shared, caller, changes);
@@ -272,7 +273,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     return group(topicOrPattern, group).settingsInForce();
   }
 
-  /** A caller who may subscribe can set these with the options of a consumer anyway. */
+  /** Needs only the permission to subscribe, because a consumer's options can set these too. */
   @Override
   public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
     beginChangeOfReader(topicOrPattern);
@@ -443,7 +444,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     if (found == null || !change.test(id, recorded)) {
       return false;
     }
-    // Says which message it was: its id means nothing once it is gone.
+    // Describe the message, because its id means nothing once it is gone.
     Map<String, Object> detail = new HashMap<>();
     detail.put("topic", found.topic());
     detail.put("due", Instant.ofEpochMilli(found.dueMillis()));
@@ -541,7 +542,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
 
   /** Returns the backups, for a caller who copies their files itself. */
   public Backups backups() {
-    // A backup has every message.
+    // A backup contains every message.
     caller.checkManage();
     caller.checkSubscribe("#");
     if (!caller.seesPayloads()) {
@@ -615,7 +616,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     }
   }
 
-  /** Refuses to delete what the broker says itself, such as the audit trail. */
+  /** Refuses to delete the broker's own messages, such as the audit trail. */
   private static void refuseOwnMessages(String topic) {
     if (topic.startsWith("$") && !topic.startsWith(DeadLetters.PREFIX)) {
       throw new BlipException.NotPermitted(

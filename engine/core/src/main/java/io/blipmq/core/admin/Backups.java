@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The backups of the journal that have begun. The journal limits their number, and ends those that
- * nobody reads. Any thread that may wait for a disk.
+ * The journal backups that are in progress. The journal limits their number, and ends those that
+ * are not read. Any thread that may wait for a disk.
  */
 public final class Backups implements BackupSource {
   private static final int BLOCK_BYTES = 256 << 10;

@@ -4,7 +4,8 @@ import io.blipmq.api.BlipException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whoever asks for an operation: what they may do, and where their changes are noted. Any thread.
+ * The user or program that requests an operation, with its permissions and its audit trail. Any
+ * thread.
  */
 // style: one question for each permission, and the audit trail
 public interface Caller {
@@ -40,7 +41,7 @@ public interface Caller {
   boolean seesPayloads();
 
   /**
-   * Notes a change, once the log has answered.
+   * Audits a change, once the log has answered.
    *
    * @param failure why the log refused it; null if the log has it
    */

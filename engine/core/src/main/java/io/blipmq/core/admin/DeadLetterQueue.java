@@ -58,9 +58,9 @@ final class DeadLetterQueue {
   }
 
   /**
-   * The dead letters of a group.
+   * Returns the dead letters of a group.
    *
-   * @throws BlipException.TopicNotFound if it never left any
+   * @throws BlipException.TopicNotFound if it has no dead-letter topic
    */
   static DeadLetterQueue of(Registry registry, String topic, String group) {
     BrokerTopic letters = registry.topics().find(DeadLetters.topic(topic, group));
@@ -97,7 +97,7 @@ final class DeadLetterQueue {
   }
 
   private DeadLetterSummary summary() {
-    // Names that are too long are not in the topic's.
+    // The dead-letter topic's name lacks names that are too long, so the headers replace these.
     String name = letters.name().substring(DeadLetters.PREFIX.length());
     String[] place = {
       name.substring(0, name.lastIndexOf('/')), name.substring(name.lastIndexOf('/') + 1)
@@ -138,8 +138,9 @@ final class DeadLetterQueue {
   }
 
   /**
-   * Shows the pending letters of a selection before an offset. Offsets that turn out to hold no
-   * letter stop being pending: the journal refused or lost it, or an earlier release deleted it.
+   * Visits the pending letters of a selection before an offset. An offset that turns out to hold no
+   * letter stops being pending: the journal refused or lost the letter, or an earlier release
+   * deleted it.
    */
   private void scan(DeadLetterSelection selection, long end, MessageScan.Visitor visitor) {
     MessageFilter filter = MessageFilter.parse(selection.filter());

@@ -18,20 +18,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pages through a topic's messages, forwards or backwards; those of several partitions by the times
- * of their creation. Consumes nothing. A page ends early where finding its messages would cost too
- * much: whoever searches goes on behind it. For threads that may wait; each serves for one page.
+ * Reads one page of a topic's messages, forwards or backwards, merging the partitions by creation
+ * time. Consumes nothing. A page ends early if finding its messages would cost too much, and the
+ * caller continues from its end. For threads that may wait; use one instance for each page.
  */
 final class MessageBrowser {
-  /** So many messages, and bytes of them, are looked at for a page, of all partitions together. */
+  /** The most messages, and bytes, that one page examines in all partitions together. */
   private static final int MOST_SEARCHED = 10_000;
 
   private static final long MOST_SEARCHED_BYTES = 64 << 20;
 
-  /** A page ends with the message with which it reaches so many bytes of memory. */
+  /** A page ends with the message that brings it to this many bytes of memory. */
   private static final long MOST_BYTES = 1 << 20;
 
-  /** The first stretch that is read backwards, in offsets; each one is twice that before it. */
+  /** The length of the first range that is read backwards; each further one is twice as long. */
   private static final int FIRST_STRETCH = 16;
 
   private static final long LARGEST_STRETCH_BYTES = 8 << 20;
@@ -44,10 +44,10 @@ final class MessageBrowser {
   private final int parts;
   private long searched;
 
-  /** The size of the messages that the walks so far have kept. */
+  /** The size of the messages that the walks have kept so far. */
   private long keptBytes;
 
-  /** What one partition has, in the order of the way from one offset to the other. */
+  /** The matches in one partition, in reading order, and where the reading began and ended. */
   private record Walk(List<Hit> found, long start, long end) {}
 
   /**
@@ -105,7 +105,7 @@ final class MessageBrowser {
     };
   }
 
-  /** The first message created at or after that time; the end if there is none. */
+  /** Returns the offset of the first message created at or after a time, or the end. */
   private static long offset(Partition partition, long millis) {
     long[] found = {partition.visible()};
     var ignored =
@@ -159,7 +159,7 @@ final class MessageBrowser {
     return Math.min(offsets.get(partition.index()), partition.visible());
   }
 
-  /** Fills a page from the partitions; returns where each of them goes on. */
+  /** Fills a page from the partitions; returns the offset at which each of them continues. */
   private List<Long> merge(List<Walk> walks, boolean forwards, List<Entry> page) {
     int[] taken = new int[walks.size()];
     int best = 0;
@@ -236,7 +236,7 @@ final class MessageBrowser {
     return walk(search.found, from, end);
   }
 
-  /** In stretches, each of which is read forwards, as the log is. */
+  /** Walks backwards in ranges, because the log can only be read forwards. */
   private Walk backwards(Partition partition, long to) {
     long least = Math.min(to, partition.first());
     Search search = new Search(partition);
@@ -265,7 +265,7 @@ final class MessageBrowser {
     return walk(search.found, to, from);
   }
 
-  /** What is found in one partition, within its share of what a page may cost. */
+  /** The matches in one partition, within that partition's share of the page's limits. */
   private final class Search {
     private final Partition partition;
     private final List<Entry> found = new ArrayList<>();
@@ -312,7 +312,7 @@ final class MessageBrowser {
       lookedBytes += stretch.lookedBytes;
     }
 
-    /** Takes the last ones of a stretch; returns where the next one has to end. */
+    /** Takes a range's matches from its end; returns where the next range has to end. */
     long takeBackwards(List<Entry> stretch, long before) {
       for (Entry one : stretch.reversed()) {
         if (isFull()) {

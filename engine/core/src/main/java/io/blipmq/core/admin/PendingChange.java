@@ -10,14 +10,14 @@ public final class PendingChange {
   private final Caller caller;
   private final Optional<AuditEvent> event;
 
-  /** Without an event the request has changed nothing, but an equal change may be on its way. */
+  /** Without an event, the request has changed nothing, but an equal change may await the log. */
   PendingChange(RecordedFuture recorded, Caller caller, Optional<AuditEvent> event) {
     this.recorded = recorded;
     this.caller = caller;
     this.event = event;
   }
 
-  /** Runs something, on any thread, as soon as {@link #finish} no longer has to wait. */
+  /** Runs an action, on any thread, as soon as {@link #finish} no longer has to wait. */
   public void whenAnswered(Runnable next) {
     var ignored = recorded.whenComplete((done, failure) -> next.run());
   }

@@ -81,7 +81,7 @@ final class Previews {
     return first.stream().findFirst();
   }
 
-  /** Says how the options of a topic differ from those that are asked for. */
+  /** Describes how a topic's options differ from the requested ones. */
   static String differences(TopicOptions there, TopicOptions asked) {
     List<String> differences = new ArrayList<>();
     differ(differences, "partitions", there.partitions(), asked.partitions());

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.stream.Stream;
 
-/** Lists topics with their figures and subscriptions. Any thread. */
+/** Lists topics with their statistics and subscriptions. Any thread. */
 public record TopicListing(Registry registry) {
   /** Returns all topics but the dormant ones, sorted by name. */
   public List<TopicStats> awake() {
@@ -38,7 +38,7 @@ public record TopicListing(Registry registry) {
         .toList();
   }
 
-  /** Sorts only those that are wanted: consoles ask each second for a few of very many. */
+  /** Sorts only the top entries, because consoles ask each second for a few of very many. */
   private static <T> Stream<T> first(Stream<T> all, Comparator<T> order, int most) {
     PriorityQueue<T> first = new PriorityQueue<>(order.reversed());
     all.forEach(one -> {

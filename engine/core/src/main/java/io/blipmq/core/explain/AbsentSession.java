@@ -3,9 +3,9 @@ package io.blipmq.core.explain;
 import java.time.Duration;
 
 /**
- * An MQTT session that holds segments of the journal while its client is away.
+ * An MQTT session that holds segments of the journal while its client is offline.
  *
- * @param heldBytes what those segments take
+ * @param heldBytes the size of those segments
  * @param lag how many messages wait for the client
  */
 public record AbsentSession(String client, long heldBytes, long lag, Duration away) {}

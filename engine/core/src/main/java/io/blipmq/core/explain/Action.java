@@ -1,8 +1,8 @@
 package io.blipmq.core.explain;
 
-/** Something that helps, for others to put into a command, a request or a button. */
+/** A remedy that a client can offer as a command, a request or a button. */
 public sealed interface Action {
-  /** Says more about a group of a topic or pattern. */
+  /** Shows the report on a group of a topic or pattern. */
   record ExplainGroup(String topic, String group) implements Action {}
 
   /** Delivers a group's dead letters to it again. */
@@ -14,7 +14,7 @@ public sealed interface Action {
   /** Reads messages without consuming them. */
   record ReadMessages(String topic) implements Action {}
 
-  /** Has a paused group go on. */
+  /** Resumes a paused group. */
   record ResumeGroup(String topic, String group) implements Action {}
 
   /** Deletes a group that nobody needs any more. */

@@ -4,13 +4,13 @@ import io.blipmq.api.internal.Plural;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Figures in sentences: {@code 12,430 messages}, {@code 14 minutes}, {@code 1.5G}. Stateless. */
+/** Formats amounts for sentences: {@code 12,430 messages}, {@code 14 minutes}, {@code 1.5G}. */
 public final class Amounts {
   private static final String UNITS = "BKMGTPE";
 
   private Amounts() {}
 
-  /** A number of things, each of which is called that: {@code 1 message}, {@code 2 messages}. */
+  /** Returns a number with its noun: {@code 1 message}, {@code 2 messages}. */
   public static String count(long number, String thing) {
     return Plural.of(number, thing);
   }
@@ -40,7 +40,7 @@ public final class Amounts {
     return seconds < 2 * 86_400 ? count(seconds / 3_600, "hour") : count(seconds / 86_400, "day");
   }
 
-  /** A number of bytes with a unit of 1,024 times the one before it. */
+  /** Returns a size with a binary unit, such as {@code 1.5G}. */
   public static String bytes(long bytes) {
     double value = bytes;
     int unit = 0;

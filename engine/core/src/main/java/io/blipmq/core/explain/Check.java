@@ -3,12 +3,12 @@ package io.blipmq.core.explain;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.function.Consumer;
 
-/** Looks for one kind of trouble. Any thread that may take milliseconds. */
+/** Looks for one kind of problem. For threads that may be busy for milliseconds. */
 public interface Check {
-  /** What it looks at, for those who want to know what has been checked: {@code memory}. */
+  /** Returns its name for the list of checks, such as {@code memory}. */
   String name();
 
-  /** Reports what it finds; nothing on a broker that is well. */
+  /** Reports its findings; a healthy broker has none. */
   void run(Consumer<Finding> found);
 
   /** Reports what it finds about one topic. */

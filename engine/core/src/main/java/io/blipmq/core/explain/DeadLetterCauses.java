@@ -13,9 +13,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Says why messages became dead letters, from their headers. It never repeats a worker's own text,
- * which can hold data of the message: findings are for those who may not read it, too. Stateless;
- * may wait for the log.
+ * Explains why messages became dead letters, from their headers. It never repeats a worker's own
+ * text, which can quote the message: callers who may not read the message see findings too.
+ * Stateless; may wait for the log.
  */
 final class DeadLetterCauses {
   private static final int MAX_LETTERS = 200;
@@ -23,7 +23,7 @@ final class DeadLetterCauses {
 
   private DeadLetterCauses() {}
 
-  /** What happened to the last attempt, and what helps. */
+  /** How the last attempt ended, and the remedy. */
   enum Cause {
     DEADLINE(
         "was not acknowledged before its deadline",

@@ -11,16 +11,16 @@ import java.util.function.Function;
 import java.util.function.IntSupplier;
 
 /**
- * What checks see of the engine.
+ * The checks' view of the engine.
  *
- * @param topics all that there are now, except dormant ones
- * @param topicCount how many there are, dormant ones included
- * @param subscriptions all that there are now
- * @param topic a topic by its name; throws if there is none
- * @param awake a topic by its name, unless it is dormant
- * @param readers the subscriptions that read a topic, by its name
- * @param needs says who holds most of the log
- * @param deadLetters says which dead letters are pending
+ * @param topics the current topics, except dormant ones
+ * @param topicCount the number of topics, including dormant ones
+ * @param subscriptions the current subscriptions
+ * @param topic returns a topic by its name; throws if there is none
+ * @param awake returns a topic by its name, unless it is dormant
+ * @param readers returns the subscriptions that read a topic
+ * @param needs names the group or topic that holds most of the log
+ * @param deadLetters knows which dead letters are pending
  */
 public record EngineView(
     Collection<BrokerTopic> topics,

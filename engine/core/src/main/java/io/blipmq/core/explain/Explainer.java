@@ -11,8 +11,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 
 /**
- * Explains what goes on, and knows all checks that there are. Any thread; all but {@link #add} and
- * {@link #remove} may take milliseconds, and {@link #message} waits for the log.
+ * Runs the checks, and explains topics, groups and messages. Any thread; every method except {@link
+ * #add} and {@link #remove} may take milliseconds, and {@link #message} waits for the log.
  */
 public final class Explainer {
   private static final int MOST_GROUPS = 100;
@@ -25,7 +25,7 @@ public final class Explainer {
         throw new BlipException.InvalidRequest("this broker has no journal segments");
       };
 
-  /** For a view whose collections follow the engine. */
+  /** Creates one for a view with live collections. */
   public Explainer(EngineView engine) {
     this.engine = engine;
     this.finder = new MessageFinder(engine.services().budget());
@@ -56,18 +56,17 @@ public final class Explainer {
     checks.add(check);
   }
 
-  /** Takes a check out again. */
   public void remove(Check check) {
     checks.remove(check);
   }
 
-  /** What is wrong with the broker. */
+  /** Runs all checks. */
   public Report broker() {
     return Report.of(checks);
   }
 
   /**
-   * How the subscriptions of a topic get on.
+   * Reports on a topic and its subscriptions.
    *
    * @throws BlipException.TopicNotFound if there is no such topic
    */
@@ -86,7 +85,7 @@ public final class Explainer {
   }
 
   /**
-   * Why a group moves on, or does not.
+   * Explains why a group makes progress or does not.
    *
    * @param topic a topic that it reads, or its pattern
    * @throws BlipException.SubscriptionNotFound if there is no such group
@@ -96,10 +95,10 @@ public final class Explainer {
   }
 
   /**
-   * What has become of a message.
+   * Explains what happened to a message.
    *
    * @param group empty for every group that reads its topic
-   * @param showsKeys whether the asker may see the keys of the topic's messages
+   * @param showsKeys whether the caller may see the keys of the topic's messages
    * @throws BlipException.TopicNotFound if there is no such topic
    * @throws BlipException.InvalidRequest if it has no such partition
    * @throws BlipException.SubscriptionNotFound if there is no such group
@@ -115,13 +114,13 @@ public final class Explainer {
         "message", message.explain(named.map(List::of).orElseGet(() -> readers(topic))));
   }
 
-  /** Has somebody explain segments who knows the log's files. */
+  /** Sets the function that explains segments; the engine does not know the log's files. */
   public void segments(Function<String, List<Finding>> explainer) {
     segments = explainer;
   }
 
   /**
-   * Why a segment of the log is still on the disk.
+   * Explains why a segment of the log is still on the disk.
    *
    * @throws BlipException.InvalidRequest if there is none of that name
    */
@@ -136,12 +135,12 @@ public final class Explainer {
     return new AbsentSessionCheck(engine).sessions();
   }
 
-  /** Who uses the memory. */
+  /** Explains what uses the memory. */
   public Report memory() {
     return Report.of("memory", new MemoryExplainer(engine).explain());
   }
 
-  /** Named ones first. */
+  /** Returns a topic's subscriptions, the named ones first. */
   private List<Subscription> readers(BrokerTopic topic) {
     return engine.readers().apply(topic.name()).stream()
         .sorted(

@@ -9,9 +9,9 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Whether every group gets on with what waits for it. */
+/** Checks whether every group with a backlog makes progress. */
 record GroupCheck(EngineView engine) implements Check {
-  /** Consumers restart, and some ask over HTTP now and then. */
+  /** Allows for consumers that restart, or poll over HTTP only now and then. */
   static final Duration PATIENCE = Duration.ofMinutes(1);
 
   /** A message that has failed this often would be a dead letter under the default settings. */

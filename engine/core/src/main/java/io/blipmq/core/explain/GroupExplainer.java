@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Says why a subscription moves on, or does not. */
+/** Explains why a subscription makes progress or does not. */
 record GroupExplainer(EngineView engine, Subscription subscription) {
   private static final int MOST_CONSUMERS = 10;
   private static final int MAX_LETTER_TOPICS = 10;
@@ -24,7 +24,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
         .limit(MAX_LETTER_TOPICS)
         .map(new DeadLetterCheck(engine)::finding)
         .forEach(found::add);
-    // A request that is only waiting says nothing about the receiver behind it.
+    // A request that is only waiting says nothing about the worker that sent it.
     boolean polled = subscription.progress().polled();
     List<ConsumerStatus> consumers =
         subscription.consumers().stream().filter(one -> !polled || one.inFlight() > 0).toList();
@@ -69,7 +69,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
             .toArray(Action[]::new));
   }
 
-  /** Why it stands where it does. */
+  /** Returns the main reason for its current state. */
   Finding cause() {
     Progress progress = subscription.progress();
     if (subscription.isPaused()) {
@@ -132,7 +132,10 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
         "");
   }
 
-  /** A request is a consumer only while it has messages: their number and credit say nothing. */
+  /**
+   * Polling requests are consumers only while they hold messages, so their number and credit mean
+   * nothing.
+   */
   private Finding polled(Progress progress) {
     return new Finding(
         "group-moving",

@@ -4,7 +4,7 @@ import io.blipmq.core.port.MessageLog;
 import java.util.Locale;
 import java.util.function.Consumer;
 
-/** Whether the journal takes messages, and can read those it has. */
+/** Checks whether the journal accepts messages and can read the stored ones. */
 record LogCheck(EngineView engine) implements Check {
   @Override
   public String name() {
@@ -25,7 +25,7 @@ record LogCheck(EngineView engine) implements Check {
     }
   }
 
-  /** A reason says first what is wrong, then what to do. */
+  /** The health's reason has two parts: the problem, then the remedy. */
   private Finding finding(String code, Severity severity, String title, MessageLog.Health health) {
     String[] parts = health.reason().split("; ", 2);
     String remedy = parts.length > 1 ? sentence(parts[1]) : "";

@@ -3,7 +3,7 @@ package io.blipmq.core.explain;
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.function.Consumer;
 
-/** Whether there is memory for more messages, and for more state. */
+/** Checks whether there is memory for more messages and more state. */
 record MemoryCheck(EngineView engine) implements Check {
   private static final String REMEDY =
       "Consume the backlog, delete unused groups, or raise memory_limit_bytes.";

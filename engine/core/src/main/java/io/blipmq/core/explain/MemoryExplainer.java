@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Says who uses the memory. */
+/** Explains what uses the memory. */
 record MemoryExplainer(EngineView engine) {
   private static final int MOST = 20;
 

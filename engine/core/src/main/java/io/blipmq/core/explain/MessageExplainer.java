@@ -12,14 +12,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Says what has become of one message, for each group by itself. */
+/** Explains what happened to one message, for each group separately. */
 record MessageExplainer(
     EngineView engine, MessageFinder finder, Partition partition, long offset, boolean showsKeys) {
   private static final String REJECTED = "A consumer rejected it. ";
   private static final String OUT_OF_ATTEMPTS =
       "It used up its delivery attempts without being acknowledged. ";
 
-  /** What these subscriptions have done with it. */
+  /** Returns a finding for each of these subscriptions. */
   List<Finding> explain(List<Subscription> subscriptions) {
     BrokerTopic topic = partition.topic();
     if (offset >= partition.visible()) {
@@ -138,7 +138,7 @@ record MessageExplainer(
     return finding.about(partition.topic().name(), subscription.name());
   }
 
-  /** Nobody has it: what the whole group waits for holds it up, too. */
+  /** The message has not been delivered, so the group's own obstacle applies to it. */
   private Finding waits(Subscription subscription, String where) {
     Finding cause = new GroupExplainer(engine, subscription).cause();
     return finding(
@@ -289,7 +289,7 @@ record MessageExplainer(
     return new Finding(code, Severity.INFO, title, why, remedy);
   }
 
-  /** The partition of a topic, checked. */
+  /** Returns a topic's partition; throws if it does not exist. */
   static Partition partition(BrokerTopic topic, int index) {
     if (index >= topic.partitions().size()) {
       throw new BlipException.InvalidRequest(

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Whether subscriptions have missed messages lately, because they were too far behind. */
+/** Checks whether subscriptions have recently missed messages because they were too far behind. */
 record MissedMessageCheck(EngineView engine) implements Check {
   private static final Duration LATELY = Duration.ofMinutes(5);
 

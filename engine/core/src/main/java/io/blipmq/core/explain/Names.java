@@ -3,9 +3,9 @@ package io.blipmq.core.explain;
 import io.blipmq.core.subscription.Subscription;
 import java.time.Duration;
 
-/** What subscriptions are called in sentences. Stateless. */
+/** Names subscriptions and consumers in sentences. Stateless. */
 final class Names {
-  /** Where deliveries are never taken back, they have a deadline in years. */
+  /** A subscription without an ack deadline has one of several years. */
   private static final Duration FOREVER = Duration.ofDays(365);
 
   private Names() {}
@@ -14,7 +14,7 @@ final class Names {
     return deadline.compareTo(FOREVER) > 0;
   }
 
-  /** At the beginning of a sentence. */
+  /** Returns a consumer's name for the beginning of a sentence. */
   static String consumer(String peer) {
     if (isPlural(peer)) {
       return Character.toUpperCase(peer.charAt(0)) + peer.substring(1);
@@ -27,7 +27,7 @@ final class Names {
     return peer.endsWith(" clients") || peer.endsWith(" workers");
   }
 
-  /** At the beginning of a sentence. */
+  /** Returns a subscription's name for the beginning of a sentence. */
   static String of(Subscription subscription) {
     if (subscription.pattern().isEmpty()) {
       return subscription.named()

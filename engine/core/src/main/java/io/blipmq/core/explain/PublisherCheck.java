@@ -9,9 +9,9 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Whether a full topic or subscription keeps publishers out for longer than a moment. */
+/** Checks whether a full topic or subscription blocks publishers for more than a moment. */
 record PublisherCheck(EngineView engine) implements Check {
-  /** Where publishers wait for consumers, that is how they are kept at their pace. */
+  /** Short waits are normal: that is how back pressure paces publishers. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   @Override

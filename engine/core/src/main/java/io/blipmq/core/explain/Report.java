@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What has been found, most severe first.
+ * The findings of a request, most severe first.
  *
  * @param findings no more than {@value #MOST}
  * @param more how many have been left out
@@ -21,7 +21,7 @@ public record Report(List<Finding> findings, int more, List<String> checked) {
     return new Report(found, checks.stream().map(Check::name).distinct().toList());
   }
 
-  /** What was found by looking at one thing, the cause first. */
+  /** Creates the report on one object, whose first finding is the cause. */
   static Report of(String what, List<Finding> findings) {
     return new Report(findings, 0, List.of(what));
   }

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 
 /** Checks whether every schedule publishes its messages. */
 public record ScheduleCheck(Scheduler scheduler, EngineServices services) implements Check {
-  /** Clocks are corrected by less than this all the time. */
+  /** Smaller corrections of the clock are routine. */
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(1);
 
   @Override

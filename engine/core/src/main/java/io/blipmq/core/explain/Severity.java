@@ -4,12 +4,12 @@ package io.blipmq.core.explain;
 public enum Severity {
   /** Something does not work: messages are refused, lost, or not delivered. */
   ERROR,
-  /** Something is about to fail, or needs somebody to look at it. */
+  /** Something is about to fail, or needs attention. */
   WARNING,
-  /** How things are. */
+  /** Information that needs no action. */
   INFO;
 
-  /** As the API writes it. */
+  /** Returns its name in the API. */
   public String text() {
     return name().toLowerCase(java.util.Locale.ROOT);
   }

@@ -4,8 +4,8 @@ import io.blipmq.core.topic.MemoryBudget;
 import java.util.function.Consumer;
 
 /**
- * Checks whether there is memory for more topics, groups and sessions. Topics that can go have made
- * room long before it finds anything.
+ * Checks whether there is memory for more topics, groups and sessions. Idle topics are deleted long
+ * before it reports anything.
  */
 record StateCheck(EngineView engine) {
   private static final String REMEDY =

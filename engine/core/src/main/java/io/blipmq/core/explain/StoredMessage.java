@@ -17,7 +17,7 @@ final class StoredMessage {
 
   private StoredMessage() {}
 
-  /** The message; empty if it is not there any more, or never was. */
+  /** Returns the message; empty if it is no longer stored, or never existed. */
   static Optional<Message> find(Partition partition, long offset, boolean journaled) {
     ReadPosition place = partition.resume(offset);
     Chunk chunk = place.chunk();

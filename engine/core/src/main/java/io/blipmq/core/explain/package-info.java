@@ -9,8 +9,8 @@
  *                        registry.PendingDeadLetters
  * </pre>
  *
- * <p>Any thread that may take milliseconds, so no event loop. Each subscription and partition is
- * locked by itself, for as long as it takes to read its figures.
+ * <p>A call may take milliseconds, so it must not run on an event loop. It locks one subscription
+ * or partition at a time, only to read its figures.
  */
 @NullMarked
 package io.blipmq.core.explain;

@@ -9,12 +9,11 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Which subscriptions read a topic. Each has a set of filters: the topic or pattern that it was
- * made for, or those that its session adds and removes. Changes are made under the broker's
- * registry lock.
+ * Finds the subscriptions that read a topic. Each subscription has a set of filters: its own topic
+ * or pattern, or those that its session adds and removes. Changes require the registry lock.
  */
 final class FilterIndex {
-  /** What a filter takes beside its text, in bytes, here and with the session that has it. */
+  /** The overhead of a filter in bytes, here and in its session together. */
   private static final long FILTER_BYTES = 320;
 
   private final MemoryBudget budget;
@@ -26,12 +25,11 @@ final class FilterIndex {
     this.budget = budget;
   }
 
-  /** What one takes. */
+  /** Returns the memory that a filter takes. */
   static long bytes(String filter) {
     return FILTER_BYTES + MemoryBudget.textBytes(filter);
   }
 
-  /** The filters of a subscription. */
   Set<String> of(Subscription subscription) {
     return filters.getOrDefault(subscription, Set.of());
   }
@@ -65,7 +63,7 @@ final class FilterIndex {
     return true;
   }
 
-  /** The subscription is gone. */
+  /** Removes all filters of a subscription. */
   void forget(Subscription subscription) {
     Set.copyOf(of(subscription)).forEach(filter -> remove(subscription, filter));
     filters.remove(subscription);
@@ -76,7 +74,7 @@ final class FilterIndex {
     return shapes.candidates(topic).stream().anyMatch(of(subscription)::contains);
   }
 
-  /** Those that read a topic, oldest first. */
+  /** Returns the subscriptions that read a topic, oldest first. */
   Set<Subscription> reading(String topic) {
     Set<Subscription> found = new TreeSet<>(Comparator.comparingInt(Subscription::id));
     for (String filter : shapes.candidates(topic)) {

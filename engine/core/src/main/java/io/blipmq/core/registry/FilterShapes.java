@@ -19,7 +19,7 @@ public final class FilterShapes {
   private final Map<Shape, Integer> shapes = new ConcurrentHashMap<>(2);
 
   /**
-   * Where a filter has wildcards.
+   * The positions of a filter's wildcards.
    *
    * @param levels how many levels it has before a {@code #}
    * @param single the levels that are {@code +}
@@ -51,21 +51,21 @@ public final class FilterShapes {
     }
   }
 
-  /** The owner has one more filter. */
+  /** Counts a filter that the owner has added. */
   public void add(String filter) {
     if (TopicName.isPattern(filter)) {
       shapes.merge(Shape.of(filter), 1, Integer::sum);
     }
   }
 
-  /** The owner has a filter no longer. */
+  /** Stops counting a filter that the owner has removed. */
   public void remove(String filter) {
     if (TopicName.isPattern(filter)) {
       shapes.computeIfPresent(Shape.of(filter), (shape, count) -> count == 1 ? null : count - 1);
     }
   }
 
-  /** Filters that match a topic, each once; all that the owner has are among them. */
+  /** Returns distinct filters that match a topic, including every matching one of the owner's. */
   public List<String> candidates(String topic) {
     if (shapes.isEmpty()) {
       return List.of(topic);

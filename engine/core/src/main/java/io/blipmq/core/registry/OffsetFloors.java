@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * <p>Which slots and hash a name has is part of the journal's format.
  */
 public final class OffsetFloors {
-  /** A checkpoint has the slots as the one entry of a table of this name. */
+  /** A checkpoint stores the slots as the only entry of a table with this name. */
   public static final String TABLE = "topics/offset-floors";
 
   private static final int SLOT_BITS = 12;
@@ -31,7 +31,7 @@ public final class OffsetFloors {
   private static final int SLOTS_PER_NAME = 3;
   private static final int MAX_NAMES = 16_384;
 
-  /** One new name in 4,096 hits three of so many slots. */
+  /** Only one new name in 4,096 has all three of its slots among this many. */
   private static final int RARE_SLOTS = SLOTS / 16;
 
   private static final int ENTRY_BYTES = Short.BYTES + Long.BYTES;
@@ -84,7 +84,7 @@ public final class OffsetFloors {
     for (int i = 0; i < SLOTS_PER_NAME; i++) {
       raise(slot(name, i), nextOffset);
     }
-    // The search only puts off the first forgotten name.
+    // Skipping duplicates only delays the first forgotten name, so it is pointless afterwards.
     if (forgotten || !knows(hash(name))) {
       remember(hash(name));
     }
@@ -138,7 +138,7 @@ public final class OffsetFloors {
     log.accept(new LogRecord.TablePut(TABLE, "slots", slots));
   }
 
-  /** Takes over what a checkpoint says. */
+  /** Restores the floors and names from a checkpoint. */
   public void recover(LogRecord.TablePut put) {
     nameCount = 0;
     forgotten = true;

@@ -8,7 +8,7 @@ import io.blipmq.core.subscription.ConsumerState;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Completes when the log has a change, or with what it refused it with. */
+/** Completes when the log has stored a change, or fails with the log's refusal. */
 public final class RecordedFuture extends CompletableFuture<Void>
     implements ConsumerState.RecordedListener, MessageLog.AppendListener {
   private final int unknown;
@@ -17,7 +17,7 @@ public final class RecordedFuture extends CompletableFuture<Void>
     this(0);
   }
 
-  /** For a settlement, of which so many deliveries were not in flight. */
+  /** Creates one for a settlement in which this many deliveries were not in flight. */
   public RecordedFuture(int unknown) {
     this.unknown = unknown;
   }
@@ -46,7 +46,7 @@ public final class RecordedFuture extends CompletableFuture<Void>
     completeExceptionally(reason);
   }
 
-  /** Waits; throws what the log refused it with. */
+  /** Waits for the log; throws its refusal. */
   public void await() {
     await(this);
   }

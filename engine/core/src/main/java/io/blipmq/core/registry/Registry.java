@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  * The topics and subscriptions of a broker, and the state that is stored beside them. Any thread;
  * nothing here waits for the log.
  *
- * <p>The registry lock orders the making and deleting of topics and subscriptions, so that a
+ * <p>The registry lock orders the creation and deletion of topics and subscriptions, so that a
  * pattern sees every topic exactly once. Publishing and delivering do not take it.
  */
 public final class Registry {
@@ -214,7 +214,9 @@ public final class Registry {
     });
   }
 
-  /** A topic's first reader comes in although state is full: reading is what lets topics go. */
+  /**
+   * Admits a topic's first reader even if state is full, because reading lets topics be deleted.
+   */
   private Subscription createSubscription(
       String pattern,
       Optional<String> group,
@@ -236,7 +238,9 @@ public final class Registry {
     topics.wake(pattern);
   }
 
-  /** Without a group it waits for the topic's first message, and a misspelt name leaves nothing. */
+  /**
+   * Only a group creates the topic. Others wait for it, so a misspelt name leaves nothing behind.
+   */
   private void makeTopic(String pattern, boolean group, SubscribeOptions options) {
     boolean own = pattern.startsWith("$") && !pattern.startsWith(DeadLetters.PREFIX);
     boolean mayCreate = config.createTopics() && !own;
@@ -351,13 +355,13 @@ public final class Registry {
     return shuttingDown;
   }
 
-  /** Ends every consumer; false if that has been done. */
+  /** Ends every consumer; returns false if the broker has already ended. */
   public boolean end(BlipException reason) {
     shuttingDown = true;
     if (!closed.compareAndSet(false, true)) {
       return false;
     }
-    // Under the lock, for one that was not refused may be about to be attached.
+    // Take the lock, because a consumer that passed the check may be about to attach.
     List<Subscription> all = locked(() -> List.copyOf(subscriptions.all()));
     all.forEach(subscription -> subscription.end(reason));
     return true;

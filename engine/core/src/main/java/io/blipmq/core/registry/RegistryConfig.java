@@ -6,11 +6,11 @@ import io.blipmq.core.topic.SizeLimit;
 import java.time.Duration;
 
 /**
- * The part of the broker's configuration that topics and subscriptions follow.
+ * The part of the broker's configuration that applies to topics and subscriptions.
  *
  * @param subscriptions the defaults of subscriptions
  * @param history what a partition keeps in memory for late subscribers
- * @param deadLetters what a dead-letter topic keeps
+ * @param deadLetters the retention of dead-letter topics
  * @param createTopics whether a topic is created by its first use
  */
 public record RegistryConfig(

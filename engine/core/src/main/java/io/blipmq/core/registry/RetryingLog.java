@@ -23,21 +23,21 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log as the engine uses it: what says which topics and subscriptions there are gets into it
- * even if it is refused at first. Any thread.
+ * Wraps the log, and retries the records of topics and subscriptions until it accepts them. Any
+ * thread.
  *
- * <p>A topic or a subscription is there as soon as it is made, and what follows is appended behind
- * the record of its making. If a full disk refuses that record, it is kept here and tried again
- * every second, and until the log has taken it, everything else is refused for the same reason: a
- * message behind a topic that the log does not know would be lost at the next start.
+ * <p>A topic or subscription exists as soon as it is created, and later records follow the record
+ * of its creation. If a full disk refuses that record, it is kept here and retried every second.
+ * Until the log has it, every other append is refused for the same reason: a message for a topic
+ * that the log does not know would be lost at the next start.
  *
- * <p>A log that refuses a record refuses all that was appended before it said so. Whatever is
- * appended later finds {@code owed} set.
+ * <p>When the log refuses a record, it also refuses all records appended before it reported that.
+ * Every later append finds {@code owed} set.
  *
- * <p>Whoever asked for a change waits for the log with {@link #afterRecorded}. On a full disk what
- * is made is refused; what is deleted or altered is not, because that may be what makes room.
+ * <p>The caller of a change waits for the log with {@link #afterRecorded}. On a full disk, a
+ * creation fails. A deletion or alteration succeeds, because it may be what frees space.
  *
- * <p>The change itself is made at once, on the caller's thread, so that a publish right behind the
+ * <p>The change itself is made at once, on the caller's thread, so that a publish right after the
  * creation of its topic finds it. A refused change is not undone, because the topic may hold QoS 0
  * messages by then.
  */
@@ -54,18 +54,18 @@ public final class RetryingLog extends Timeout implements MessageLog {
   /** The last change of each topic and group, until the log has it. Guarded by this. */
   private final Map<Subject, Change> unrecorded = new HashMap<>();
 
-  /** What the log has refused, in order. Guarded by this. */
+  /** The changes that the log has refused, in order. Guarded by this. */
   private final ArrayDeque<Change> refused = new ArrayDeque<>();
 
-  /** How many are on their way again, and what of them came back. Guarded by this. */
+  /** The number of retries in progress, and those that were refused again. Guarded by this. */
   private int underWay;
 
   private final ArrayDeque<Change> cameBack = new ArrayDeque<>();
 
-  /** Why the rest is refused; null if nothing is owed. */
+  /** The reason for refusing all other appends; null if no change awaits a retry. */
   private volatile @Nullable BlipException owed;
 
-  /** Whether it stays so. Guarded by this. */
+  /** Whether appends are refused for good. Guarded by this. */
   private boolean abandoned;
 
   public RetryingLog(MessageLog log, TimerWheel timers, LongSupplier nanos) {
@@ -126,7 +126,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
     }
   }
 
-  /** The same for a consumer's group, if that is new, and where it starts. */
+  /** Calls the listener when the log has a consumer's new group and its start position. */
   void afterRecorded(ConsumerState consumer, ConsumerState.RecordedListener listener) {
     Subject group = Subject.group(consumer.subscription());
     boolean known;
@@ -153,8 +153,8 @@ public final class RetryingLog extends Timeout implements MessageLog {
   }
 
   /**
-   * Refuses to make anything that the log would have to know of while it owes something already: so
-   * what is kept here does not grow.
+   * Throws while changes await a retry. Called before creating state, so that the queue stays
+   * bounded.
    */
   void refuseIfOwed() {
     BlipException reason = owed;
@@ -163,7 +163,9 @@ public final class RetryingLog extends Timeout implements MessageLog {
     }
   }
 
-  /** Whether it takes changes, and few enough wait for it that optional ones may be added. */
+  /**
+   * Whether the log accepts changes, and few enough are waiting that optional ones may be added.
+   */
   synchronized boolean keepsUp() {
     return owed == null && unrecorded.size() < MAX_UNRECORDED;
   }
@@ -219,7 +221,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
     told.forEach(change::tell);
   }
 
-  /** The monitor is held. */
+  /** Queues a refused change for a retry. Requires the monitor. */
   private void keep(Change change, BlipException reason) {
     if (owed == null) {
       owed = reason;
@@ -232,7 +234,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
     refused.add(change);
   }
 
-  /** Once all that was tried again is answered. The monitor is held. */
+  /** Ends a round of retries once all of them are answered. Requires the monitor. */
   private void endRound() {
     if (underWay > 0 || abandoned) {
       return;
@@ -272,7 +274,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
       refused(this, reason);
     }
 
-    /** Tells how it ended: it was refused. */
+    /** Reports a refusal to the listener; a full disk fails only a creation. */
     private void tell(ConsumerState.RecordedListener listener) {
       BlipException reason = refusal;
       boolean makes =

@@ -25,37 +25,37 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Removes the topics that were created by their first use, once nobody needs them. Guarded by the
- * registry lock, but for {@link #round} and {@link #evict}.
+ * Deletes automatically created topics once they are no longer needed. Guarded by the registry
+ * lock, except for {@link #round} and {@link #evict}.
  *
- * <p>Topics take turns in a queue. A topic that has got a message since its last turn is passed
- * over, so publishing needs no clock. What happens to the others depends on what they hold:
+ * <p>Topics take turns in a queue. A topic that has received a message since its last turn is
+ * skipped, so publishing needs no clock. What happens to the others depends on their contents:
  *
  * <pre>
- *                  as a rule                   when memory for state is short
- *   nothing        goes after a minute         goes
- *   history        goes after the history age  goes
- *   unread QoS 1   stays                       becomes dormant, and goes with its history
+ *                  normally                         when memory for state is short
+ *   nothing        deleted after a minute           deleted
+ *   history        deleted after the history age    deleted
+ *   unread QoS 1   kept                             dormant, then deleted with its history
  * </pre>
  *
  * <p>An earlier release did not record whether a topic with default options was declared. Such a
- * topic goes only when memory for state is full.
+ * topic is deleted only when memory for state is full.
  *
- * <p>A topic is closed before it goes, which fails if a publish has come in between. A publisher
- * who finds it closed goes on with the next topic of that name.
+ * <p>A topic is closed before it is deleted, which fails if a publish has come in between. A
+ * publisher that finds it closed continues with the next topic of that name.
  */
 public final class TopicExpiry {
   private static final long QUIET_MILLIS = 60_000;
   private static final int TURNS_PER_ROUND = 2_000;
   private static final int TURNS_PER_NEW_TOPIC = 32;
 
-  /** A search through all topics that has found nothing is not repeated within this time. */
+  /** After a search through all topics has freed nothing, the next one waits this long. */
   private static final long SEARCH_PAUSE_MILLIS = 100;
 
-  /** So many removed topics in the log are worth a checkpoint: a start has to read them all. */
+  /** This many deleted topics justify a checkpoint, because a start has to replay them all. */
   private static final long REMOVALS_PER_CHECKPOINT = 50_000;
 
-  /** How much a turn may take away. */
+  /** How short the memory for state is, which decides what a turn may delete. */
   private enum Urgency {
     NONE,
     SHORT,
@@ -74,7 +74,7 @@ public final class TopicExpiry {
   /** The offsets before which the log wants dormant topics to give up their messages. */
   private final Map<Integer, Long> evictions = new ConcurrentHashMap<>();
 
-  /** While the log is read, only the engine that wrote it decides which topics go. */
+  /** During replay no topic is deleted: only the engine that wrote the log decides that. */
   private boolean recovering = true;
 
   private long nextSearchMillis = Long.MIN_VALUE;
@@ -83,7 +83,7 @@ public final class TopicExpiry {
   /** The checkpoints of earlier releases do not say which topic a deduplication id belongs to. */
   private long unknownStayUntilMillis;
 
-  /** A topic in the queue, with the end that it had at its last turn, and since when. */
+  /** A topic in the queue, with its end offset at its last turn and when that last changed. */
   private static final class Watched {
     final BrokerTopic topic;
     long end = -1;
@@ -104,14 +104,14 @@ public final class TopicExpiry {
     this.retained = registry.tables().table(Tables.RETAINED);
   }
 
-  /** The log has been read. */
+  /** Called when the log has been replayed. */
   public void start() {
     recovering = false;
     boolean liveIds = registry.dedup().stats().ids() > 0;
     unknownStayUntilMillis = millis() + (liveIds ? config.dedupWindow().toMillis() : 0);
   }
 
-  /** A topic has been created, or woken. */
+  /** Adds a topic that has been created or woken to the queue. */
   void watch(BrokerTopic topic) {
     if (mayGo(topic)) {
       watched.add(new Watched(topic));
@@ -162,8 +162,8 @@ public final class TopicExpiry {
   }
 
   /**
-   * Like {@link #withRoom}, for a subscription, whose cursors may take all that was kept free.
-   * Tables cannot make room themselves, because they are written under other locks.
+   * Like {@link #withRoom}, for a subscription, whose cursors may take all the memory that was kept
+   * free. Tables cannot make room themselves, because they are written under other locks.
    */
   <T> T withRoomToSpare(Supplier<T> add) {
     T added = withRoom(add);
@@ -193,7 +193,9 @@ public final class TopicExpiry {
 
   // ---- the regular round
 
-  /** Gives some topics their turn. The timer's thread; holds the lock for one topic at a time. */
+  /**
+   * Gives some topics their turn. Runs on the timer thread, and takes the lock for one at a time.
+   */
   public void round() {
     for (Integer id : evictions.keySet()) {
       registry.locked(() -> evictNow(id));
@@ -208,12 +210,12 @@ public final class TopicExpiry {
     }
   }
 
-  /** Whether so many topics have gone since the last checkpoint that another one is due. */
+  /** Whether so many topics have been deleted since the last checkpoint that another one is due. */
   public boolean isCheckpointDue() {
     return removals >= Math.max(REMOVALS_PER_CHECKPOINT, topics.size());
   }
 
-  /** The log that is read says that a topic has gone. */
+  /** Counts a replayed deletion. */
   public void removed() {
     removals++;
   }
@@ -224,7 +226,7 @@ public final class TopicExpiry {
 
   // ---- turns
 
-  /** Gives the next topic its turn; returns whether it has gone or become dormant. */
+  /** Gives the next topic its turn; returns whether it was deleted or became dormant. */
   private boolean turn(Urgency urgency) {
     Watched next = watched.poll();
     if (next == null || !mayGo(next.topic)) {
@@ -260,7 +262,7 @@ public final class TopicExpiry {
             && (urgency != Urgency.FULL || millis() < unknownStayUntilMillis))) {
       return false;
     }
-    // The audit is among the broker's own topics: no client may push it out.
+    // System topics include the audit trail, which no client may push out.
     boolean sooner =
         (urgency != Urgency.NONE || budget.isStateShort())
             && !topic.name().startsWith(TopicRegistry.SYSTEM);
@@ -279,7 +281,7 @@ public final class TopicExpiry {
     return gone;
   }
 
-  /** After a restart, what the log does not know to be read would have to stay. */
+  /** Stores the read marks, because after a restart the topic would otherwise count as unread. */
   private void recordRead(Watched one) {
     if (!one.readRecorded && !recovering && budget.stateBytes() > budget.stateLimitBytes() / 4) {
       one.readRecorded = true;
@@ -323,7 +325,7 @@ public final class TopicExpiry {
   }
 
   private boolean sleep(BrokerTopic topic, long end) {
-    // One that has to stay would wake for good when its history goes.
+    // A topic that must stay would wake permanently when its history is evicted.
     if (topic.origin() != TopicOrigin.IMPLICIT || (!recovering && mustStay(topic.name()))) {
       return false;
     }
@@ -340,7 +342,7 @@ public final class TopicExpiry {
     return true;
   }
 
-  /** All subscriptions can seek, or start again from the log, but unnamed sets of filters. */
+  /** Whether it can seek or resume from the log; all can, except unnamed sets of filters. */
   static boolean mayReadHistory(Subscription subscription) {
     return subscription.named() || !subscription.pattern().isEmpty();
   }
@@ -359,7 +361,7 @@ public final class TopicExpiry {
     return isCurrent(next) && dormant.add(next);
   }
 
-  /** The log is short of space, and wants the messages before an offset to go. Any thread. */
+  /** Requests the eviction of the messages before an offset, for the log's space. Any thread. */
   public void evict(DormantTopic topic, long before) {
     if (before > topic.first()) {
       evictions.merge(topic.id(), before, Math::max);

@@ -30,20 +30,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics of a broker by name. Looking one up takes no lock; making and deleting takes the
- * broker's registry lock.
+ * The topics of a broker by name. A lookup takes no lock; creating and deleting require the
+ * registry lock.
  *
- * <p>A {@link DormantTopic} wakes when somebody asks for it as a {@link BrokerTopic}, which takes
- * that lock too. The methods that return a {@link TopicEntry} wake nothing.
+ * <p>A {@link DormantTopic} wakes when it is requested as a {@link BrokerTopic}, which takes that
+ * lock too. The methods that return a {@link TopicEntry} wake nothing.
  */
 public final class TopicRegistry {
-  /** What a partition takes before it has a message, with its share of the topic, in bytes. */
+  /** The memory of an empty partition, including its share of the topic, in bytes. */
   private static final long PARTITION_BYTES = 1_024;
 
-  /** What a dormant topic takes beside its name, here and in the log. */
+  /** The memory of a dormant topic without its name, here and in the log together. */
   private static final long DORMANT_BYTES = 208;
 
-  /** What the names of those begin with that the broker speaks by, and nobody has made. */
+  /** The prefix of system topics. */
   public static final String SYSTEM = "$SYS/";
 
   private final AtomicInteger system = new AtomicInteger();
@@ -57,7 +57,7 @@ public final class TopicRegistry {
   private final TopicRules rules;
   private int lastId;
 
-  /** What was published to topics that are gone; guarded by this, as is that they go. */
+  /** The messages published to deleted topics. Guarded by this, as is a topic's removal. */
   private long publishedToGone;
 
   TopicRegistry(Registry registry, Optional<RetryingLog> log, TopicRules rules) {
@@ -76,8 +76,8 @@ public final class TopicRegistry {
   }
 
   /**
-   * A topic may wake although memory for state is full, for that is how it is read or deleted. But
-   * not without bounds: it may never become dormant again.
+   * A topic may wake although the memory for state is full, because only then can it be read or
+   * deleted. The overdraft is bounded, because the topic may never become dormant again.
    */
   private @Nullable TopicEntry refuseIfOverdrawn(@Nullable TopicEntry entry) {
     MemoryBudget budget = services.budget();
@@ -108,12 +108,12 @@ public final class TopicRegistry {
     return Optional.ofNullable(awake.get(name));
   }
 
-  /** All that are awake. */
+  /** Returns all topics except the dormant ones. */
   public Collection<BrokerTopic> all() {
     return awake.values();
   }
 
-  /** Those whose names begin with a prefix and come after a name, in the order of the names. */
+  /** Returns the topics with a prefix that come after a name, ordered by name. */
   public Stream<TopicEntry> entries(String prefix, String after) {
     boolean behind = after.compareTo(prefix) >= 0;
     return sorted.tailMap(behind ? after : prefix, !behind).values().stream()
@@ -124,12 +124,12 @@ public final class TopicRegistry {
     return byId.size();
   }
 
-  /** How many there are beside those that the broker speaks by. */
+  /** Returns the number of topics, without the system topics. */
   public int count() {
     return size() - system.get();
   }
 
-  /** Messages published since the start, to topics that are gone too. */
+  /** Returns the messages published since the start, including those to deleted topics. */
   public synchronized long published() {
     long published = publishedToGone;
     for (BrokerTopic topic : all()) {
@@ -139,8 +139,8 @@ public final class TopicRegistry {
   }
 
   /**
-   * Those that a topic's name or a pattern means. A pattern does not mean dormant topics: call
-   * {@link #wake(String)} first where their messages matter.
+   * Returns the topics that a name or pattern matches. A pattern skips dormant topics: call {@link
+   * #wake(String)} first if their messages matter.
    */
   List<BrokerTopic> readBy(String pattern) {
     if (TopicName.isPattern(pattern)) {
@@ -150,7 +150,7 @@ public final class TopicRegistry {
     return topic == null ? List.of() : List.of(topic);
   }
 
-  /** Looks only at the names that begin as the pattern does. */
+  /** Examines only the names that begin with the pattern's fixed prefix. */
   private <T extends TopicEntry> List<T> matching(String pattern, Class<T> type) {
     int plus = pattern.indexOf('+');
     Stream<TopicEntry> candidates;
@@ -168,13 +168,13 @@ public final class TopicRegistry {
         .toList();
   }
 
-  /** What subscriptions to a topic do that do not say otherwise; to a pattern, the defaults. */
+  /** Returns the default settings of a topic's subscriptions; for a pattern, the broker's. */
   public SubscriptionSettings settings(String pattern, SubscriptionSettings defaults) {
     BrokerTopic topic = awake.get(pattern);
     return topic == null ? defaults : defaults.with(topic.options());
   }
 
-  /** The largest number so far. Under the registry lock. */
+  /** Returns the highest topic id so far. Requires the registry lock. */
   public int lastId() {
     return lastId;
   }
@@ -187,7 +187,7 @@ public final class TopicRegistry {
     return floors;
   }
 
-  /** Appends a topic and where it stands, if it has not been deleted. Under the registry lock. */
+  /** Appends a topic and its state, unless it has been deleted. Requires the registry lock. */
   public void checkpoint(int id, Consumer<LogRecord> log) {
     switch (byId.get(id)) {
       case null -> {}
@@ -207,11 +207,11 @@ public final class TopicRegistry {
   }
 
   /**
-   * Makes a topic, which the subscriptions that match it read. Under the registry lock.
+   * Creates a topic, and adds it to the subscriptions that match it. Requires the registry lock.
    *
    * @throws BlipException.QueueFull if the memory limit leaves no room for another topic
-   * @throws BlipException.StorageFull if the log has refused an earlier change of topics or
-   *     subscriptions and not taken it since, likewise storage failed
+   * @throws BlipException.StorageFull if an earlier change of topics or subscriptions still awaits
+   *     a retry; storage failed is possible too
    */
   BrokerTopic create(String name, TopicOptions options, TopicOrigin origin) {
     TopicName.check(name);
@@ -247,17 +247,21 @@ public final class TopicRegistry {
     };
   }
 
-  /** Changes a topic, which stays from then on until it is deleted. Under the registry lock. */
+  /**
+   * Changes a topic's options, and exempts it from automatic deletion. Requires the registry lock.
+   */
   public void alter(BrokerTopic topic, TopicOptions options) {
     record(topic, topic.alter(options));
   }
 
-  /** Changes a topic's settings; it stays until it is deleted. Under the registry lock. */
+  /**
+   * Changes a topic's settings, and exempts it from automatic deletion. Requires the registry lock.
+   */
   public void alter(BrokerTopic topic, TopicSettings changes) {
     record(topic, topic.alter(changes));
   }
 
-  /** Lets go of a topic's messages before these offsets. Under the registry lock. */
+  /** Deletes a topic's messages before these offsets. Requires the registry lock. */
   public void purge(BrokerTopic topic, List<Long> before) {
     record(topic, topic.purge(before));
   }
@@ -268,7 +272,8 @@ public final class TopicRegistry {
   }
 
   /**
-   * Deletes a topic so that a later one of its name goes on at an offset. Under the registry lock.
+   * Deletes a topic, so that the next one of its name continues at an offset. Requires the registry
+   * lock.
    */
   void retire(TopicEntry entry, long nextOffset) {
     floors.raise(entry.name(), nextOffset);
@@ -286,7 +291,7 @@ public final class TopicRegistry {
 
   // ---- dormant topics, under the registry lock
 
-  /** Puts a dormant topic in the place of one that is closed to publishers. */
+  /** Replaces a closed topic with its dormant form. */
   void sleep(BrokerTopic topic, DormantTopic dormant) {
     put(dormant);
     topic.delete();
@@ -312,7 +317,7 @@ public final class TopicRegistry {
         : entry != null;
   }
 
-  /** Wakes the topics that a name or pattern means. */
+  /** Wakes the topics that a name or pattern matches. */
   public void wake(String pattern) {
     if (size() > awake.size()) {
       matching(pattern, DormantTopic.class).forEach(this::wake);
@@ -332,7 +337,7 @@ public final class TopicRegistry {
     };
   }
 
-  /** The subscriptions that match a dormant topic want only what is published from now on. */
+  /** Existing subscriptions that match a dormant topic receive only its future messages. */
   private BrokerTopic wake(DormantTopic dormant) {
     BrokerTopic topic = new BrokerTopic(dormant.created(), rules);
     topic.partitions().getFirst().recover(dormant.state());
@@ -352,7 +357,7 @@ public final class TopicRegistry {
     return topic;
   }
 
-  /** Numbers up to that one are taken. */
+  /** Notes that the ids up to this one are in use. */
   public void recoverLast(int number) {
     lastId = Math.max(lastId, number);
   }
@@ -363,7 +368,7 @@ public final class TopicRegistry {
         : registry.locked(() -> woken(byId.get(id)));
   }
 
-  /** A partition by the numbers that the log knows it by. */
+  /** Returns a partition by its topic's id and its index. */
   public Optional<Partition> partition(int topic, int index) {
     return byId(topic)
         .filter(found -> index >= 0 && index < found.partitions().size())
@@ -376,7 +381,7 @@ public final class TopicRegistry {
     forget(entry);
   }
 
-  /** Adds a topic, or replaces its other form: whoever asks by number always finds one of them. */
+  /** Adds a topic, or replaces its other form; a lookup by id always finds one of the two. */
   private void put(TopicEntry entry) {
     services.budget().takeState(bytes(entry));
     system.addAndGet(entry.name().startsWith(SYSTEM) ? 1 : 0);

@@ -6,7 +6,7 @@ import java.util.Iterator;
 import java.util.function.Consumer;
 
 /**
- * Comes to every topic in turn, a bounded number at a time, so that a hundred thousand idle topics
+ * Visits every topic in turn, a bounded number at a time, so that a hundred thousand idle topics
  * cost no more than a thousand. One thread.
  */
 public final class TopicRounds {
@@ -14,7 +14,7 @@ public final class TopicRounds {
 
   private Iterator<BrokerTopic> next = Collections.emptyIterator();
 
-  /** Goes on where the last call ended. */
+  /** Visits the next topics, continuing where the last call ended. */
   public void next(TopicRegistry topics, Consumer<BrokerTopic> action) {
     if (!next.hasNext()) {
       next = topics.all().iterator();

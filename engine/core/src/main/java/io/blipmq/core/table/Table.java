@@ -15,9 +15,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Entries by key, in the order of the keys. Reads take no lock and see what was put last, whether
- * the log has it yet or not. Changes are appended to the log in the order in which they are made;
- * who has to know that one is stored hands over a listener, which must not block or call back.
+ * A durable map, ordered by key. Reads take no lock and see the latest put, whether or not the log
+ * has it yet. Changes are appended to the log in the order in which they are made. A listener
+ * learns when a change is stored; it must not block or call the table.
  */
 public final class Table {
   /** For callers that do not wait for the log. */
@@ -30,7 +30,7 @@ public final class Table {
         public void failed(BlipException reason) {}
       };
 
-  /** What an entry takes beside its key and value, in bytes. */
+  /** The overhead of an entry, in bytes. */
   private static final int ENTRY_BYTES = 128;
 
   private static final int SLICE = 256;
@@ -44,19 +44,18 @@ public final class Table {
     this.services = services;
   }
 
-  /** What is under a key, or null. */
   public @Nullable Message get(String key) {
     return entries.get(key);
   }
 
-  /** All entries, as they are when they are come to. */
+  /** Returns a live, read-only view of the entries. */
   public NavigableMap<String, Message> entries() {
     return Collections.unmodifiableNavigableMap(entries);
   }
 
   /**
-   * Puts a value in the place of what the key had. One that is hardly larger is always taken: who
-   * has a session can go on with it.
+   * Adds or replaces a value. A replacement that is hardly larger is always accepted, so that an
+   * existing session can continue when memory is full.
    *
    * @throws BlipException.QueueFull if the memory limit leaves no room for it; nothing has changed
    */
@@ -73,13 +72,13 @@ public final class Table {
     append(new LogRecord.TablePut(name, key, value), stored);
   }
 
-  /** Puts back a value that the key had before. There is always room for it. */
+  /** Puts a value without checking the memory limit, such as one that the key had before. */
   public synchronized void putBack(String key, Message value, MessageLog.AppendListener stored) {
     recover(key, value);
     append(new LogRecord.TablePut(name, key, value), stored);
   }
 
-  /** Puts a small value for which there is always room, and has the log sync it at once. */
+  /** Puts a small value without checking the memory limit, and syncs the log at once. */
   public synchronized void putSynced(String key, Message value) {
     recover(key, value);
     var record = new LogRecord.TablePut(name, key, value);
@@ -117,15 +116,13 @@ public final class Table {
     }
   }
 
-  /** Takes over what the log says. */
+  /** Replays a put, or a removal if the value is null. */
   synchronized void recover(String key, @Nullable Message value) {
     Message before = value == null ? entries.remove(key) : entries.put(key, value);
     take((value == null ? 0 : cost(key, value)) - (before == null ? 0 : cost(key, before)));
   }
 
-  /**
-   * Appends a slice of the entries, from behind a key on; returns its last key, null at the end.
-   */
+  /** Appends the next slice of entries after a key; returns its last key, or null at the end. */
   synchronized @Nullable String checkpoint(@Nullable String after, Consumer<LogRecord> log) {
     NavigableMap<String, Message> rest = after == null ? entries : entries.tailMap(after, false);
     int count = 0;

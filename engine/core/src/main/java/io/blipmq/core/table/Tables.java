@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The tables of a broker by name. Any thread. */
 public final class Tables {
-  /** The table of retained messages, by topic. A topic that has one does not go by itself. */
+  /**
+   * The table of retained messages, by topic. A topic that has one is not deleted automatically.
+   */
   public static final String RETAINED = BrokerTables.RETAINED;
 
   private final EngineServices services;
@@ -30,22 +32,22 @@ public final class Tables {
     return retained;
   }
 
-  /** The table of that name, empty at first. */
+  /** Returns the table of that name, and creates it if it is missing. */
   public Table table(String name) {
     return tables.computeIfAbsent(name, key -> new Table(key, services));
   }
 
-  /** Takes over what the log says. */
+  /** Replays a put. */
   public void recover(LogRecord.TablePut put) {
     table(put.table()).recover(put.key(), put.value());
   }
 
-  /** Takes over what the log says. */
+  /** Replays a removal. */
   public void recover(LogRecord.TableRemoved removed) {
     table(removed.table()).recover(removed.key(), null);
   }
 
-  /** What a checkpoint has to write down, each table by itself, a slice at a time. */
+  /** Returns one checkpoint writer for each table, which writes a slice at a time. */
   public List<Slices> checkpoint() {
     List<Slices> all = new ArrayList<>();
     tables.values().forEach(table -> all.add(new Slices(table)));

@@ -1,15 +1,15 @@
 /**
- * Small durable state of the protocols: tables of entries, the last value of a key wins.
+ * Small durable state, such as that of the protocols: tables in which the last value of a key wins.
  *
  * <pre>
  *   a protocol ─▶ Tables ─▶ Table ─▶ MessageLog      TablePut, TableRemoved; written anew by checkpoints
- *                         └──▶ memory, charged to the budget: what is read is read from there
+ *                         └──▶ memory, charged to the budget: all reads come from here
  *   any publisher ─▶ RetainedStore ─▶ Table           the retained message of each topic
  * </pre>
  *
- * <p>For what belongs to the broker and is no message on its way: retained messages, sessions.
- * Values are messages, so that they have a payload, headers, and an age. Any thread. A table's lock
- * may be taken by who holds a subscription's; a table calls nobody but the log.
+ * <p>Tables hold everything but queued messages: retained messages, sessions, schedules. Values are
+ * messages, so they have a payload, headers and an age. Any thread. A thread may take a table's
+ * lock while it holds a subscription's; a table calls only the log.
  */
 @NullMarked
 package io.blipmq.core.table;

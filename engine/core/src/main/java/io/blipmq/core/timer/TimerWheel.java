@@ -72,7 +72,7 @@ public final class TimerWheel {
     }
   }
 
-  /** Takes a timeout out; false if it was not scheduled, for example because it is firing. */
+  /** Cancels a timeout; returns false if it was not scheduled, for example because it is firing. */
   public boolean cancel(Timeout timeout) {
     lock.lock();
     try {
@@ -137,7 +137,7 @@ public final class TimerWheel {
     } finally {
       lock.unlock();
     }
-    // A slot has its last one first; the sort leaves those of one tick as they are.
+    // A slot lists its newest timeout first, and the sort is stable within a tick.
     Collections.reverse(due);
     due.sort(Comparator.comparingLong(timeout -> timeout.tick));
     return due;
