@@ -12,6 +12,10 @@ import io.blipmq.cluster.Change;
 import io.blipmq.cluster.Member;
 import io.blipmq.cluster.NodeStats;
 import io.blipmq.cluster.Standing;
+import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.admin.ClientAdministration;
+import io.blipmq.core.registry.RecordedFuture;
+import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Problem;
@@ -126,7 +130,9 @@ public record ClusterRequests(Optional<Cluster> cluster) {
   }
 
   private static void moveLeader(Exchange exchange, Cluster changed, String to) {
-    exchange.changed("cluster.leader_moved", to);
+    // Audited first, because this broker ends once the lead has moved.
+    admin(exchange)
+        .change(new AuditEvent("cluster.leader_moved", to, Map.of()), done -> done.complete(null));
     exchange.answer(Response.empty(HttpResponseStatus.ACCEPTED));
     var ignored =
         changed
@@ -147,8 +153,11 @@ public record ClusterRequests(Optional<Cluster> cluster) {
           "expected {\"name\":\"n4\",\"address\":\"host:port\"}, where the other nodes reach it;"
               + " got the name \"%s\" and the address \"%s\"".formatted(name, address));
     }
-    change(exchange, changed, new Change.Add(new Member(name, address)));
-    exchange.changed("cluster.node_added", name, Map.of("address", address));
+    change(
+        exchange,
+        changed,
+        new Change.Add(new Member(name, address)),
+        new AuditEvent("cluster.node_added", name, Map.of("address", address)));
   }
 
   private void remove(Exchange exchange) {
@@ -164,8 +173,11 @@ public record ClusterRequests(Optional<Cluster> cluster) {
       throw new BlipException.Conflict(
           name + " is the leader; transfer leadership first: blipmq cluster move-leader");
     }
-    change(exchange, changed, new Change.Remove(name));
-    exchange.changed("cluster.node_removed", name);
+    change(
+        exchange,
+        changed,
+        new Change.Remove(name),
+        new AuditEvent("cluster.node_removed", name, Map.of()));
   }
 
   private Cluster changing(Exchange exchange) {
@@ -201,20 +213,34 @@ public record ClusterRequests(Optional<Cluster> cluster) {
     return members;
   }
 
-  private static void change(Exchange exchange, Cluster cluster, Change wanted) {
+  /** Waits until the nodes have agreed on a change, and audits the outcome. */
+  private static void change(Exchange exchange, Cluster cluster, Change wanted, AuditEvent event) {
+    ClientAdministration admin = admin(exchange);
     exchange.answerSlowly(() -> {
-      try {
-        cluster.change(wanted).join();
-        return Response.empty(HttpResponseStatus.NO_CONTENT);
-      } catch (CompletionException e) {
-        throw e.getCause() instanceof BlipException known
-            ? known
-            : new BlipException.Conflict(
-                "the nodes have not agreed on the change yet; check its progress with blipmq"
-                    + " cluster: "
-                    + reason(e));
-      }
+      admin.change(event, agreed -> request(cluster, wanted, agreed));
+      return Response.empty(HttpResponseStatus.NO_CONTENT);
     });
+  }
+
+  private static boolean request(Cluster cluster, Change wanted, RecordedFuture agreed) {
+    try {
+      cluster.change(wanted).join();
+      agreed.recorded();
+    } catch (CompletionException e) {
+      agreed.failed(
+          e.getCause() instanceof BlipException known
+              ? known
+              : new BlipException.Conflict(
+                  "the nodes have not agreed on the change yet; check its progress with blipmq"
+                      + " cluster: "
+                      + reason(e)));
+    }
+    return true;
+  }
+
+  private static ClientAdministration admin(Exchange exchange) {
+    return RemoteCaller.admin(exchange.services(), exchange.access(), exchange.connection())
+        .clients();
   }
 
   private static String reason(Throwable failure) {
