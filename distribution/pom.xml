@@ -17,6 +17,7 @@
 
   <properties>
     <image.skip>false</image.skip>
+    <packages.skip>false</packages.skip>
   </properties>
 
   <dependencies>
@@ -133,6 +134,17 @@
             <configuration>
               <skip>${image.skip}</skip>
               <executable>${project.basedir}/image/image.sh</executable>
+            </configuration>
+          </execution>
+          <execution>
+            <id>python-and-node</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>${packages.skip}</skip>
+              <executable>${project.basedir}/packages.sh</executable>
             </configuration>
           </execution>
           <execution>

@@ -33,6 +33,8 @@ package paho.mqtt.c-examples paho_c_sub
 package shellcheck shellcheck
 package python3 /usr/bin/python3
 /usr/bin/python3 -c 'import paho.mqtt.client' 2>/dev/null || packages+=(python3-paho-mqtt)
+/usr/bin/python3 -c 'import setuptools, wheel, pip' 2>/dev/null ||
+  packages+=(python3-pip python3-setuptools python3-wheel)
 
 sudo=()
 ((EUID == 0)) || sudo=(sudo -n)
@@ -78,7 +80,18 @@ if ! command -v valkey-server >/dev/null || ! command -v redis-py-python >/dev/n
   } || echo "clients.sh: Valkey could not be installed with micromamba; its tests are skipped" >&2
 fi
 
+# The oldest Python that the Python package supports, with Celery and mypy.
+if ! command -v celery-python >/dev/null; then
+  folder=${XDG_CACHE_HOME:-$HOME/.cache}/blipmq/celery
+  {
+    micromamba create --yes --quiet --prefix "$folder" --channel conda-forge python=3.10 celery=5.6 mypy &&
+      "${sudo[@]}" ln -sf "$folder/bin/python3" /usr/local/bin/celery-python
+  } || echo "clients.sh: Celery could not be installed with micromamba; its tests are skipped" >&2
+fi
+
 if command -v npm >/dev/null; then
-  npm ci --prefix "$root/verification/third-party-clients" --no-audit --no-fund ||
-    echo "clients.sh: the packages of npm could not be installed; their tests are skipped" >&2
+  for folder in verification/third-party-clients clients/node; do
+    npm ci --prefix "$root/$folder" --no-audit --no-fund ||
+      echo "clients.sh: the npm packages of $folder could not be installed; their tests are skipped" >&2
+  done
 fi

@@ -1,22 +1,25 @@
 #!/usr/bin/env bash
-# Lints the JavaScript (ESLint, and tsc --checkJs for the product's own), the shell scripts (ShellCheck)
-# and the Python (Ruff) of the repository, except the files in verification/lint/exempt.txt.
+# Lints the JavaScript and TypeScript (ESLint, and tsc for the product's own), the shell scripts
+# (ShellCheck) and the Python (Ruff, and mypy for the package) of the repository, except the files in
+# verification/lint/exempt.txt.
 #
 #   verification/scripts/lint.sh
 #
-# Requires Node.js 20.19 or newer, shellcheck and ruff: verification/scripts/clients.sh installs them.
+# Requires Node.js 20.19 or newer, shellcheck, ruff and mypy: verification/scripts/clients.sh installs them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 lint=verification/lint
 
-for program in npm shellcheck ruff; do
+for program in npm shellcheck ruff celery-python; do
   command -v $program >/dev/null || {
     echo "lint: $program is missing; verification/scripts/clients.sh installs it" >&2
     exit 1
   }
 done
-[[ $lint/node_modules/.package-lock.json -nt $lint/package-lock.json ]] ||
-  npm ci --prefix $lint --no-audit --no-fund --prefer-offline >/dev/null
+for folder in $lint clients/node; do
+  [[ $folder/node_modules/.package-lock.json -nt $folder/package-lock.json ]] ||
+    npm ci --prefix "$folder" --no-audit --no-fund --prefer-offline >/dev/null
+done
 
 javascript=() shell=() python=()
 while IFS= read -r file; do
@@ -52,6 +55,8 @@ check_types || failed+=(tsc)
 shellcheck --external-sources "${shell[@]}" || failed+=(ShellCheck)
 ((${#python[@]} == 0)) || ruff check --quiet --no-cache --config $lint/ruff.toml "${python[@]}" ||
   failed+=(Ruff)
+(cd clients/python && celery-python -m mypy --cache-dir /dev/null --no-error-summary) || failed+=(mypy)
+(cd clients/node && npx --no tsc -- --noEmit && npx --no eslint -- --max-warnings 0 src) || failed+=(TypeScript)
 
 if ((${#failed[@]} > 0)); then
   echo "lint: failed: ${failed[*]}" >&2

@@ -108,6 +108,10 @@ final class DocumentationReader {
             path,
             "BLIPMQ_ADDR",
             "127.0.0.1:" + port,
+            "PYTHONPATH",
+            Path.of("../../clients/python/src").toAbsolutePath().normalize().toString(),
+            "PYTHONDONTWRITEBYTECODE",
+            "1",
             "no_proxy",
             "localhost,127.0.0.1"));
   }

@@ -1,0 +1,29 @@
+/** The base of all errors that this package throws. */
+export class BlipError extends Error {
+  override name = this.constructor.name;
+}
+
+/** The broker refused a request. */
+export class Refused extends BlipError {
+  /** The broker's error code, such as 403 or 413. */
+  readonly code: number;
+
+  constructor(code: number, detail: string) {
+    super(detail);
+    this.code = code;
+  }
+}
+
+/** No broker answered in time. A message that was being published may have been stored. */
+export class Unavailable extends BlipError {}
+
+/** A job ended without a result. The message has the worker's error if there is one. */
+export class JobFailed extends BlipError {}
+
+/** A job has not ended within the time that the caller would wait. */
+export class Timeout extends BlipError {}
+
+/** Throw this in a handler to make the job a dead letter without further attempts. */
+export class Reject extends Error {
+  override name = 'Reject';
+}

@@ -1,0 +1,109 @@
+// Converts between JavaScript values and the JSON form of messages in the HTTP API.
+
+import { gunzipSync } from 'node:zlib';
+import { Reject } from './errors.js';
+
+/** A message to publish. */
+export interface Line {
+  payload: string;
+  encoding?: string;
+  key?: string | undefined;
+  headers: Record<string, string>;
+  delay_ms?: number;
+  ttl_ms?: number;
+}
+
+/** A message that the broker has sent. */
+export interface Fields {
+  topic?: string;
+  id?: string;
+  receipt?: string;
+  attempt?: number;
+  key?: string;
+  headers?: Record<string, string>;
+  encoding: string;
+  payload: string;
+}
+
+export interface PublishOptions {
+  /** Messages with the same key are handled one at a time, in order. */
+  key?: string;
+  /** How many milliseconds to wait before delivery, or the time to deliver at. */
+  delay?: number | Date;
+  /** How many milliseconds after publishing the message expires. */
+  ttl?: number;
+  /** An id that was used in the last two minutes adds no second message. */
+  dedupId?: string;
+  headers?: Record<string, string>;
+}
+
+const JSON_TYPE = 'application/json';
+
+/** Returns a batch line with bytes as they are, and any other value as JSON. */
+export function encode(data: unknown, { key, delay, ttl, dedupId, headers }: PublishOptions = {}): Line {
+  const binary = data instanceof Uint8Array;
+  const line: Line = {
+    payload: binary ? Buffer.from(data).toString('base64') : (JSON.stringify(data) ?? 'null'),
+    key,
+    headers: { 'content-type': binary ? 'application/octet-stream' : JSON_TYPE, ...headers },
+  };
+  if (binary) line.encoding = 'base64';
+  if (delay instanceof Date) line.headers['blip-deliver-at'] = delay.toISOString();
+  else if (delay !== undefined) line.delay_ms = Math.max(0, Math.ceil(delay));
+  if (ttl !== undefined) line.ttl_ms = Math.max(1, Math.ceil(ttl));
+  if (dedupId !== undefined) line.headers['blip-dedup-id'] = dedupId;
+  return line;
+}
+
+/** A message that the broker has delivered. */
+export class Message<Data = unknown> {
+  readonly topic: string;
+  readonly key: string | undefined;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly #fields: Fields;
+  #decoded: { data: Data } | undefined;
+
+  /** @internal */
+  constructor(fields: Fields) {
+    this.#fields = fields;
+    this.topic = fields.topic ?? '';
+    this.key = fields.key;
+    this.headers = fields.headers ?? {};
+  }
+
+  /** The payload as it was published. */
+  get payload(): Buffer {
+    return Buffer.from(this.#fields.payload, this.#fields.encoding === 'base64' ? 'base64' : 'utf8');
+  }
+
+  /**
+   * The payload by its content type: a JSON value, a string for text, or else a Buffer. A payload
+   * without a content type is taken as the first of these three that fits.
+   */
+  get data(): Data {
+    return (this.#decoded ??= { data: this.#decode() as Data }).data;
+  }
+
+  #decode(): unknown {
+    const type = (this.headers['content-type'] ?? '').replace(/;.*/s, '').trim().toLowerCase();
+    const packed = this.headers['content-encoding'] === 'gzip';
+    const plain = !packed && this.#fields.encoding !== 'base64';
+    try {
+      const bytes = () => (packed ? gunzipSync(this.payload) : this.payload);
+      const text = () => (plain ? this.#fields.payload : bytes().toString());
+      if (type === JSON_TYPE || type.endsWith('+json')) return JSON.parse(text());
+      if (type.startsWith('text/')) return text();
+      return type === '' && plain ? guess(text()) : bytes();
+    } catch (cause) {
+      throw new Reject(`the payload is not valid ${type || 'gzip'}: ${String(cause)}`, { cause });
+    }
+  }
+}
+
+function guess(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+}

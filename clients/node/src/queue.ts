@@ -1,0 +1,182 @@
+// Queues of jobs, and plain topics.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Client, type ClientOptions, path } from './client.js';
+import { JobFailed, Refused, Timeout } from './errors.js';
+import type { Source } from './leases.js';
+import { encode, type Fields, Message, type PublishOptions } from './payload.js';
+import { type Handler, Worker, type WorkOptions } from './worker.js';
+
+export type Status = 'scheduled' | 'waiting' | 'running' | 'retrying' | 'done' | 'dead' | 'dropped' | 'unknown';
+
+export interface TopicOptions extends ClientOptions {
+  /** A client to share with other queues and topics, instead of the options for a new one. */
+  client?: Client;
+}
+
+export interface QueueOptions extends TopicOptions {
+  /** The group whose workers share the jobs. Default: `workers`. */
+  group?: string;
+  /** The priorities, most urgent first. Each has its own topic, `name/priority`. */
+  priorities?: readonly string[];
+}
+
+export interface EnqueueOptions extends PublishOptions {
+  /** Keeps the handler's value for a day, for `result`. */
+  keepResult?: boolean;
+  /** One of the queue's priorities. Default: the last. */
+  priority?: string;
+}
+
+interface Report {
+  status: Status;
+  detail?: string;
+  result?: Fields;
+}
+
+const ENDED: readonly Status[] = ['done', 'dead', 'dropped', 'unknown'];
+const MAX_POLL_MILLIS = 500;
+const NO_GROUP = 410;
+
+/** A published job. Store its `id` to ask for it later with `Queue.job`. */
+export class JobHandle<Result = unknown> {
+  readonly topic: string;
+  readonly id: string;
+  readonly #source: Source;
+
+  /** @internal */
+  constructor(source: Source, topic: string, id: string) {
+    this.#source = source;
+    this.topic = topic;
+    this.id = id;
+  }
+
+  async status(): Promise<Status> {
+    return (await this.#report()).status;
+  }
+
+  /** Waits until the job is done. Throws JobFailed with the worker's error, or Timeout. */
+  async wait({ timeout = Infinity } = {}): Promise<void> {
+    await this.#done(timeout);
+  }
+
+  /** Like `wait`, and returns the handler's value. The job must have `keepResult`. */
+  async result({ timeout = Infinity } = {}): Promise<Result> {
+    const { result, detail = 'enqueue it with keepResult, and ask within a day' } = await this.#done(timeout);
+    if (!result) throw new JobFailed(`job ${this.id} is done, but has no result: ${detail}`);
+    return new Message<Result>(result).data;
+  }
+
+  #report(): Promise<Report> {
+    const { client, group } = this.#source;
+    return client.request('GET', path(['topics', this.topic, 'messages', this.id], { group }));
+  }
+
+  async #done(timeout: number): Promise<Report> {
+    const deadline = performance.now() + timeout;
+    for (let pause = 2; ; pause = Math.min(1.5 * pause, MAX_POLL_MILLIS)) {
+      const report = await this.#report();
+      const { status, detail = 'no reason is known' } = report;
+      if (status === 'done') return report;
+      if (ENDED.includes(status)) throw new JobFailed(`job ${this.id} is ${status}: ${detail}`);
+      const left = deadline - performance.now();
+      if (left <= 0) throw new Timeout(`job ${this.id} in ${this.topic} is still ${status} after ${timeout} ms`);
+      await sleep(Math.min(pause, left));
+    }
+  }
+}
+
+/** A topic and the group whose workers share its jobs. Creating one performs no I/O. */
+export class Queue<Data = unknown, Result = unknown> {
+  readonly name: string;
+  readonly #source: Source;
+  #group: Promise<void> | undefined;
+
+  constructor(name: string, options: QueueOptions = {}) {
+    const { client = new Client(options), group = 'workers', priorities = [] } = options;
+    const priority = priorities.map((each) => `${name}/${each}`);
+    this.name = name;
+    this.#source = { client, group, priority, pattern: priority.length > 0 ? `${name}/+` : name };
+  }
+
+  /** Publishes bytes or a JSON value, and resolves once the broker has stored it. Concurrent calls are batched. */
+  async enqueue(data: Data, options: EnqueueOptions = {}): Promise<JobHandle<Result>> {
+    const topic = this.#topic(options.priority);
+    const line = encode(data, options);
+    if (options.keepResult) line.headers['blip-keep-result'] = 'true';
+    await this.#ensureGroup();
+    return new JobHandle(this.#source, topic, await this.#source.client.publish(topic, line));
+  }
+
+  /** Returns the handle of a job that was published earlier, in any language. */
+  job(id: string, { priority }: { priority?: string } = {}): JobHandle<Result> {
+    return new JobHandle(this.#source, this.#topic(priority), id);
+  }
+
+  /** Declares a recurring job. Declaring it again changes nothing, so call this at every start. */
+  async schedule(name: string, cron: string, data: Data, options: { zone?: string; priority?: string } = {}): Promise<void> {
+    const body = { cron, zone: options.zone, topic: this.#topic(options.priority), message: encode(data) };
+    await this.#ensureGroup();
+    await this.#source.client.request('PUT', path(['schedules', name]), body);
+  }
+
+  /** Starts a worker. Returning from the handler finishes the job, and throwing retries it. */
+  work(handler: Handler<Data, Result>, options: WorkOptions = {}): Worker {
+    return new Worker(this.#source, handler as Handler<unknown, unknown>, options);
+  }
+
+  #topic(priority: string | undefined): string {
+    if (priority === undefined) return this.#source.priority.at(-1) ?? this.name;
+    const topic = `${this.name}/${priority}`;
+    if (this.#source.priority.includes(topic)) return topic;
+    throw new RangeError(`queue ${this.name} has no priority "${priority}"; list it in the option priorities`);
+  }
+
+  #ensureGroup(): Promise<void> {
+    return (this.#group ??= this.#createGroup().catch((error: unknown) => {
+      // An API key that may only publish leaves this to the workers.
+      if (error instanceof Refused && error.code === 403) return;
+      this.#group = undefined;
+      throw error;
+    }));
+  }
+
+  /** Creates a missing group, so that jobs are kept however long the first worker takes to start. */
+  async #createGroup(): Promise<void> {
+    const { client, pattern, group } = this.#source;
+    const target = path(['topics', pattern, 'groups', group]);
+    try {
+      await client.request('GET', target);
+    } catch (error) {
+      if (!(error instanceof Refused && error.code === NO_GROUP)) throw error;
+      await client.request('PUT', target, { preset: 'jobs' });
+    }
+  }
+}
+
+/** A plain topic, or a pattern to follow. Creating one performs no I/O. */
+export class Topic<Data = unknown> {
+  readonly name: string;
+  readonly #client: Client;
+
+  constructor(name: string, options: TopicOptions = {}) {
+    this.name = name;
+    this.#client = options.client ?? new Client(options);
+  }
+
+  /** Publishes bytes or a JSON value, and resolves once the broker has stored it. */
+  async publish(data: Data, options: PublishOptions = {}): Promise<void> {
+    await this.#client.publish(this.name, encode(data, options));
+  }
+
+  /**
+   * Yields messages from `latest`, `earliest`, `offset:N` or `time:T` on, and acknowledges nothing.
+   * After a reconnect, a topic with one partition resumes without a gap; anything else begins at
+   * `from` again.
+   */
+  async *follow(from = 'latest'): AsyncGenerator<Message<Data>, void> {
+    for await (const fields of this.#client.events(path(['topics', this.name, 'messages'], { from }))) {
+      yield new Message<Data>(fields);
+    }
+  }
+}

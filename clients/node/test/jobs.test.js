@@ -1,0 +1,169 @@
+// Queues, workers and topics against a real broker.
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { after, before, test } from 'node:test';
+import { Client, Queue, Reject, Topic } from 'blipmq';
+import { Broker } from './support.js';
+
+const broker = new Broker();
+const workers = [];
+const timeout = 60_000;
+const numbers = (count) => [...Array(count).keys()];
+let client;
+
+before(async () => {
+  await broker.start();
+  client = new Client({ address: broker.address, apiKey: 'secret' });
+});
+
+after(async () => {
+  await Promise.all(workers.map((worker) => worker.close()));
+  await broker.close();
+});
+
+/** Runs a test with a queue of its own. */
+function queueTest(title, body, options = {}) {
+  const name = title.replace(/\W+/g, '-');
+  test(title, { timeout }, (context) => {
+    const queue = new Queue(name, { client, ...options });
+    const group = `/topics/${name}/groups/workers`;
+    return body({
+      queue,
+      group,
+      work: (handler, more) => workers.push(queue.work(handler, { signals: false, onError() {}, ...more })),
+      configure: (settings) => client.request('PUT', group, { preset: 'jobs', ...settings }),
+      spawn(variables) {
+        const program = broker.worker({ QUEUE: name, ...variables });
+        context.after(() => program.kill());
+        return program;
+      },
+    });
+  });
+}
+
+queueTest('values and bytes make the round trip', async ({ queue, work }) => {
+  const values = [{ größe: [1, 2.5, null] }, 'text', '7', Buffer.from([255, 0]), Buffer.from('[]'), null];
+  const jobs = await Promise.all(values.map((value) => queue.enqueue(value, { keepResult: true })));
+  assert.equal(await jobs[0].status(), 'waiting');
+  const ids = [];
+  work((job) => ids.push(job.id) && job.data);
+  assert.deepEqual(await Promise.all(jobs.map((job) => queue.job(job.id).result())), values);
+  assert.deepEqual(ids, jobs.map((job) => job.id));
+});
+
+queueTest('an error is retried and reaches the producer', async ({ queue, work, configure }) => {
+  await configure({ max_retries: 2, retry_backoff_ms: 1 });
+  const attempts = [];
+  work(function failing(job) {
+    attempts.push(job.attempt);
+    throw job.data === 'rejected' ? new Reject('never') : new TypeError('no customer');
+  });
+  await assert.rejects((await queue.enqueue('failed')).wait(), /dead: TypeError: no customer\n {2}at failing/);
+  await assert.rejects((await queue.enqueue('rejected')).wait(), /dead: Reject: never/);
+  assert.deepEqual(attempts, [1, 2, 3, 1]);
+});
+
+queueTest('jobs with one key stay in order through failures', async ({ queue, work, configure }) => {
+  await configure({ retry_backoff_ms: 1 });
+  const done = [[], [], []];
+  const failed = new Set();
+  const jobs = await Promise.all(numbers(90).map((number) => queue.enqueue(number, { key: String(number % 3) })));
+  work(
+    ({ data, key }) => {
+      if (data % 7 === 3 && !failed.has(data) && failed.add(data)) throw new Error('once');
+      done[key].push(data);
+    },
+    { concurrency: 8 },
+  );
+  await Promise.all(jobs.slice(-3).map((job) => job.wait()));
+  assert.deepEqual(done, numbers(3).map((key) => numbers(90).filter((number) => number % 3 === key)));
+});
+
+queueTest(
+  'urgent jobs go first',
+  async ({ queue, work }) => {
+    const normal = await queue.enqueue('normal');
+    await queue.enqueue('urgent', { priority: 'urgent' });
+    const order = [];
+    work((job) => order.push(job.data));
+    await normal.wait();
+    assert.deepEqual(order, ['urgent', 'normal']);
+  },
+  { priorities: ['urgent', 'normal'] },
+);
+
+queueTest('a refused job fails only its own caller', async ({ queue }) => {
+  const options = [{}, { delay: 2000, ttl: 1000 }, { key: 'k', headers: { '': 'x' } }, { delay: new Date(4e12) }];
+  const [first, second, third, last] = await Promise.allSettled(options.map((each) => queue.enqueue(1, each)));
+  assert.deepEqual([second.reason.code, third.reason.code], [400, 400]);
+  assert.equal(await first.value.status(), 'waiting');
+  await assert.rejects(last.value.wait({ timeout: 0 }), /still scheduled/);
+});
+
+queueTest('a job that exceeds its timeout fails', async ({ queue, work, configure }) => {
+  await configure({ max_retries: 0 });
+  work((job) => once(job.signal, 'abort'), { timeout: 1 });
+  await assert.rejects((await queue.enqueue(1)).wait(), /longer than its timeout/);
+});
+
+queueTest('a worker learns that it has lost a job', async ({ queue, group, work, configure }) => {
+  await configure({ ack_deadline_ms: 900 });
+  await queue.enqueue(1);
+  const reason = await new Promise((resolve) =>
+    work(async ({ signal }) => {
+      await Promise.all([once(signal, 'abort'), client.request('POST', `${group}/seek`, { from: 'latest' })]);
+      resolve(signal.reason);
+    }),
+  );
+  assert.match(reason.message, /no longer leased/);
+});
+
+queueTest('a running job outlasts a kill of the broker', async ({ queue, spawn }) => {
+  const job = await queue.enqueue('held', { keepResult: true });
+  const worker = spawn({ CONCURRENCY: '2' });
+  await worker.expect(/started held/);
+  await broker.program.kill();
+  const [next] = await Promise.all([queue.enqueue('next', { keepResult: true }), broker.start()]);
+  assert.equal(await next.result(), 'next');
+  assert.equal(await job.status(), 'running');
+  worker.process.stdin.write('\n');
+  assert.equal(await job.result(), 'held');
+  await worker.expect(/started next/);
+  assert.equal(worker.seen.filter((line) => line === 'started held').length, 1);
+});
+
+queueTest('SIGTERM finishes the running job and leaves the rest untouched', async ({ queue, spawn }) => {
+  const jobs = await Promise.all([...numbers(50), 'held', ...numbers(50)].map((data) => queue.enqueue(data)));
+  const worker = spawn();
+  await worker.expect(/started held/);
+  worker.process.kill('SIGTERM');
+  await worker.expect(/stopping/);
+  worker.process.stdin.write('\n');
+  assert.equal(await worker.exited, 0);
+  const statuses = await Promise.all(jobs.map((job) => job.status()));
+  assert.deepEqual(statuses, [...Array(51).fill('done'), ...Array(50).fill('waiting')]);
+});
+
+queueTest('topics and schedules', async ({ queue }) => {
+  const topic = new Topic(queue.name, { client });
+  await topic.publish({ n: 1 }, { key: 'k' });
+  await queue.schedule('daily', '0 6 * * MON, WED', 'report', { zone: 'europe/berlin' });
+  await client.request('POST', '/schedules/daily/run');
+  const seen = [];
+  for await (const { key, data } of topic.follow('earliest')) if (seen.push([key, data]) === 2) break;
+  assert.deepEqual(seen, [['k', { n: 1 }], [undefined, 'report']]);
+});
+
+queueTest('a node that is down is skipped, and errors say what to do', async ({ queue: { name } }) => {
+  const closing = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  await once(closing.unref(), 'listening');
+  const down = `127.0.0.1:${closing.address().port}`;
+  const cluster = new Queue(name, { address: `${down}, ${broker.address}`, apiKey: 'secret', timeout: 0 });
+  assert.equal(await (await cluster.enqueue(1)).status(), 'waiting');
+  await assert.rejects(new Queue(name, { address: down, timeout: 0 }).enqueue(1), /start it, or set BLIPMQ_ADDR/);
+  const keyless = new Queue(name, { address: broker.address });
+  await assert.rejects(keyless.enqueue(1), /set BLIPMQ_API_KEY/);
+  await assert.rejects(keyless.work(() => {}).closed, /set BLIPMQ_API_KEY/);
+});

@@ -1,0 +1,101 @@
+"""Converts between Python values and the JSON form of messages in the HTTP API."""
+
+from __future__ import annotations
+
+import base64
+import gzip
+import json
+import math
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+from functools import cached_property
+from typing import Any
+
+from ._errors import Reject
+
+Json = dict[str, Any]
+Duration = float | timedelta
+
+JSON_TYPE = "application/json"
+
+
+def millis(duration: Duration) -> int:
+    """Converts seconds or a timedelta, and rounds up so that a short time never means none."""
+    seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    return max(0, math.ceil(seconds * 1000))
+
+
+def encode(data: object, headers: Mapping[str, str] | None = None, key: str | None = None) -> Json:
+    """Returns a batch line with bytes as they are, and any other value as JSON."""
+    line: Json
+    if isinstance(data, (bytes, bytearray, memoryview)):
+        line = {"payload": base64.b64encode(data).decode(), "encoding": "base64"}
+        content_type = "application/octet-stream"
+    else:
+        try:
+            line = {"payload": json.dumps(data, separators=(",", ":"), ensure_ascii=False, allow_nan=False)}
+            # An unpaired surrogate has no UTF-8 form, so it stays an escape.
+            line["payload"] = line["payload"].encode(errors="backslashreplace").decode()
+        except (TypeError, ValueError) as error:
+            raise TypeError(f"{error}; use bytes, or values that json.dumps accepts") from None
+        content_type = JSON_TYPE
+    line["headers"] = {"content-type": content_type, **(headers or {})}
+    if key is not None:
+        line["key"] = key
+    return line
+
+
+def set_times(line: Json, delay: Duration | datetime | None, ttl: Duration | None) -> None:
+    """Adds a delay or a delivery time, and a time to live, to a batch line."""
+    if isinstance(delay, datetime):
+        line["headers"]["blip-deliver-at"] = delay.astimezone().isoformat()
+    elif delay is not None:
+        line["delay_ms"] = millis(delay)
+    if ttl is not None:
+        line["ttl_ms"] = max(1, millis(ttl))
+
+
+class Message:
+    """A message that the broker has delivered."""
+
+    def __init__(self, fields: Json) -> None:
+        self._fields = fields
+        self.topic: str = fields.get("topic", "")
+        self.key: str | None = fields.get("key")
+        self.headers: dict[str, str] = fields.get("headers", {})
+
+    @cached_property
+    def payload(self) -> bytes:
+        """The payload as it was published."""
+        text: str = self._fields["payload"]
+        return base64.b64decode(text) if self._fields["encoding"] == "base64" else text.encode()
+
+    @cached_property
+    def data(self) -> Any:  # noqa: ANN401 - JSON can hold any value
+        """The payload by its content type: a JSON value, a str for text, or else bytes.
+
+        A payload without a content type is taken as the first of these three that fits.
+        """
+        kind = self.headers.get("content-type", "").partition(";")[0].strip().lower()
+        raw = self.payload
+        try:
+            if self.headers.get("content-encoding") == "gzip":
+                raw = gzip.decompress(raw)
+            if kind == JSON_TYPE or kind.endswith("+json"):
+                return json.loads(raw)
+            if kind.startswith("text/"):
+                return raw.decode()
+        except (ValueError, OSError, EOFError) as error:
+            raise Reject(f"the payload is not valid {kind or 'gzip'}: {error}") from error
+        return raw if kind else _guess(raw)
+
+
+def _guess(raw: bytes) -> object:
+    try:
+        text = raw.decode()
+    except UnicodeDecodeError:
+        return raw
+    try:
+        return json.loads(text)
+    except ValueError:
+        return text

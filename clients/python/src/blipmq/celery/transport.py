@@ -1,0 +1,419 @@
+"""A Kombu transport.
+
+A durable queue is the topic `celery/queues/NAME` with the group `workers`. Its messages stay leased
+for as long as the consumer holds them, and a task with an ETA waits in the broker. Broadcasts,
+events and replies to remote control are QoS 0 messages in `celery/exchanges/NAME`, which every
+bound consumer follows.
+
+Background threads receive messages and put them in the transport's inbox. Callbacks run only in
+the thread that drains events, or in Celery's event loop.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import socket
+import threading
+import time
+from collections import deque
+from collections.abc import Callable
+from datetime import datetime, timezone
+from queue import Empty
+from typing import Any, NamedTuple
+from urllib.parse import quote
+
+from kombu.transport import virtual
+from kombu.utils.json import dumps, loads
+
+from .._client import NO_GROUP, Client, path
+from .._errors import BlipError, Refused, Unavailable
+from .._leases import Leases, log
+from .._payload import JSON_TYPE, Json, Message, set_times
+from .._queue import create_group
+from ._urls import client_for
+
+GROUP = "workers"
+POLL_SECONDS = 1.0
+MAX_FETCH = 100
+PERSISTENT = 2
+LATEST = "latest"
+
+
+def _topic(kind: str, name: str) -> str:
+    return f"celery/{kind}/{quote(name, safe='@:')}"
+
+
+def _line(message: Json) -> Json:
+    return {"payload": dumps(message), "headers": {"content-type": JSON_TYPE}}
+
+
+class Arrival(NamedTuple):
+    channel: Channel
+    queue: str
+    message: Json
+    # Whether the message has a lease, and counts against the channel's prefetch.
+    leased: bool
+
+
+class QoS(virtual.QoS):
+    """Settles leases. The broker redelivers, so nothing is ever published again."""
+
+    restore_at_shutdown = False
+
+    def ack(self, delivery_tag: str) -> None:
+        super().ack(delivery_tag)
+        self.channel.settle(delivery_tag, Leases.ack)
+
+    def reject(self, delivery_tag: str, requeue: bool = False) -> None:
+        super().ack(delivery_tag)
+        reason = "the consumer rejected the message"
+        self.channel.settle(delivery_tag, lambda leases, tag: leases.fail(tag, reason, final=not requeue))
+
+    def restore_unacked(self) -> list[object]:
+        self._flush()
+        for tag in list(self._delivered):
+            super().ack(tag)
+            self.channel.settle(tag, Leases.release)
+        return []
+
+
+class Channel(virtual.Channel):
+    QoS = QoS
+
+    def __init__(self, connection: Transport, **options: Any) -> None:
+        super().__init__(connection, **options)
+        self._transport = connection
+        self._client: Client = connection.broker
+        self._leases: dict[str, Leases] = {}
+        self._held: dict[str, Leases] = {}
+        self._no_ack: set[str] = set()
+        self._cancelled: dict[str, threading.Event] = {}
+        self._fetchers: list[threading.Thread] = []
+
+    # Declarations
+
+    def _new_queue(self, queue: str, durable: bool = True, auto_delete: bool = False, **_: Any) -> None:
+        if not durable:
+            self._transport.transient.add(queue)
+        elif not auto_delete:
+            create_group(self._client, _topic("queues", queue), GROUP)
+
+    def queue_bind(self, queue: str, exchange: str | None = None, routing_key: str = "", *args: Any, **kw: Any) -> None:
+        super().queue_bind(queue, exchange, routing_key, *args, **kw)
+        if exchange and (queue in self._transport.transient or self.typeof(exchange).type == "fanout"):
+            # The consumer starts later, but must see the replies that are published from now on.
+            followed = self._transport.followed.setdefault(queue, {})
+            if followed.get(exchange, LATEST) == LATEST:
+                followed[exchange] = self._end(_topic("exchanges", exchange))
+
+    def _end(self, topic: str) -> str:
+        page = self._optional("GET", path("topics", topic, "messages", before="", max=1), 404)
+        return f"offset:{page['after']}" if page else "earliest"
+
+    def _has_queue(self, queue: str, **_: Any) -> bool:
+        return queue in self._transport.transient or bool(self._optional("GET", self._group(queue), 404, NO_GROUP))
+
+    def _size(self, queue: str) -> int:
+        if queue in self._transport.transient:
+            return 0
+        target = self._group(queue, "seek", dry_run="true")
+        return int(self._optional("POST", target, 403, 404, NO_GROUP, body={"from": "latest"}).get("skipped", 0))
+
+    def _purge(self, queue: str) -> int:
+        size = self._size(queue)
+        if size:
+            self._client.request("POST", self._group(queue, "seek"), {"from": "latest"})
+        return size
+
+    def _delete(self, queue: str, *_: object, **__: Any) -> None:
+        if self._transport.followed.pop(queue, None) is None:
+            self._optional("DELETE", path("topics", _topic("queues", queue)), 404)
+
+    def _group(self, queue: str, *action: str, **query: str) -> str:
+        return path("topics", _topic("queues", queue), "groups", GROUP, *action, **query)
+
+    def _optional(self, method: str, target: str, *codes: int, body: Json | None = None) -> Json:
+        """Sends a request, and returns nothing if it is refused with one of these codes."""
+        try:
+            return self._client.request(method, target, body)
+        except Refused as refusal:
+            if refusal.code not in codes:
+                raise
+            return {}
+
+    # Publishing
+
+    def basic_publish(self, message: Json, exchange: str, routing_key: str, **_: Any) -> None:
+        self._inplace_augment_message(message, exchange, routing_key)
+        if not exchange:
+            self._put(routing_key, message)
+            return
+        queues = self._lookup(exchange, routing_key)
+        stored = [queue for queue in queues if queue not in self._transport.followed]
+        for queue in stored:
+            self._put(queue, message)
+        transient = message["properties"].get("delivery_mode") != PERSISTENT
+        if transient or len(stored) < len(queues) or self.typeof(exchange).type == "fanout":
+            self._client.publish(_topic("exchanges", exchange), [{**_line(message), "qos": 0}])
+        elif not stored:
+            raise BlipError(
+                f"no queue that this process has declared is bound to exchange {exchange!r} with"
+                f" {routing_key!r}; name the queue in the task's route"
+            )
+
+    def _put(self, queue: str, message: Json, **_: Any) -> None:
+        line = _line(message)
+        with contextlib.suppress(KeyError, TypeError, ValueError):
+            eta = datetime.fromisoformat(message["headers"]["eta"])
+            set_times(line, eta if eta.tzinfo else eta.replace(tzinfo=timezone.utc), None)
+        self._client.publish(_topic("queues", queue), [line])
+
+    # Consuming
+
+    def basic_consume(self, queue: str, no_ack: bool, callback: Any, consumer_tag: str, **options: Any) -> None:
+        super().basic_consume(queue, no_ack, callback, consumer_tag, **options)
+        (self._no_ack.add if no_ack else self._no_ack.discard)(queue)
+        cancelled = self._cancelled[consumer_tag] = threading.Event()
+        followed = self._transport.followed.get(queue, {})
+        for exchange, start in followed.items():
+            self._start(self._follow, queue, exchange, start, cancelled)
+            followed[exchange] = LATEST
+        if not followed:
+            self._fetchers = [thread for thread in self._fetchers if thread.is_alive()]
+            self._fetchers.append(self._start(self._fetch, queue, self._leases_of(queue), cancelled))
+
+    def basic_cancel(self, consumer_tag: str) -> None:
+        queue = self._tag_to_queue.get(consumer_tag)
+        super().basic_cancel(consumer_tag)
+        with self._transport.changed:
+            self._cancelled.pop(consumer_tag, threading.Event()).set()
+            self._transport.changed.notify_all()
+            for arrival in self._transport.withdraw(self, queue):
+                self.settle(arrival.message["properties"]["delivery_tag"], Leases.release)
+
+    def basic_get(self, queue: str, no_ack: bool = False, **options: Any) -> Any:
+        message = super().basic_get(queue, no_ack, **options)
+        if message is not None and no_ack:
+            self.settle(message.delivery_tag, Leases.ack)
+        return message
+
+    def basic_qos(self, *args: Any, **options: Any) -> None:
+        with self._transport.changed:
+            super().basic_qos(*args, **options)
+            self._transport.changed.notify_all()
+
+    def close(self) -> None:
+        super().close()
+        for thread in self._fetchers:
+            thread.join(2 * POLL_SECONDS)
+        for tag in list(self._held):
+            self.settle(tag, Leases.release)
+        while self._leases:
+            self._leases.popitem()[1].close()
+
+    def settle(self, tag: str, how: Callable[[Leases, str], None]) -> None:
+        """Settles the lease of a delivery, if it has one."""
+        with self._transport.changed:
+            leases = self._held.pop(tag, None)
+            if leases is not None:
+                how(leases, tag)
+                self._transport.changed.notify_all()
+
+    def deliver(self, arrival: Arrival) -> None:
+        if arrival.queue in self._no_ack:
+            self.settle(arrival.message["properties"]["delivery_tag"], Leases.ack)
+        self._transport._deliver(arrival.message, arrival.queue)
+
+    def _get(self, queue: str, timeout: float | None = None) -> Json:
+        leases = self._leases_of(queue)
+        for fields in leases.receive(1, 0.05):
+            if (message := self._hold(leases, fields)) is not None:
+                return message
+        raise Empty
+
+    def _leases_of(self, queue: str) -> Leases:
+        if queue not in self._leases:
+            self._leases[queue] = Leases(self._client, _topic("queues", queue), GROUP)
+        return self._leases[queue]
+
+    def _hold(self, leases: Leases, fields: Json) -> Json | None:
+        receipt = fields.get("receipt", "")
+        try:
+            message: Json = loads(Message(fields).payload)
+            message["properties"]["delivery_tag"] = receipt
+            message["properties"]["delivery_info"]["redelivered"] = fields["attempt"] > 1
+        except (ValueError, KeyError, TypeError):
+            leases.fail(receipt, "the payload is not a Kombu message", final=True)
+            return None
+        self._held[receipt] = leases
+        return message
+
+    def _start(self, target: Callable[..., None], *arguments: object) -> threading.Thread:
+        def run() -> None:
+            try:
+                target(*arguments)
+            except BlipError as error:
+                self._transport.fail(error)
+
+        thread = threading.Thread(target=run, name="blipmq-consumer", daemon=True)
+        thread.start()
+        return thread
+
+    def _fetch(self, queue: str, leases: Leases, cancelled: threading.Event) -> None:
+        changed = self._transport.changed
+        while True:
+            with changed:
+                changed.wait_for(lambda: cancelled.is_set() or self._room() > 0)
+                room = self._room()
+            if cancelled.is_set():
+                return
+            try:
+                received = leases.receive(room, POLL_SECONDS)
+            except (Unavailable, Refused) as error:
+                if isinstance(error, Refused) and error.code <= 404:
+                    raise
+                log.warning("waiting for the broker: %s", error)
+                cancelled.wait(POLL_SECONDS)
+                continue
+            with changed:
+                for message in filter(None, (self._hold(leases, fields) for fields in received)):
+                    if cancelled.is_set():
+                        self.settle(message["properties"]["delivery_tag"], Leases.release)
+                    else:
+                        self._transport.arrived(Arrival(self, queue, message, True))
+
+    def _room(self) -> int:
+        limit: int = self.qos.prefetch_count or self._transport.waiting_room() + len(self._held)
+        return min(MAX_FETCH, limit - len(self._held))
+
+    def _follow(self, queue: str, exchange: str, start: str, cancelled: threading.Event) -> None:
+        target = path("topics", _topic("exchanges", exchange), "messages", **{"from": start})
+        for fields in self._client.events(target, cancelled):
+            with contextlib.suppress(ValueError, KeyError, TypeError):
+                message = loads(Message(fields).payload)
+                routing_key = message["properties"]["delivery_info"]["routing_key"]
+                with self._transport.changed:
+                    if not cancelled.is_set() and queue in self._lookup(exchange, routing_key):
+                        self._transport.arrived(Arrival(self, queue, message, False))
+
+
+class Transport(virtual.Transport):
+    """The transport for `blipmq://` and `blipmqs://` URLs."""
+
+    Channel = Channel
+
+    driver_type = driver_name = "blipmq"
+    default_port = 7878
+    can_parse_url = True
+    connection_errors = (*virtual.Transport.connection_errors, Unavailable)
+    channel_errors = (*virtual.Transport.channel_errors, Refused)
+    implements = virtual.Transport.implements.extend(
+        asynchronous=True, exchange_type=frozenset(["direct", "topic", "fanout"])
+    )
+
+    def __init__(self, client: Any, **options: Any) -> None:
+        super().__init__(client, **options)
+        urls = client.alt or [client.hostname if "://" in (client.hostname or "") else "blipmq://"]
+        self.broker = client_for(urls, client.ssl)
+        #: Guards the inbox and the channels' leases.
+        self.changed = threading.Condition()
+        #: The queues that were declared as not durable.
+        self.transient: set[str] = set()
+        #: For each queue that follows exchanges, where it starts in each of them.
+        self.followed: dict[str, dict[str, str]] = {}
+        self._inbox: deque[Arrival] = deque()
+        self._error: BlipError | None = None
+        self._wakeup: tuple[socket.socket, socket.socket] | None = None
+        self._last_delivery = 0.0
+        self._timer_set = False
+
+    def arrived(self, arrival: Arrival) -> None:
+        self._inbox.append(arrival)
+        self._wake()
+
+    def fail(self, error: BlipError) -> None:
+        """Raises an error of a background thread in the thread that drains events."""
+        with self.changed:
+            self._error = error
+            self._wake()
+
+    def waiting_room(self) -> int:
+        return MAX_FETCH - len(self._inbox)
+
+    def withdraw(self, channel: object, queue: str | None) -> list[Arrival]:
+        """Removes the undelivered messages of a cancelled consumer."""
+        taken = [each for each in self._inbox if (each.channel, each.queue) == (channel, queue)]
+        self._inbox = deque(each for each in self._inbox if (each.channel, each.queue) != (channel, queue))
+        return taken
+
+    def drain_events(self, connection: object, timeout: float | None = None) -> None:
+        with self.changed:
+            arrival = self.changed.wait_for(self._next, timeout)
+        if arrival is None:
+            raise TimeoutError
+        arrival.channel.deliver(arrival)
+
+    def register_with_event_loop(self, connection: object, loop: Any) -> None:
+        reader, writer = self._wakeup = socket.socketpair()
+        reader.setblocking(False)
+        writer.setblocking(False)
+
+        def readable() -> None:
+            with contextlib.suppress(BlockingIOError):
+                reader.recv(4096)
+
+        def tick() -> None:
+            if self._wakeup is None:
+                loop.on_tick.discard(tick)
+            else:
+                self._deliver_all(loop)
+
+        loop.add_reader(reader, readable)
+        loop.on_tick.add(tick)
+        self._unregister = functools.partial(loop.remove, reader)
+
+    def close_connection(self, connection: object) -> None:
+        super().close_connection(connection)
+        with self.changed:
+            sockets, self._wakeup = self._wakeup, None
+        if sockets:
+            self._unregister()
+            for each in sockets:
+                each.close()
+        self.broker.close()
+
+    def _deliver_all(self, loop: Any) -> None:
+        while True:
+            with self.changed:
+                arrival = self._next()
+            if arrival is None:
+                break
+            self._last_delivery = time.monotonic()
+            arrival.channel.deliver(arrival)
+        # Celery's thread pool queues acknowledgements without waking the event loop.
+        if not self._timer_set and any(channel._held for channel in self.channels):
+            self._timer_set = True
+            pause = min(0.25, 0.001 + (time.monotonic() - self._last_delivery) / 4)
+            loop.call_later(pause, lambda: setattr(self, "_timer_set", False))
+            self._wake_socket()
+
+    def _next(self) -> Arrival | None:
+        if self._error is not None:
+            error, self._error = self._error, None
+            raise error
+        for index, arrival in enumerate(self._inbox):
+            if not arrival.leased or arrival.channel.qos.can_consume():
+                del self._inbox[index]
+                self.changed.notify_all()
+                return arrival
+        return None
+
+    def _wake(self) -> None:
+        self.changed.notify_all()
+        self._wake_socket()
+
+    def _wake_socket(self) -> None:
+        if self._wakeup is not None:
+            with contextlib.suppress(BlockingIOError):
+                self._wakeup[1].send(b"!")

@@ -1,0 +1,75 @@
+"""Celery's workers, with both pools, against a real broker."""
+
+import os
+import time
+
+from blipmq._client import path
+from celery import chain, chord, group
+from support import PATIENCE, BrokerTest
+
+
+class CeleryTest(BrokerTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        os.environ["BLIPMQ_ADDR"] = cls.broker.address
+        cls.addClassCleanup(os.environ.pop, "BLIPMQ_ADDR")
+        import celery_app
+
+        cls.tasks = celery_app
+        cls.addClassCleanup(celery_app.app.close)
+
+    def worker(self, *options):
+        # The application in this process has the default queue.
+        self.name = "celery"
+        return self.program(
+            *["-m", "celery", "-A", "celery_app", "worker", "--concurrency", "2", "--without-mingle", "-l", "warning"],
+            *options,
+        )
+
+    def check_workflows(self):
+        add, total, flaky = self.tasks.add, self.tasks.total, self.tasks.flaky
+        self.assertEqual(add.delay(2, 3).get(PATIENCE), 5)
+        self.assertEqual(chain(add.s(1, 1), add.s(10))().get(PATIENCE), 12)
+        self.assertEqual(group(add.s(n, n) for n in range(20))().get(PATIENCE), list(range(0, 40, 2)))
+        self.assertEqual(chord(add.s(n, 1) for n in range(10))(total.s()).get(PATIENCE), 55)
+        self.assertEqual(flaky.delay(2).get(PATIENCE), 2)
+        with self.assertRaisesRegex(OSError, "not yet"):
+            flaky.delay(3).get(PATIENCE)
+        sent = time.time()
+        self.assertGreaterEqual(self.tasks.say.apply_async(["later"], countdown=0.3).get(PATIENCE), sent + 0.3)
+        replies = self.tasks.app.control.inspect(timeout=PATIENCE, limit=1).ping()
+        self.assertEqual(list(replies.values()), [{"ok": "pong"}])
+
+    def test_prefork_pool_and_beat(self):
+        self.configure("celery/queues/celery", ack_deadline_ms=1000)
+        worker = self.worker("--beat", "--schedule", os.path.join(self.broker.folder.name, "beat"))
+        self.check_workflows()
+        worker.expect("tick")
+
+    def test_thread_pool_takes_over_from_a_killed_worker(self):
+        self.configure("celery/queues/celery", ack_deadline_ms=1000)
+        killed = self.worker("--pool", "threads")
+        result = self.tasks.hang_once.delay()
+        killed.expect("hanging")
+        killed.kill()
+        worker = self.worker("--pool", "threads")
+        self.assertEqual(result.get(PATIENCE), "second time")
+        self.check_workflows()
+        worker.process.terminate()
+        self.assertEqual(worker.process.wait(PATIENCE), 0)
+
+    def test_a_task_with_an_eta_waits_in_the_broker(self):
+        result = self.tasks.add.apply_async([1, 2], countdown=3600, queue="later")
+        self.assertEqual(
+            len(self.client.request("GET", path("topics", "celery/queues/later", "delayed"))["delayed"]), 1
+        )
+        self.assertEqual(result.state, "PENDING")
+
+    def test_a_success_stays_until_it_is_forgotten(self):
+        backend = self.tasks.app.backend
+        backend.mark_as_done(self.name, 7)
+        backend.mark_as_revoked(self.name)
+        self.assertEqual(backend.get_task_meta(self.name, cache=False)["result"], 7)
+        backend.forget(self.name)
+        self.assertEqual(backend.get_state(self.name), "PENDING")
