@@ -1,15 +1,15 @@
 package io.blipmq.core.port;
 
 /**
- * A thread that runs one short task after the other. What its tasks append, the log may store on
- * the same thread once they are done: this spares a lone append the wake-up of another thread.
+ * A thread that runs short tasks one after another. The log may write their appends on this same
+ * thread once they are done, which spares a single append the wake-up of another thread.
  */
 public interface EventLoopThread {
   /**
-   * Runs something once, after the tasks that are due now, when the thread holds no lock. For this
-   * thread only.
+   * Runs an action once, after the tasks that are due now, when the thread holds no lock. Call it
+   * only on this thread.
    *
-   * @return false if something else is to run then; this will not
+   * @return false if another action is already scheduled; this one then does not run
    */
   boolean afterTasks(Runnable last);
 }

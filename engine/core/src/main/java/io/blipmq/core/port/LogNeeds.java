@@ -3,11 +3,11 @@ package io.blipmq.core.port;
 import java.util.List;
 
 /**
- * What of a log is still needed, as the engine knows it. Called by the log's own thread; must not
- * block for long.
+ * Tells the log which of its messages the engine still needs. Called by the log's own thread; must
+ * not block for long.
  */
 public interface LogNeeds {
-  /** Nothing may go. */
+  /** Keeps everything. */
   LogNeeds EVERYTHING =
       new LogNeeds() {
         @Override
@@ -27,31 +27,36 @@ public interface LogNeeds {
         }
       };
 
-  /** Who may still ask for messages of a partition between two offsets, both included. */
+  /** Returns the strongest need for a partition's messages in an inclusive range of offsets. */
   Need need(int topic, int partition, long first, long last);
 
   /**
-   * Space is short: nobody who comes later needs to find messages of a partition up to an offset,
-   * included. The engine appends a record that says so; when the log has that, they are not needed
-   * any more.
+   * Asks the engine to give up a partition's history up to and including an offset, because space
+   * is short. The engine appends a record that says so; once the log has it, the messages are not
+   * needed.
    */
   void evict(int topic, int partition, long last);
 
-  /** What of the segments is required, by whom; called once at the end of a round. */
+  /**
+   * Reports which segments are required, and for which partitions. Called at the end of each round.
+   */
   void pinned(List<Pin> pins);
 
-  /** Who holds most of that, for a message to publishers; empty if nobody does. */
+  /**
+   * Names the holder of most of those segments, for a message to publishers; empty if there is
+   * none.
+   */
   String heaviest(List<Pin> pins);
 
-  /** For whom messages are kept, from the least to the most important. */
+  /** Why messages are kept, from the least to the most important. */
   enum Need {
-    /** For nobody. */
+    /** They are not needed. */
     NONE,
     /** For groups that come later; somebody has read them. */
     HISTORY,
     /** For groups that come later; nobody has read them yet. */
     UNREAD_HISTORY,
-    /** For a group that has still to settle them, or because somebody configured it. */
+    /** A group has not settled them, or a configured retention keeps them. */
     REQUIRED
   }
 

@@ -4,9 +4,8 @@ import io.blipmq.api.Message;
 import java.util.List;
 
 /**
- * Messages of one partition as they were read back from a log, in the order of their offsets, with
- * gaps where the log has nothing. Immutable; the arrays are not copied, so whoever makes a page
- * leaves them alone.
+ * Messages of one partition that were read from a log, in offset order, with gaps where the log has
+ * none. Immutable; the arrays are not copied, so the creator must not change them.
  */
 public final class LogPage {
   private final long[] offsets;
@@ -72,7 +71,6 @@ public final class LogPage {
         : new LogPage(offsets, chosen, arrivals, size, nextOffset, place, lost);
   }
 
-  /** How many messages. */
   public int size() {
     return size;
   }
@@ -89,17 +87,17 @@ public final class LogPage {
     return index < arrivals.length ? arrivals[index] : 0;
   }
 
-  /** What could not be read: from (inclusive), to (exclusive), from, to, … */
+  /** Returns the unreadable ranges, as pairs of from (inclusive) and to (exclusive). */
   public List<Long> lost() {
     return lost;
   }
 
-  /** Where to go on. */
+  /** Returns the offset at which the next read begins. */
   public long nextOffset() {
     return nextOffset;
   }
 
-  /** Where the next page begins, for the log. */
+  /** Returns the log's own position of the next page, for {@link ReadRequest#place}. */
   public long place() {
     return place;
   }

@@ -7,9 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One record of a {@link MessageLog}. Topics and subscriptions are numbered by the engine from 1; a
- * number is never used again. Immutable; lists are not copied, so whoever makes a record leaves
- * them alone.
+ * One record of a {@link MessageLog}. The engine numbers topics and subscriptions from 1, and never
+ * reuses a number. Immutable; lists are not copied, so the creator must not change them.
  */
 public sealed interface LogRecord {
   /**
@@ -48,7 +47,7 @@ public sealed interface LogRecord {
       return messages.size() == 1 && messages.getFirst().headers().getOrNull(ONLY_FOR) != null;
     }
 
-    /** Messages without deduplication ids. */
+    /** Creates a record for messages without deduplication ids. */
     public Publish(
         int topic,
         int partition,
@@ -82,47 +81,49 @@ public sealed interface LogRecord {
     private static final long AGAIN = -1;
 
     /**
-     * One that the log has already, in a checkpoint: the broker's own state, always to be taken.
+     * Repeats a delayed message in a checkpoint. The log must accept it, as it does all broker
+     * state.
      */
     public static Delay again(
         int topic, int partition, long delayed, long dueMillis, Message message) {
       return new Delay(topic, partition, delayed, dueMillis, 0, AGAIN, message);
     }
 
-    /** Whether the log has it already. */
+    /** Returns whether this is a checkpoint's repeat of a delayed message. */
     public boolean isAgain() {
       return producer == 0 && sequence == AGAIN;
     }
   }
 
-  /** A delayed message became visible, at this place; it is in both records. */
+  /** A delayed message has become visible at this offset. This record repeats the message. */
   record Release(int topic, int partition, long offset, long delayed, Message message)
       implements LogRecord {}
 
-  /** A delayed message never becomes visible. */
+  /** A delayed message was cancelled. */
   record DelayCancelled(long delayed) implements LogRecord {}
 
   /**
-   * What a named subscription has settled in a partition. The first record says where the
-   * subscription started; {@link SettledRanges} what several of them mean together.
+   * The offsets that a group has settled in a partition. The first record says where the group
+   * started; {@link SettledRanges} combines several records.
    *
-   * @param whole whether it takes the place of all before it, of the same subscription and
-   *     partition; else it says what has been settled since the last of them
+   * @param whole whether it replaces all earlier records of this group and partition, instead of
+   *     adding to them
    * @param floor everything below this offset is settled
-   * @param ranges and beyond it: from (inclusive), to (exclusive), from, to …, rising
+   * @param ranges the settled ranges above the floor, as rising pairs of from (inclusive) and to
+   *     (exclusive)
    */
   record Settle(
       int subscription, int topic, int partition, boolean whole, long floor, List<Long> ranges)
       implements LogRecord {
-    /** One that takes the place of all before it. */
+    /** Creates a whole record. */
     public Settle(int subscription, int topic, int partition, long floor, List<Long> ranges) {
       this(subscription, topic, partition, true, floor, ranges);
     }
   }
 
-  /** How a topic came to be, which decides whether it goes by itself. */
+  /** How a topic was created, which decides whether it is deleted automatically. */
   enum TopicOrigin {
-    /** The record is from a release that did not say. */
+    /** The record comes from a release that did not store the origin. */
     UNKNOWN,
     /** Somebody has created it, or set its options. */
     DECLARED,
@@ -131,7 +132,7 @@ public sealed interface LogRecord {
   }
 
   /**
-   * A topic was made.
+   * A topic was created.
    *
    * @param firstOffset where its partitions begin
    * @param dedupMillis when it last got a deduplication id, in milliseconds since 1970; 0 for never
@@ -145,7 +146,7 @@ public sealed interface LogRecord {
       long dedupMillis,
       TopicSettings settings)
       implements LogRecord {
-    /** One with the default settings. */
+    /** Creates a record with the default settings. */
     public TopicCreated(
         int topic,
         String name,
@@ -156,67 +157,68 @@ public sealed interface LogRecord {
       this(topic, name, options, origin, firstOffset, dedupMillis, TopicSettings.unchanged());
     }
 
-    /** One as the earlier releases wrote it. */
+    /** Creates a record as earlier releases wrote it. */
     public TopicCreated(int topic, String name, TopicOptions options) {
       this(topic, name, options, TopicOrigin.UNKNOWN, 0, 0);
     }
   }
 
-  /** A topic has these options and settings, in place of those it had. */
+  /** A topic's options and settings were replaced. */
   record TopicAltered(int topic, TopicOptions options, TopicSettings settings)
       implements LogRecord {
-    /** One with the default settings. */
+    /** Creates a record with the default settings. */
     public TopicAltered(int topic, TopicOptions options) {
       this(topic, options, TopicSettings.unchanged());
     }
   }
 
   /**
-   * A topic is gone, with its messages and what subscriptions knew of it.
+   * A topic was deleted, with its messages and the subscriptions' positions in it.
    *
-   * @param nextOffset where a later topic of its name begins, if it went by itself; else 0
+   * @param nextOffset where a later topic of this name begins, if the deletion was automatic;
+   *     otherwise 0
    */
   record TopicDeleted(int topic, long nextOffset) implements LogRecord {
-    /** Somebody has deleted it. */
+    /** Creates the record of an explicit deletion. */
     public TopicDeleted(int topic) {
       this(topic, 0);
     }
   }
 
   /**
-   * Messages of a topic are gone for everybody, whoever had still to read them.
+   * Messages of a topic were deleted for all subscriptions, even if unread.
    *
    * @param before for each partition, the first offset that is left
    */
   record TopicPurged(int topic, List<Long> before) implements LogRecord {}
 
-  /** A named subscription was made; one with an empty pattern is over a set of filters. */
+  /** A named subscription was created. An empty pattern means that it reads a set of filters. */
   record SubscriptionOpened(int subscription, String pattern, String name, String filter)
       implements LogRecord {}
 
-  /** A named subscription over a set of filters reads what matches one more. */
+  /** A filter was added to a named subscription's set of filters. */
   record FilterAdded(int subscription, String filter) implements LogRecord {}
 
-  /** It does not read what only that filter matched any more. */
+  /** A filter was removed from a named subscription's set of filters. */
   record FilterRemoved(int subscription, String filter) implements LogRecord {}
 
-  /** A named subscription delivers nothing from now on, or goes on. */
+  /** A named subscription was paused or resumed. */
   record SubscriptionPaused(int subscription, boolean paused) implements LogRecord {}
 
-  /** The settings that a named subscription has of its own, in place of those it had before. */
+  /** A named subscription's own settings were replaced. */
   record SubscriptionAltered(int subscription, Map<String, String> settings) implements LogRecord {}
 
   /** A named subscription is gone. */
   record SubscriptionClosed(int subscription) implements LogRecord {}
 
   /**
-   * From here on the log says everything that a start must know. What follows, between other
-   * records and up to the {@link CheckpointEnd}, are topics, partitions, delayed messages,
-   * producers, subscriptions and what these have settled, as they are when the record is appended.
-   * Begins a segment.
+   * Begins a checkpoint and a segment: a start needs no earlier record to rebuild the broker's
+   * state. Up to the {@link CheckpointEnd}, and mixed with other records, the log repeats topics,
+   * partitions, delayed messages, producers, subscriptions and their settlements, each as it is
+   * when its record is appended.
    *
-   * @param number rising
-   * @param lastTopic the largest topic number so far, likewise the others
+   * @param number rises with each checkpoint
+   * @param lastTopic the largest topic number so far; likewise the other components
    */
   record CheckpointBegin(long number, int lastTopic, int lastSubscription, long lastDelayed)
       implements LogRecord {}
@@ -225,21 +227,21 @@ public sealed interface LogRecord {
   record CheckpointEnd(long number) implements LogRecord {}
 
   /**
-   * Where a partition stands, in a checkpoint.
+   * The state of a partition, in a checkpoint.
    *
    * @param nextOffset the offset that the next message gets
    * @param firstKept the first offset that its retention keeps
-   * @param bytes memory of all messages so far
-   * @param landmarks of what the retention keeps: offset, bytes before it, its creation time in
-   *     milliseconds since 1970, offset, …, rising
+   * @param bytes the memory size of all messages so far
+   * @param landmarks a sparse index of the retained messages, as rising triples: an offset, the
+   *     bytes before it, and its creation time in milliseconds since 1970
    */
   record PartitionState(
       int topic, int partition, long nextOffset, long firstKept, long bytes, List<Long> landmarks)
       implements LogRecord {}
 
   /**
-   * A partition stamps its messages with creation times that never go back: when it begins to, and
-   * in a checkpoint.
+   * A partition stamps its messages with creation times that never decrease. Written when stamping
+   * begins, and in each checkpoint.
    *
    * @param fromOffset the first stamped offset
    * @param lastMillis the latest stamp so far, in milliseconds since 1970; 0 for none
@@ -247,36 +249,37 @@ public sealed interface LogRecord {
   record Stamped(int topic, int partition, long fromOffset, long lastMillis) implements LogRecord {}
 
   /**
-   * What a partition without a retention of its own keeps for groups that come later: when some of
-   * it has left, and in a checkpoint.
+   * The history that a partition without its own retention keeps for later groups. Written when
+   * part of it is evicted, and in each checkpoint.
    *
    * @param first the first offset that is kept
-   * @param read what of it somebody has read: from (inclusive), to (exclusive), from, to …, rising
+   * @param read the parts that somebody has read, as rising pairs of from (inclusive) and to
+   *     (exclusive)
    */
   record History(int topic, int partition, long first, List<Long> read) implements LogRecord {}
 
   /**
-   * What follows comes from an entry of the cluster's log: the last {@code count} records of it.
-   * Whoever appends an entry that has a {@link CheckpointBegin} in the middle repeats this behind
-   * it, for a start begins to read there.
+   * The next {@code count} records are the last records of an entry in the cluster's log. If an
+   * entry has a {@link CheckpointBegin} in the middle, this record is repeated after it, because a
+   * start begins to read there.
    *
-   * @param term of the leader that proposed the entry
+   * @param term the term of the leader that proposed the entry
    * @param index the entry's number
    */
   record Applied(long term, long index, int count) implements LogRecord {}
 
-  /** What a table has under a key, in place of what it had before. */
+  /** A table's value for a key was set. */
   record TablePut(String table, String key, Message value) implements LogRecord {}
 
-  /** A table has nothing under a key any more. */
+  /** A key was removed from a table. */
   record TableRemoved(String table, String key) implements LogRecord {}
 
   /**
-   * How far a producer has come, in a checkpoint.
+   * A producer's stored sequence numbers, in a checkpoint.
    *
-   * @param allBelow sequences below are taken for stored
-   * @param stored and these; a negative one is the complement of the last of a range, which begins
-   *     with the number before it
+   * @param allBelow all sequences below this one count as stored
+   * @param stored further stored sequences; a negative number is the complement of the last
+   *     sequence of a range that begins with the number before it
    */
   record ProducerState(long producer, long allBelow, List<Long> stored) implements LogRecord {}
 

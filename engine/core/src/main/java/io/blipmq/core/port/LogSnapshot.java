@@ -4,29 +4,28 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A log as it was at one moment, to be copied while the log goes on: its files, put into an empty
- * folder, are a log that a broker starts from. Any thread that may wait for a disk.
+ * A log as it was at one moment, which can be copied while the log continues. A broker can start
+ * from its files in an empty folder. For threads that may wait for a disk.
  *
- * <p>What it has stays on the disk until it is closed, or nobody has read it for some minutes, or
- * the log needs the space: then reading fails with {@link io.blipmq.api.BlipException.Closed}.
+ * <p>Its files stay on disk until it is closed, nobody has read it for some minutes, or the log
+ * needs the space. After that, reading fails with {@link io.blipmq.api.BlipException.Closed}.
  */
 public interface LogSnapshot extends AutoCloseable {
-  /** A file, as long as it was. */
+  /** A file, with the length that it had at the snapshot. */
   record StoredFile(String name, long bytes) {}
 
-  /** All of them. */
   List<StoredFile> files();
 
   /** The SHA-256 of a file; the first time, this reads the whole file. */
   byte[] sha256(StoredFile file);
 
-  /** Reads what a file has from a position on, as much as the buffer takes. */
+  /** Fills the buffer from a position in a file, up to the file's end. */
   void read(StoredFile file, long position, ByteBuffer target);
 
   /** Whether it can still be read. */
   boolean isOpen();
 
-  /** Lets go of what it holds. Idempotent. */
+  /** Releases its files. Idempotent. */
   @Override
   void close();
 }

@@ -7,12 +7,11 @@ package io.blipmq.core.port;
  * @param bytes bytes appended, with all framing
  * @param writes write calls, each of which may carry many records
  * @param syncMaxNanos the longest sync
- * @param storedBytes what the log takes on disk now
- * @param maxBytes how much it may take; 0 if there is no limit
- * @param historyBytes what of it is kept only for groups that come later
- * @param unneededBytes what of it nobody needs but a start that would read it; a checkpoint, and
- *     another one, give it back
- * @param sinceCheckpointBytes what a start would read beyond the last checkpoint
+ * @param storedBytes the log's size on disk
+ * @param maxBytes its size limit; 0 if there is none
+ * @param historyBytes the part that is kept only for later groups
+ * @param unneededBytes the part that only a start would read; two checkpoints free it
+ * @param sinceCheckpointBytes how much a start would read after the last checkpoint
  * @param checkpointDue whether it is time for another checkpoint
  */
 public record LogStats(
@@ -29,7 +28,7 @@ public record LogStats(
   /** A log that has done nothing. */
   public static final LogStats NONE = new LogStats(0, 0, 0, 0, 0, 0, 0, 0, 0, false);
 
-  /** The same but for what a start would read beyond the last checkpoint. */
+  /** Returns a copy with another {@link #sinceCheckpointBytes}. */
   public LogStats withSinceCheckpointBytes(long sinceCheckpoint) {
     return new LogStats(
         appends,

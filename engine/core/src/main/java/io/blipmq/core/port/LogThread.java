@@ -1,19 +1,19 @@
 package io.blipmq.core.port;
 
 /**
- * The thread that answers a log's appends. It must not wait for an answer, which it would bring.
+ * The thread that answers a log's appends. It must not wait for an answer, which only it can give.
  */
 public final class LogThread extends Thread {
-  /** A daemon thread, not started. */
+  /** Creates a daemon thread, without starting it. */
   public LogThread(String name, Runnable body) {
     super(body, name);
     setDaemon(true);
   }
 
   /**
-   * Refuses to let such a thread, or an event loop, wait for itself.
+   * Keeps a log thread or an event loop from waiting for itself.
    *
-   * @throws IllegalStateException if this is one
+   * @throws IllegalStateException if the current thread is either
    */
   public static void checkMayWait() {
     if (Thread.currentThread() instanceof LogThread

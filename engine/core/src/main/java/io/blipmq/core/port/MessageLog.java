@@ -14,10 +14,10 @@ import io.blipmq.api.Durability;
  */
 public interface MessageLog extends AutoCloseable {
   /**
-   * Shows every record that the log holds, in order.
+   * Passes every record of the log to the reader, in order.
    *
-   * @throws BlipException.StorageFailed if the log cannot be read and its recovery policy does not
-   *     allow to start without what is lost
+   * @throws BlipException.StorageFailed if the log is damaged, and its recovery policy does not
+   *     allow a start without the lost records
    */
   void replay(Reader reader);
 
@@ -29,32 +29,32 @@ public interface MessageLog extends AutoCloseable {
   void append(LogRecord record, Durability atLeast, AppendListener listener);
 
   /**
-   * Reads messages back, in the log's own time. Any thread; the listener is called once, by the
-   * log's reading thread or within the call.
+   * Reads messages asynchronously. Any thread; the listener is called once, by the log's reading
+   * thread or within the call.
    */
   void read(ReadRequest request, PageListener listener);
 
   /**
-   * Looks for space that nobody needs any more and gives it back, in the log's own time. What a
-   * start from the last checkpoint, or the one before it, would read is kept. Any thread.
+   * Frees space that nobody needs, asynchronously. Keeps everything that a start from either of the
+   * last two checkpoints would read. Any thread.
    */
   void reclaim(LogNeeds needs);
 
   /**
-   * Everything that has been confirmed, to be copied while the log goes on. Returns within
-   * milliseconds, but waits for the log: for threads that may.
+   * Returns a snapshot of all confirmed records. Takes milliseconds, but waits for the log, so call
+   * it only on a thread that may wait.
    *
-   * @throws BlipException.QueueFull if too many are open
-   * @throws BlipException.InvalidRequest if this log can't do that
+   * @throws BlipException.QueueFull if too many snapshots are open
+   * @throws BlipException.InvalidRequest if this log does not support snapshots
    */
   default LogSnapshot snapshot() {
     throw new BlipException.InvalidRequest("this broker's log can't be copied while it runs");
   }
 
-  /** What a confirmation is worth under the configured policy. */
+  /** Returns the durability of a confirmed append under the configured policy. */
   Durability durability();
 
-  /** Whether appends are taken now; if not, why. */
+  /** Returns whether the log accepts appends now, and if not, why. */
   Health health();
 
   /** Counters since the log was opened. Any thread, does not block. */
@@ -66,23 +66,23 @@ public interface MessageLog extends AutoCloseable {
   @Override
   void close();
 
-  /** Sees the records of a replay. */
+  /** Receives the records of a replay. */
   @FunctionalInterface
   interface Reader {
-    /** The record and the bytes that it takes on disk. */
+    /** Receives a record and its size on disk. */
     void read(LogRecord record, long bytes);
 
     /**
-     * Messages of a partition, from an offset (inclusive) to another (exclusive), were in the log
-     * and cannot be read any more. Comes behind the last record.
+     * Reports a range of a partition's messages that can no longer be read. The end is exclusive.
+     * Called after the last record.
      */
     default void lost(int topic, int partition, long from, long to) {}
 
     /**
-     * Gives back what is not needed any more. A log whose replay goes on for long, because it shows
-     * what another engine appends, calls this between two records, about once a second.
+     * Lets the reader free memory that it no longer needs. A log that replays for a long time,
+     * because it follows another engine, calls this between two records, about once a second.
      *
-     * @return what of the log is needed, until the next call; for any thread
+     * @return the log's needed parts, valid until the next call; for any thread
      */
     default LogNeeds pause() {
       return LogNeeds.EVERYTHING;
@@ -91,7 +91,7 @@ public interface MessageLog extends AutoCloseable {
 
   /** Learns how an append ended; called exactly once, must not block. */
   interface AppendListener {
-    /** Stored, and as durable as said. */
+    /** The record is stored with this durability. */
     void appended(Durability durability);
 
     /** Not stored: {@link BlipException.StorageFull}, {@link BlipException.StorageFailed}, … */
@@ -105,16 +105,16 @@ public interface MessageLog extends AutoCloseable {
      */
     void read(LogPage page);
 
-    /** The disk could not be read; what was asked for may be there at another time. */
+    /** The disk could not be read; a later read may succeed. */
     void failed(BlipException reason);
   }
 
   /**
-   * Whether the log takes appends.
+   * Whether the log accepts appends.
    *
    * @param healthy true if it does
-   * @param reason empty if nothing is wrong; else what, and what to do. A log that takes appends
-   *     and has a reason is degraded: a part of it was damaged, or it is near its limit
+   * @param reason empty if nothing is wrong; otherwise the problem and its remedy. A healthy log
+   *     with a reason is degraded: a part of it was damaged, or it is near its limit
    */
   record Health(boolean healthy, String reason) {
     /** Nothing is wrong. */

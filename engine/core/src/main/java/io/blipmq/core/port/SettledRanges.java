@@ -19,12 +19,12 @@ public final class SettledRanges {
   /** How many offsets the ranges have. */
   private long covered;
 
-  /** Everything below an offset. */
+  /** Starts with everything below an offset settled. */
   public SettledRanges(long floor) {
     this.floor = floor;
   }
 
-  /** Everything below is settled. */
+  /** Returns the offset below which everything is settled. */
   public long floor() {
     return floor;
   }
@@ -34,30 +34,33 @@ public final class SettledRanges {
     return ranges.size();
   }
 
-  /** The offset behind the last that is settled. */
+  /** Returns the offset after the last settled one. */
   public long end() {
     return ranges.isEmpty() ? floor : ranges.lastEntry().getValue();
   }
 
-  /** The offset behind the first range beyond the floor; the floor if there is none. */
+  /** Returns the end of the first range above the floor, or the floor if there is none. */
   public long firstEnd() {
     return ranges.isEmpty() ? floor : ranges.firstEntry().getValue();
   }
 
-  /** Takes the first range beyond the floor for not settled. */
+  /** Marks the first range above the floor as unsettled. */
   public void forgetFirst() {
     Map.Entry<Long, Long> first = ranges.pollFirstEntry();
     covered -= first == null ? 0 : first.getValue() - first.getKey();
   }
 
-  /** The last offset up to one that is not settled; negative if there is none. */
+  /** Returns the last unsettled offset at or before this one; negative if there is none. */
   public long lastUnsettled(long offset) {
     Map.Entry<Long, Long> range = ranges.floorEntry(offset);
     long last = range != null && offset < range.getValue() ? range.getKey() - 1 : offset;
     return last < floor ? -1 : last;
   }
 
-  /** The first settled offset behind one that is not; {@code Long.MAX_VALUE} if there is none. */
+  /**
+   * Returns the first settled offset after an unsettled one; {@code Long.MAX_VALUE} if there is
+   * none.
+   */
   public long nextSettled(long offset) {
     Long next = ranges.higherKey(offset);
     return next == null ? Long.MAX_VALUE : next;
@@ -81,7 +84,7 @@ public final class SettledRanges {
     return range != null && offset < range.getValue();
   }
 
-  /** The first offset from one on that is not settled. */
+  /** Returns the first unsettled offset at or after this one. */
   public long firstUnsettled(long offset) {
     long from = Math.max(offset, floor);
     Map.Entry<Long, Long> range = ranges.floorEntry(from);
@@ -152,10 +155,10 @@ public final class SettledRanges {
     covered += end - start;
   }
 
-  /** Takes over what a record says. */
+  /** Applies a journal record. */
   public void add(LogRecord.Settle record) {
-    // A floor that is lower than before is that of a move back, whose own record has been damaged:
-    // what the move wanted delivered again must not be taken for settled.
+    // A lower floor means a seek back whose own record was damaged. The messages that the seek
+    // wanted redelivered must not count as settled.
     if (record.whole() || record.floor() < floor) {
       floor = record.floor();
       ranges.clear();
@@ -168,7 +171,7 @@ public final class SettledRanges {
     }
   }
 
-  /** All that is settled from an offset on: from, to, from, to … */
+  /** Returns the settled ranges from an offset on, as pairs of from and to. */
   public List<Long> toList(long offset) {
     List<Long> list = new ArrayList<>();
     if (floor > offset) {
@@ -184,7 +187,7 @@ public final class SettledRanges {
     return list;
   }
 
-  /** From, to, from, to … as the journal stores them. */
+  /** Returns the ranges above the floor as pairs of from and to, as the journal stores them. */
   public List<Long> toList() {
     if (ranges.isEmpty()) {
       return List.of();

@@ -22,33 +22,32 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Writes the broker's state into the log now and then, so that a start need not read everything
- * before. Runs on the timer's thread, a slice at a time, while everything else goes on.
+ * Periodically writes the broker's state to the log, so that a start need not read older records.
+ * Runs on the timer's thread, a slice at a time, while the broker keeps working.
  *
- * <p>Each part is appended under the lock under which its subject appends its own records, so that
- * the log has both in the right order, and whoever reads from the beginning of the checkpoint on
- * and passes over what it does not know yet comes to the state that the broker had. Three things
- * are needed for that:
+ * <p>Each part is appended under the same lock as its subject's own records, so the log has both in
+ * the right order. A reader that starts at the checkpoint, and skips records about subjects that it
+ * does not know yet, therefore rebuilds the broker's state. This takes three rules:
  *
  * <ul>
- *   <li>The parts begin when the beginning itself has been confirmed: by then what the journal
- *       confirmed before has been noted by producers, deduplication ids and delayed messages.
- *   <li>Topics come first, and are confirmed before the rest follows: a delayed message that was
- *       appended before its topic's part is known by then.
+ *   <li>The parts begin only once the first record is confirmed. By then, producers, deduplication
+ *       ids and delayed messages have noted all earlier confirmations.
+ *   <li>Topics come first, and are confirmed before the rest. A delayed message that was appended
+ *       before its topic's part is known by then.
  *   <li>The end is synced before anyone may rely on the checkpoint.
  * </ul>
  *
- * <p>The end follows when all parts have been confirmed. A delayed message whose release is on its
- * way to the log has another turn before that: if the release is refused, the message is still
- * there. If the log refuses a part, the checkpoint has no end, and another one is begun later.
+ * <p>The end follows when all parts are confirmed. A delayed message whose release is on its way to
+ * the log gets another turn before that, because it still exists if the release is refused. If the
+ * log refuses a part, the checkpoint has no end, and another one begins later.
  *
- * <p>Delayed messages, tables and deduplication ids are written again in every checkpoint, so they
- * hold no segment.
+ * <p>Every checkpoint repeats delayed messages, tables and deduplication ids, so they keep no
+ * segment on disk.
  */
 public final class Checkpoint extends Timeout {
   private static final Logger LOG = Logger.of(Checkpoint.class);
 
-  /** Parts that may be on their way to the log. */
+  /** The maximum number of parts that may wait for the log's answer. */
   private static final int MOST_UNANSWERED = 2_000;
 
   private static final long PAUSE_NANOS = 2_000_000;
@@ -60,7 +59,9 @@ public final class Checkpoint extends Timeout {
   private final AtomicInteger unanswered = new AtomicInteger();
   private volatile boolean refused;
 
-  /** What is left to be written; the timer's thread, or the closing one. */
+  /**
+   * The parts left to write. Used by the timer's thread, or by the thread that closes the broker.
+   */
   private final Queue<Consumer<Consumer<LogRecord>>> topics = new ArrayDeque<>();
 
   private final Queue<Consumer<Consumer<LogRecord>>> rest = new ArrayDeque<>();
@@ -84,12 +85,12 @@ public final class Checkpoint extends Timeout {
     this.tables = registry.tables();
   }
 
-  /** Goes on from that number. */
+  /** Continues the numbering after the last checkpoint in the log. */
   public void recovered(long lastNumber) {
     number = lastNumber;
   }
 
-  /** Begins one if the log says that it is time, or in any case; not while one is under way. */
+  /** Begins a checkpoint if one is due or {@code now} is set, unless one is under way. */
   public void begin(boolean now) {
     MessageLog log = registry.services().log().orElse(null);
     if (log == null || !(now || log.stats().checkpointDue())) {
@@ -114,7 +115,6 @@ public final class Checkpoint extends Timeout {
     append(log, begin, Durability.MEMORY, this::soon);
   }
 
-  /** Whether one is under way. */
   public boolean isUnderWay() {
     return underWay.get();
   }
@@ -219,7 +219,7 @@ public final class Checkpoint extends Timeout {
         registry.locked(() -> List.copyOf(registry.subscriptions().all()))) {
       parts.add(log -> locked(() -> registry.subscriptions().checkpoint(subscription, log)));
     }
-    // Again: what was settled since their first part is in no record that a start can use.
+    // Write the partitions again: a start cannot use the settlements since their first part.
     for (BrokerTopic topic : registry.topics().all()) {
       if (topic.hasDeadLetters()) {
         parts.add(log -> topic.partitions().forEach(partition -> partition.checkpointRead(log)));
@@ -234,7 +234,7 @@ public final class Checkpoint extends Timeout {
     }
   }
 
-  /** A slice of a table, or of the deduplication ids; what is left comes in its turn. */
+  /** Writes a slice of a table or of the deduplication ids, and queues the rest. */
   private void writeSlice(Predicate<Consumer<LogRecord>> slices, Consumer<LogRecord> log) {
     if (slices.test(log)) {
       rest.add(next -> writeSlice(slices, next));

@@ -18,12 +18,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the log which of its segments the topics and subscriptions still need, and publishers who
- * holds most of a log that is full. Called by the log's thread.
+ * Tells the log which of its segments the topics and subscriptions still need, and tells publishers
+ * who holds most of a full log. Called by the log's thread.
  *
- * <p>The log asks about the range of offsets that a segment has of a partition, so one unsettled
- * message holds one segment and not all that follow. An acknowledgement counts at once, even before
- * its record is written: the consumer has the message.
+ * <p>The log asks about a partition's range of offsets in one segment, so an unsettled message
+ * keeps only its own segment, not all later ones. An acknowledgement counts even before its record
+ * is written, since the consumer has the message.
  */
 public record EngineNeeds(
     TopicRegistry topics,

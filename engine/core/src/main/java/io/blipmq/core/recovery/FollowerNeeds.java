@@ -4,12 +4,12 @@ import io.blipmq.core.port.LogNeeds;
 import java.util.List;
 
 /**
- * What of the log an engine needs that still reads it. The log has more than the engine has seen,
- * so topics that it does not know may be to come; and only the engine that appends has history
- * leave, with a record that comes here in its turn.
+ * The needs of an engine that is still reading the log. The log is ahead of the engine, so an
+ * unknown topic may be a future one. Only the leader evicts history, and its record arrives here in
+ * turn.
  *
- * @param needs of what has been read
- * @param lastTopic the largest number of a topic in it
+ * @param needs the needs of the records read so far
+ * @param lastTopic the largest topic number in those records
  */
 record FollowerNeeds(EngineNeeds needs, int lastTopic) implements LogNeeds {
   @Override

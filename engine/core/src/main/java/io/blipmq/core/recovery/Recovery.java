@@ -27,19 +27,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Makes a broker what its log says. The opening thread reads the records in order; a record of
- * something that was deleted later in the log, or before, is passed over.
+ * Rebuilds a broker from its log. The opening thread reads the records in order, and skips those of
+ * deleted topics and groups.
  *
- * <p>The log of a cluster's follower goes on for days before the broker is open. So what is settled
- * leaves memory while it is read, and the log's own thread asks meanwhile what is needed of it.
- * That is why what is recovered has the same locks as ever, though nobody else is there yet.
+ * <p>A cluster's follower may read its log for days before the broker opens. So settled messages
+ * leave memory during recovery, and the log's own thread asks meanwhile which segments are needed.
+ * That is why recovery takes the usual locks, although no client is connected yet.
  *
  * <p>On a follower, time decides only the age of a configured retention and of deduplication ids.
  * Everything else that expires or becomes due arrives as a record of the leader. {@code
  * FollowerPropertyTest} compares a follower with a start from the same log.
  */
 public final class Recovery implements MessageLog.Reader {
-  /** Memory is looked for again when what is in use has grown by one part in so many. */
+  /** Memory is reclaimed again once its use has grown by the last figure divided by this. */
   private static final int GROWTH = 8;
 
   private final TopicRegistry topics;
@@ -57,7 +57,7 @@ public final class Recovery implements MessageLog.Reader {
   private long records;
   private long messages;
 
-  /** What the last look for memory left in use. */
+  /** The bytes in use after memory was last reclaimed. */
   private long leftBytes;
 
   public Recovery(Registry registry, Scheduler scheduler) {
@@ -131,8 +131,8 @@ public final class Recovery implements MessageLog.Reader {
   }
 
   /**
-   * Leaves to the log what memory has no room for. Each look costs as much as there are topics, so
-   * the next one waits until it can find something.
+   * Evicts messages that do not fit in memory; they stay in the log. Each pass visits every topic,
+   * so the next one waits until it can free something.
    */
   private void findMemory() {
     MemoryBudget budget = services.budget();
@@ -156,7 +156,7 @@ public final class Recovery implements MessageLog.Reader {
     topics.partition(topic, partition).ifPresent(found -> found.lost(from, to));
   }
 
-  /** Everything has been read. */
+  /** Ends recovery, after the last record. */
   public void finish() {
     delayed.recovered();
     subscriptions.recovered();
@@ -171,7 +171,7 @@ public final class Recovery implements MessageLog.Reader {
     return records;
   }
 
-  /** Messages read, those that are gone again included. */
+  /** Returns how many messages were read, including those that were deleted later. */
   public long messages() {
     return messages;
   }

@@ -48,7 +48,7 @@ final class SharedReads {
       return message;
     }
     Place place = new Place(request.topic(), request.partition(), offset, message.createdMillis());
-    // Neighbours in a partition never take each other's slot.
+    // Neighbors in a partition never take each other's slot.
     int slot = Math.floorMod(offset + 97L * request.topic() + 389L * request.partition(), SLOTS);
     Entry entry = slots.get(slot);
     Message known = entry != null && entry.place().equals(place) ? entry.message().get() : null;

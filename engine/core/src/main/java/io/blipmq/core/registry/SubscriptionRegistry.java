@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 
 /** The subscriptions of a broker. Changes are made under the broker's registry lock. */
 public final class SubscriptionRegistry {
-  /** What a subscription takes beside its cursors and texts, in bytes. */
+  /** The memory of a subscription without its cursors and texts, in bytes. */
   private static final long SUBSCRIPTION_BYTES = 1_200;
 
   /** A filter is kept as it was written, and in parts. */
@@ -83,9 +83,9 @@ public final class SubscriptionRegistry {
   }
 
   /**
-   * Makes a subscription, and tells the journal if it is a named one.
+   * Creates a subscription, and records it in the journal if it is named.
    *
-   * @param pattern the topic or pattern; empty for one without filters at first
+   * @param pattern the topic or pattern; empty for a set of filters, which starts empty
    * @throws BlipException.QueueFull if there is no memory for it
    */
   Subscription create(
@@ -133,13 +133,12 @@ public final class SubscriptionRegistry {
     return subscription;
   }
 
-  /** The filters of a subscription. */
   public Set<String> filters(Subscription subscription) {
     return Set.copyOf(filters.of(subscription));
   }
 
   /**
-   * From now on a subscription gets what matches a filter, too; tells the journal.
+   * Adds a filter to a subscription, and records that in the journal.
    *
    * @throws BlipException.QueueFull if there is no memory for it
    * @throws BlipException.StorageFull as for {@link TopicRegistry#create}
@@ -153,7 +152,7 @@ public final class SubscriptionRegistry {
     if (subscription.named()) {
       log.ifPresent(RetryingLog::refuseIfOwed);
     }
-    // Before the cursors: what the journal says of these belongs to a filter that it knows.
+    // Record the filter before its cursors, so that recovery knows it when it reads their records.
     record(subscription, new LogRecord.FilterAdded(subscription.id(), filter));
     follow(subscription, filter, more, new StartPosition.Latest());
   }
@@ -172,8 +171,8 @@ public final class SubscriptionRegistry {
   }
 
   /**
-   * From now on a subscription does not get what only that filter matches; unsettled messages of it
-   * are forgotten. Tells the journal.
+   * Removes a filter from a subscription, and records that in the journal. Unsettled messages that
+   * only this filter matched are forgotten.
    *
    * @return whether it had the filter
    */
@@ -244,17 +243,19 @@ public final class SubscriptionRegistry {
     return true;
   }
 
-  /** The largest number so far. Under the registry lock. */
+  /** Returns the largest subscription number so far. Call it under the registry lock. */
   public int lastId() {
     return lastId;
   }
 
-  /** Numbers up to that one are taken. */
+  /** Marks the numbers up to this one as used. */
   public void recoverLast(int number) {
     lastId = Math.max(lastId, number);
   }
 
-  /** Appends a subscription and what it has settled, if it is a named one and not gone. */
+  /**
+   * Appends a group and its settlements to a checkpoint; skips unnamed and deleted subscriptions.
+   */
   public void checkpoint(Subscription subscription, Consumer<LogRecord> log) {
     if (subscription.named() && byId.get(subscription.id()) == subscription) {
       log.accept(opened(subscription));
@@ -281,12 +282,12 @@ public final class SubscriptionRegistry {
         subscription.identity().filter());
   }
 
-  /** Those that read a topic. */
+  /** Returns the subscriptions that read a topic, by its name or by a pattern. */
   public Set<Subscription> reading(String topic) {
     return filters.reading(topic);
   }
 
-  /** Those that were made for exactly that topic, and end with it. */
+  /** Returns the subscriptions of exactly this topic, which end with it. */
   public List<Subscription> of(String topic) {
     return reading(topic).stream().filter(one -> one.pattern().equals(topic)).toList();
   }
@@ -327,7 +328,7 @@ public final class SubscriptionRegistry {
         .ifPresent(found -> found.alter(GroupSettings.of(altered.settings())));
   }
 
-  /** The journal has been read. */
+  /** Ends recovery for all subscriptions. */
   public void recovered() {
     all().forEach(subscription -> subscription.recovering(false));
     AttemptStore.removeOrphans(attempts, byId::containsKey);

@@ -8,11 +8,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that one consumer has in flight, in the order in which their deadlines are checked;
- * one timer, for the first, serves them all. Guarded by the subscription's lock.
+ * One consumer's messages in flight, in the order in which their deadlines are checked. A single
+ * timer, set for the first, serves them all. Guarded by the subscription's lock.
  *
- * <p>Whatever gives a message more time only changes a field. The check then finds out the real
- * deadline ({@link #dueNanos}) and puts the message back into the list.
+ * <p>Extending a deadline only changes a field. The next check computes the real deadline ({@link
+ * #dueNanos}) and puts the message back into the list.
  */
 final class AckDeadlines extends Timeout {
   /** The deadline of a consumer that has none. */
@@ -21,7 +21,7 @@ final class AckDeadlines extends Timeout {
   /** A remote listener sends a sign of life each second, so a shorter silence means nothing. */
   private static final long MIN_SILENCE_NANOS = 5_000_000_000L;
 
-  /** A report of a start may take this long, however short the deadline is. */
+  /** A client gets at least this long to report a start, however short the deadline is. */
   private static final long MIN_BUFFER_NANOS = 1_000_000_000;
 
   private final ConsumerState consumer;
@@ -29,10 +29,10 @@ final class AckDeadlines extends Timeout {
   /** Whether only a deadline of the group's own applies, not the broker's default. */
   boolean disabled;
 
-  /** Whether the consumer says when it starts on a message, and that it is alive. */
+  /** Whether the consumer reports when it starts on a message, and sends signs of life. */
   boolean reported;
 
-  /** How long a message that has been started is kept from expiring; 0 for not at all. */
+  /** How long the deadline of a started message is extended automatically; 0 for not at all. */
   long extendUpToNanos;
 
   long lastStartNanos = Long.MIN_VALUE;
@@ -52,7 +52,7 @@ final class AckDeadlines extends Timeout {
     return size;
   }
 
-  /** How many are of that topic. */
+  /** Returns how many of the messages belong to a topic. */
   long count(BrokerTopic topic) {
     long count = 0;
     for (UnackedMessage unacked = oldest; unacked != null; unacked = unacked.younger) {
@@ -83,11 +83,11 @@ final class AckDeadlines extends Timeout {
     return consumer.subscription.settings().ackDeadline().toNanos();
   }
 
-  /** Returns when a message is taken back, as things stand. */
+  /** Returns when a message will be taken back, unless its deadline is extended. */
   long dueNanos(UnackedMessage unacked) {
     long deadline = deadlineNanos();
     if (!unacked.started) {
-      // A buffer keeps its messages as long as its consumer gets on.
+      // A buffer keeps its messages as long as its consumer keeps starting on them.
       return Math.max(unacked.sinceNanos, lastStartNanos) + Math.max(deadline, MIN_BUFFER_NANOS);
     }
     long extended = unacked.sinceNanos + extendUpToNanos;
@@ -168,8 +168,8 @@ final class AckDeadlines extends Timeout {
   }
 
   /**
-   * Watches the oldest again. The timer is left alone while entries come and go, and finds out who
-   * is the oldest when it fires: a settlement costs no timer.
+   * Sets the timer for the oldest message. Settlements leave the timer alone, which keeps them
+   * cheap; it looks for the oldest message when it fires.
    */
   void rewatch() {
     timed = false;

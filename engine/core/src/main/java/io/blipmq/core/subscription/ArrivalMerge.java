@@ -7,8 +7,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers what several cursors have in the order in which the broker stored it, so that a
- * publisher's order holds across topics. Guarded by the subscription's lock, but for {@link
+ * Delivers the messages of several cursors in the order in which the broker stored them, so that a
+ * publisher's order holds across topics. Guarded by the subscription's lock, except for {@link
  * Head#arrived}.
  *
  * <p>Every cursor that has a message is in {@code heads}, under a lower bound for the {@link
@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A cursor with nothing stored is not in {@code heads}. Its partition puts it into {@code
  * arrived} before it numbers the next publication. A poll reads the clock first, then empties
- * {@code arrived}, and delivers nothing beyond what it read: so every message with a smaller number
- * is represented in {@code heads}.
+ * {@code arrived}, and delivers nothing beyond the number that it read. So every message with a
+ * smaller number is represented in {@code heads}.
  */
 final class ArrivalMerge {
   /** The limit of a cursor that may deliver nothing new. */
@@ -59,13 +59,13 @@ final class ArrivalMerge {
     }
   }
 
-  /** Takes in a cursor, which has still to be looked at. */
+  /** Adds a cursor; the caller must then {@link #look} at it. */
   void add(Cursor cursor) {
     cursor.head = new Head(cursor);
     cursor.partition().order(cursor);
   }
 
-  /** The cursor has moved, or has something else than before. */
+  /** Updates a cursor's place, after it has moved or its messages have changed. */
   void look(Cursor cursor) {
     Head head = cursor.head;
     placeArrived(head);
@@ -94,7 +94,7 @@ final class ArrivalMerge {
     return heads.isEmpty();
   }
 
-  /** Gives a consumer what it may have now. */
+  /** Delivers the messages that a consumer may take now. */
   int deliver(ConsumerState consumer, DeliverySink sink, int max) {
     int taken = 0;
     long horizon = horizon();

@@ -29,7 +29,7 @@ public final class AttemptStore {
   private static final String EMBEDDED = "embedded";
   private static final int WATCHED_DELIVERIES = 4_096;
 
-  /** An entry that was read at the start, and whose message the cursor has not come to yet. */
+  /** An entry that was read at the start, and whose message the cursor has not reached yet. */
   record Restored(
       int attempt, long storedMillis, long dueMillis, Attempts attempts, @Nullable Holder holder) {
     /** Returns what is left of its wait. No change of the wall clock makes that longer. */
@@ -76,7 +76,7 @@ public final class AttemptStore {
     }
   }
 
-  /** Reads the group's entries, once its cursors stand where the journal says. */
+  /** Reads the group's entries, once its cursors are at their recovered positions. */
   void load(List<Cursor> cursors) {
     Map<String, Message> entries = under(prefix);
     if (entries.isEmpty()) {
@@ -132,12 +132,12 @@ public final class AttemptStore {
     return text == null ? 0 : Long.parseLong(text);
   }
 
-  /** Returns what the start has read about a message that the cursor has not come to yet. */
+  /** Returns the restored entry of a message that the cursor has not reached yet, or null. */
   @Nullable Restored peek(Cursor cursor, long offset) {
     return restored.getOrDefault(cursor, Map.of()).get(offset);
   }
 
-  /** Returns and forgets what the start has read about a message, if anything. */
+  /** Removes and returns the restored entry of a message, or null. */
   @Nullable Restored take(Cursor cursor, long offset) {
     Map<Long, Restored> some = restored.isEmpty() ? null : restored.get(cursor);
     if (some == null) {
@@ -170,7 +170,7 @@ public final class AttemptStore {
     return restored.getOrDefault(cursor, Map.of()).containsKey(offset);
   }
 
-  /** Returns the offsets that were in flight before the start, and that it still has. */
+  /** Returns the offsets of the restored entries that were in flight before the start. */
   List<Long> held(Cursor cursor) {
     return restored.getOrDefault(cursor, Map.of()).entrySet().stream()
         .filter(entry -> entry.getValue().holder() != null)

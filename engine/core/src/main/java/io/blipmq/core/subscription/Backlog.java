@@ -12,15 +12,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a partition that a cursor has still to read, and the rules for when it has become too
- * much: retention, TTL, overflow, memory. Guarded by the subscription's lock; {@code chunk} and
- * {@code position} are written under it and read by publishers.
+ * The unread part of a partition for one cursor, and the rules that limit it: retention, TTL,
+ * overflow and memory. Guarded by the subscription's lock; publishers read {@code chunk} and {@code
+ * position} without it.
  *
- * <p>The walk goes along the partition's chunks in memory, or, with a {@link BacklogReader}, along
- * pages that are read from the log.
+ * <p>It walks along the partition's chunks in memory or, with a {@link BacklogReader}, along pages
+ * from the log.
  */
 final class Backlog {
-  /** In place of an arrival number: no message can be read now. */
+  /** Stands for an arrival number when no message can be read now. */
   static final long UNREADABLE = -1;
 
   private final Cursor cursor;
@@ -32,15 +32,15 @@ final class Backlog {
   private volatile @Nullable Chunk chunk;
   private volatile long position;
 
-  /** What may be dropped and lies from here (inclusive) to there (exclusive) is passed over. */
+  /** Droppable messages from this offset up to {@link #dropBelow} (exclusive) are skipped. */
   private long dropFrom;
 
   private long dropBelow;
 
-  /** Messages created before are passed over, up to the first one that was not. */
+  /** Messages created before this time are skipped, until the first newer one. */
   private long notBeforeMillis;
 
-  /** When the first one was created as it left memory. */
+  /** The creation time of the first unread message, noted when the backlog left memory. */
   private long leftCreatedMillis;
 
   Backlog(Cursor cursor, Partition partition) {
@@ -60,7 +60,7 @@ final class Backlog {
     return position;
   }
 
-  /** Whether there is something to be read now. */
+  /** Returns whether a message can be read now. */
   boolean hasMore() {
     long visible = partition.visible();
     if (position >= visible) {
@@ -71,7 +71,9 @@ final class Backlog {
     return more;
   }
 
-  /** Sees to it that the cursor becomes ready when there is more; true if there is already. */
+  /**
+   * Arranges for the cursor to become ready when there is more; returns true if there already is.
+   */
   boolean awaitMore() {
     BacklogReader reader = backlog;
     if (reader == null) {
@@ -111,7 +113,7 @@ final class Backlog {
     return backlog == null ? partition.awaitArrival(cursor, position) : 0;
   }
 
-  /** Other cursors go first: gives up the page that it stands in, if pages take too much memory. */
+  /** Gives up its current page if pages take too much memory, because other cursors go first. */
   void shelveIfCrowded() {
     BacklogReader reader = backlog;
     if (reader != null && reader.shelvedArrival == UNREADABLE && reader.isCrowded()) {
@@ -119,14 +121,16 @@ final class Backlog {
     }
   }
 
-  /** How many messages. */
+  /** Returns the number of unread messages. */
   long count() {
     Chunk memory = chunk;
     long left = partition.visible() - position;
     return Math.max(0, memory == null ? left : partition.count() - memory.countAt(position));
   }
 
-  /** When the first one was created, in milliseconds since 1970; 0 if that is not known. */
+  /**
+   * Returns when the first unread message was created, in milliseconds since 1970; 0 if unknown.
+   */
   long firstCreatedMillis() {
     Message message = standsBefore(partition.visible()) ? walker.message() : null;
     if (message == null) {
@@ -135,7 +139,9 @@ final class Backlog {
     return message.createdMillis();
   }
 
-  /** Gives a consumer what it may have; less than {@code max} if there is no more for it. */
+  /**
+   * Delivers unread messages to a consumer; returns less than {@code max} if it may take no more.
+   */
   int deliver(ConsumerState consumer, DeliverySink sink, int max) {
     long visible = partition.visible();
     long now = 0;
@@ -196,7 +202,9 @@ final class Backlog {
     return taken;
   }
 
-  /** Whether there is a message before that offset to be read now; goes over gaps to it. */
+  /**
+   * Advances over gaps to the next message; returns whether one before {@code end} can be read now.
+   */
   private boolean before(long end) {
     while (true) {
       boolean there = standsBefore(end);
@@ -219,7 +227,7 @@ final class Backlog {
     }
   }
 
-  /** The same for what is in memory, a page or chunks. */
+  /** Like {@link #before}, but stays within the current page or the chunks in memory. */
   private boolean standsBefore(long end) {
     long from = walker.offset;
     boolean there = walker.before(end);
@@ -229,7 +237,7 @@ final class Backlog {
     return there;
   }
 
-  /** Whether the message where the walk is may be delivered. */
+  /** Returns whether the message at the walker's offset may be delivered. */
   private boolean wants(Message message) {
     if (notBeforeMillis > 0) {
       if (message.createdMillis() < notBeforeMillis) {
@@ -272,7 +280,7 @@ final class Backlog {
     }
   }
 
-  /** So that what nobody will ever get does not pile up while no consumer polls. */
+  /** Skips expired messages, so that they do not pile up while no consumer polls. */
   void passOverExpired() {
     long visible = partition.visible();
     long now = subscription.services().nanos();
@@ -287,7 +295,7 @@ final class Backlog {
     commit();
   }
 
-  /** Passes over what the retention does not keep. */
+  /** Skips the messages that the retention no longer keeps. */
   private void retire(long floor) {
     while (standsBefore(floor)) {
       Message message = walker.message();
@@ -309,8 +317,8 @@ final class Backlog {
   }
 
   /**
-   * Passes over what lies before an offset, but for what is held, up to the first message that must
-   * not be dropped. That one waits here, in memory or in the log, and those behind it with it.
+   * Holds or drops the messages before an offset. Stops at the first message that must not be
+   * dropped, which waits in memory or in the log with all later ones.
    */
   private void holdOrDrop(long target, int mostHeld) {
     while (standsBefore(target)) {
@@ -332,7 +340,7 @@ final class Backlog {
     commit();
   }
 
-  /** Goes over to the log if it is too far behind for memory. */
+  /** Switches to reading from the log if it is too far behind to stay in memory. */
   void leaveMemory(MemoryPressure pressure) {
     long visible = partition.visible();
     if (backlog != null) {
@@ -350,7 +358,7 @@ final class Backlog {
     }
   }
 
-  /** Goes on elsewhere; whoever moves it ends with {@link Subscription#look}. */
+  /** Moves to another position. The caller must then call {@link Subscription#look}. */
   void moveTo(ReadPosition place) {
     close();
     cursor.limitChanged();
@@ -364,7 +372,10 @@ final class Backlog {
     enter();
   }
 
-  /** Shows its chunk, so that it stays in memory; looks for its place again if it is gone. */
+  /**
+   * Publishes its chunk, which keeps it in memory; looks its position up again if the chunk is
+   * gone.
+   */
   void enter() {
     commit();
     Chunk memory = chunk;
@@ -374,7 +385,7 @@ final class Backlog {
     }
   }
 
-  /** Goes on at that offset at the least, which lies ahead. */
+  /** Moves forward to at least this offset. */
   void skipTo(long offset) {
     if (backlog != null) {
       moveTo(new ReadPosition(null, Math.max(walker.offset, offset), 0));
@@ -387,13 +398,13 @@ final class Backlog {
     commit();
   }
 
-  /** Lets go of a page that nobody is there to be given. */
+  /** Releases its page, because there is no consumer to deliver to. */
   void rest() {
     walker.jump(Chunk.none(), walker.offset);
     commit();
   }
 
-  /** Reads nothing more from the log. */
+  /** Stops reading from the log. */
   void close() {
     BacklogReader reader = backlog;
     if (reader != null) {
@@ -402,7 +413,7 @@ final class Backlog {
     }
   }
 
-  /** Shows publishers how far this has come; wakes those that wait for it. */
+  /** Publishes the walker's position, and wakes the publishers that wait for room. */
   private void commit() {
     Chunk memory = backlog == null ? walker.chunk : null;
     if (walker.offset == position && memory == chunk) {

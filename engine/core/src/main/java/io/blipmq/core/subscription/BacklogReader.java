@@ -14,34 +14,33 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads for a cursor that is too far behind for memory, from the log, a page at a time and one page
- * ahead, until it has come to what is in memory. Guarded by the subscription's lock; pages come on
- * the log's thread, which takes it.
+ * Reads from the log for a cursor that is too far behind for memory, one page at a time and one
+ * page ahead, until it reaches the chunks in memory. Guarded by the subscription's lock, which the
+ * log's thread takes to hand over a page. Its timer retries after a failed read.
  *
- * <p>A page's memory is charged when it is asked for, corrected when it has come, and given back
- * when the cursor has gone over it. Where pages take all that they may, none is read ahead. Fires
- * to try again after the disk could not be read.
+ * <p>All pages together may take an eighth of the memory limit. A page's memory is charged when it
+ * is requested, corrected when it arrives, and released when the cursor has passed it. Once pages
+ * use their whole budget, no page is read ahead.
  *
- * <p>A page has at least one message, however large. So where pages take twice what they may, a
- * reader without one waits, and one whose cursor has not moved for a second gives its pages up.
+ * <p>A page has at least one message, however large. So once pages use twice their budget, a reader
+ * without a page waits, and a reader whose cursor has not moved for a second releases its pages.
  *
- * <p>The cursors of an {@link ArrivalMerge} all need their next message at once. Their pages are
- * smaller the more of them are behind, and a reader gives up its turn as soon as its page has come.
- *
- * <p>All pages together may take an eighth of the memory limit.
+ * <p>The cursors of an {@link ArrivalMerge} all need their next message at once. The more of them
+ * are behind, the smaller their pages are, and a reader gives up its turn as soon as its page
+ * arrives.
  */
 final class BacklogReader extends Timeout implements MessageLog.PageListener {
   private static final Logger LOG = Logger.of(BacklogReader.class);
   private static final int SMALLEST_PAGE = 16 << 10;
   private static final int SMALLEST_MERGED_PAGE = 1 << 10;
 
-  /** One merge plans to take one part in so many of the memory for pages. */
+  /** One merge aims to use the budget for pages divided by this. */
   private static final int MERGE_SHARE = 4;
 
   private static final int LARGEST_PAGE = 1 << 20;
   private static final long RETRY_NANOS = 1_000_000_000;
 
-  /** Less than this is not worth making a reader wait, however small the limit is. */
+  /** No reader waits for memory while pages take less than this, however small the limit is. */
   private static final long MIN_CROWDED_BYTES = 4 << 20;
 
   private static final long CROWDED_RETRY_NANOS = 50_000_000;
@@ -59,15 +58,15 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   private @Nullable Page current;
   private @Nullable Page ahead;
 
-  /** Where the next page begins, in offsets and for the log. */
+  /** Where the next page begins: its first offset, and its {@link #place} in the log. */
   private long next;
 
   private long place;
 
-  /** What is charged for a page that has been asked for; 0 if none has. */
+  /** The bytes charged for the requested page; 0 if none is requested. */
   private int asked;
 
-  /** Whether the page on its way is not the next one any more. */
+  /** Whether the requested page is no longer the one that the cursor needs. */
   private boolean stale;
 
   private boolean closed;
@@ -76,7 +75,6 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   /** Where the cursor stood when the timer last fired. */
   private long restingAt = -1;
 
-  /** A page that was read. */
   private record Page(Chunk chunks, long nextOffset, int charged) {}
 
   BacklogReader(Cursor cursor, long from) {
@@ -86,15 +84,15 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     this.next = from;
   }
 
-  /** Whether it has come to what is in memory, or is not wanted any more. */
+  /** Returns whether it has reached the chunks in memory, or is no longer needed. */
   boolean isClosed() {
     return closed;
   }
 
   /**
-   * Moves a walk, which is at the end of what it had, on to the next page or to memory.
+   * Moves a walker from the end of its page to the next page, or to the chunks in memory.
    *
-   * @return whether there was either; if not, the cursor becomes ready when a page has come
+   * @return false if neither is available; the cursor then becomes ready when a page arrives
    */
   boolean goOn(ChunkWalker walker) {
     shelvedArrival = Backlog.UNREADABLE;
@@ -138,14 +136,14 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     return asked > 0 && current == null && ahead == null && !failing;
   }
 
-  /** Wants a page, if it has none. */
+  /** Queues for a turn, unless it has a page or has requested one. */
   void want() {
     if (asked == 0 && ahead == null) {
       subscription.backlogs().want(this);
     }
   }
 
-  /** Asks for a page, if there is one to ask for and none is on its way. */
+  /** Requests the next page, if there is one and no request is pending. */
   void ask() {
     if (closed || asked > 0 || ahead != null || !subscription.backlogs().has(this)) {
       return;
@@ -224,7 +222,8 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     }
     next = page.nextOffset();
     place = page.place();
-    // Small messages take more than in the log, and a large one more than was asked for.
+    // Small messages take more memory than log space, and a large one may exceed the requested
+    // size.
     int taken = memoryBytes(page);
     charge(taken);
     watch();
@@ -291,19 +290,19 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     return true;
   }
 
-  /** Lets go of its pages, with nobody there to read for; goes on from here another time. */
+  /** Releases its pages because there is no consumer, and queues to continue from here later. */
   void rest() {
     dropPages();
     subscription.backlogs().want(this);
   }
 
-  /** Whether pages take more memory than they may, and its subscription holds many of them. */
+  /** Returns whether pages exceed their budget, and this subscription holds many of them. */
   boolean isCrowded() {
     MemoryBudget pages = subscription.services().pages();
     return subscription.backlogs().holdsMany() && pages.usedBytes() > pages.limitBytes();
   }
 
-  /** Lets go of its pages until the cursor has to deliver the message with that arrival. */
+  /** Releases its pages until the cursor has to deliver the message with that arrival number. */
   void shelve(long arrival) {
     dropPages();
     shelvedArrival = arrival;
@@ -321,7 +320,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     subscription.backlogs().leave(this);
   }
 
-  /** Ends; a page on its way is dropped when it comes. */
+  /** Stops reading; a requested page is dropped when it arrives. */
   void close() {
     closed = true;
     drop(current);

@@ -8,12 +8,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Which cursors of a subscription read from the log, when more of them are behind than there may be
- * pages in memory: they take turns, and only while there is a consumer to read for. Guarded by the
- * subscription's lock.
+ * Limits how many cursors of a subscription read from the log at once. They take turns, and read
+ * only while there is a consumer. Guarded by the subscription's lock.
  *
  * <p>A worker that takes leases is no consumer between two requests. So the pages stay for a while
- * after such a worker, or each of its requests would find the topics on disk empty.
+ * after such a worker has left; otherwise each of its requests would find the topics on disk empty.
  */
 final class BacklogScheduler extends Timeout {
   private static final int MOST = 4;
@@ -59,7 +58,7 @@ final class BacklogScheduler extends Timeout {
     return !waiting.isEmpty();
   }
 
-  /** A reader has pages to read; it is told when it has its turn. */
+  /** Queues a reader, which requests its page when its turn comes. */
   void want(BacklogReader reader) {
     if (!reader.queued && !reading.contains(reader)) {
       reader.queued = true;
@@ -68,7 +67,7 @@ final class BacklogScheduler extends Timeout {
     }
   }
 
-  /** How many readers read, wait to, or hold a page. */
+  /** Returns how many readers have a turn, wait for one, or hold a page. */
   int readers() {
     return waiting.size() + reading.size() + holding.size();
   }
@@ -78,13 +77,13 @@ final class BacklogScheduler extends Timeout {
     return holding.size() > MOST;
   }
 
-  /** A reader gives up its turn and keeps its page. */
+  /** Ends a reader's turn, and lets it keep its page. */
   void hold(BacklogReader reader) {
     leave(reader);
     holding.add(reader);
   }
 
-  /** A reader is done for now. */
+  /** Ends a reader's turn, or removes it from the queue. */
   void leave(BacklogReader reader) {
     holding.remove(reader);
     if (reader.queued) {
@@ -96,7 +95,7 @@ final class BacklogScheduler extends Timeout {
     }
   }
 
-  /** A consumer has come. */
+  /** Resumes reading, because a consumer has attached. */
   void attached() {
     consumers = true;
     if (lingering) {
@@ -106,7 +105,9 @@ final class BacklogScheduler extends Timeout {
     giveOut();
   }
 
-  /** The last consumer has gone; the pages go now, or later if it is likely to come back. */
+  /**
+   * Releases the pages after the last consumer has left: now, or later if it is likely to return.
+   */
   void abandoned(boolean comesBack) {
     lingering = comesBack && readers() > 0;
     if (lingering) {

@@ -4,7 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.topic.Chunk;
 import org.jspecify.annotations.Nullable;
 
-/** Goes along a partition's log, from chunk to chunk and over gaps. One thread. */
+/** Walks along a partition's chunks, and skips gaps. One thread. */
 final class ChunkWalker {
   Chunk chunk;
   long offset;
@@ -19,7 +19,7 @@ final class ChunkWalker {
     offset = at;
   }
 
-  /** Whether it stands on an offset before {@code end}; passes over gaps to find out. */
+  /** Advances over gaps; returns whether it then stands before {@code end}. */
   boolean before(long end) {
     while (offset < end) {
       if (offset < chunk.end()) {
@@ -36,7 +36,7 @@ final class ChunkWalker {
     return false;
   }
 
-  /** Lets go of a chunk that it has gone over. */
+  /** Advances past finished chunks, so that they can be released. */
   void toLast() {
     Chunk following = chunk.next();
     while (following != null && offset >= chunk.end()) {
@@ -45,17 +45,17 @@ final class ChunkWalker {
     }
   }
 
-  /** The message here; null where a publish failed. */
+  /** Returns the current message; null where a publish failed. */
   @Nullable Message message() {
     return chunk.message(offset);
   }
 
-  /** The arrival number of the message here. */
+  /** Returns the arrival number of the current message. */
   long arrival() {
     return chunk.arrival(offset);
   }
 
-  /** When its TTL is over; 0 for never. */
+  /** Returns when the current message's TTL ends; 0 for never. */
   long deadlineNanos() {
     return chunk.deadline(offset);
   }

@@ -26,13 +26,15 @@ import org.jspecify.annotations.Nullable;
 
 // style: the protocols' one handle on a subscription; the rules are in the classes that it calls
 /**
- * One receiver attached to a subscription. It polls when it is told that there may be something, as
- * long as it has credit; each message taken costs one of it, and settling does not give it back,
- * unless it {@link #refill}s: the receiver adds what it wants to have on the way. Any thread.
+ * A consumer attached to a subscription. Any thread.
  *
- * <p>Offsets in settlements are those of a cursor that {@link DeliverySink} has shown. A settlement
- * of something that is not in flight with this consumer is passed over and counted; what came back
- * from this consumer and has not gone to another one can still be accepted.
+ * <p>The consumer polls when it is signalled, as long as it has credit. Each message costs one
+ * credit. Settling does not return the credit unless the consumer {@link #refill}s; otherwise it
+ * adds credit itself.
+ *
+ * <p>Settlements name a cursor that {@link DeliverySink} has seen, and offsets in it. An offset
+ * that is not in flight with this consumer is skipped and counted. A message that was taken back
+ * from this consumer can still be acknowledged until another consumer gets it.
  */
 public final class ConsumerState implements AutoCloseable {
   /** Shared and never thrown, because each HTTP request closes a consumer. */
@@ -48,22 +50,25 @@ public final class ConsumerState implements AutoCloseable {
   /** Cursors with messages that only this consumer may have. Guarded by the subscription's lock. */
   final Set<Cursor> owed = new LinkedHashSet<>();
 
-  /** What was in flight and is not any more, without this consumer's doing. Likewise guarded. */
+  /** The deliveries that the broker has taken back. Guarded by the subscription's lock. */
   private final List<Revocation> revoked = new ArrayList<>(0);
 
   private volatile boolean wasRevoked;
   private final @Nullable BitSet partitions;
 
-  /** The topics that it takes from first, in this order. */
+  /** The topics that it prefers, the most urgent first. */
   final List<String> priority;
 
-  /** The consumer that gets what this one polls: itself, unless it is a {@link LeaseWaiter}. */
+  /**
+   * The consumer that holds the messages which this one polls; differs only for a {@link
+   * LeaseWaiter}.
+   */
   ConsumerState holder = this;
 
   /** Null unless its deliveries are leases. */
   @Nullable LeaseOwner leaseOwner;
 
-  /** Null unless it is a connection's, and its group keeps leases or did so. */
+  /** Null unless this consumer belongs to a connection, and its group has kept leases. */
   @Nullable DeliveryGate gate;
 
   /** The owner name under which {@link KeptLeases} records its deliveries; null until it does. */
@@ -80,16 +85,16 @@ public final class ConsumerState implements AutoCloseable {
   /** Whether its last poll ended at a suspect that it could not take. */
   boolean refusedSuspect;
 
-  /** Whether it has let a suspect expire: it may wait for further messages before it answers. */
+  /** Whether it has let a suspect expire, which suggests that it waits for a whole batch. */
   boolean answersInBatches;
 
   /** Whether it was refused a message because of those that it has in flight. */
   private boolean throttled;
 
-  /** The last message in flight that a delivery at QoS 0 has followed. */
+  /** The latest message in flight that was followed by a delivery at QoS 0. */
   private @Nullable UnackedMessage beforeAtMostOnce;
 
-  /** Messages in flight that the journal has to know of before they run. */
+  /** The number of messages in flight that must be recorded in the journal before they run. */
   private final AtomicInteger watched = new AtomicInteger();
 
   /** Completes when the dead letters that it has caused are stored; null if none is under way. */
@@ -113,7 +118,7 @@ public final class ConsumerState implements AutoCloseable {
     static final long GONE = -1;
   }
 
-  /** Creates one without credit. */
+  /** Creates a consumer without credit. */
   ConsumerState(Subscription subscription, SubscribeOptions options, Runnable ready) {
     this.subscription = subscription;
     this.qos = options.qos();
@@ -123,7 +128,7 @@ public final class ConsumerState implements AutoCloseable {
     options.partitions().forEach(number -> Objects.requireNonNull(this.partitions).set(number));
   }
 
-  /** Whether there are partitions that it does not read. */
+  /** Returns whether it reads only some partitions. */
   boolean isChoosy() {
     return partitions != null;
   }
@@ -133,14 +138,15 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /**
-   * From now on whatever leaves flight, settled or not, gives back the credit that it took; only
-   * what is delivered at QoS 0 does not. For a receiver that takes no more than it is asked for.
+   * Makes each message that leaves flight return its credit, whether it was settled or not.
+   * Deliveries at QoS 0 return none. For receivers that take only as many messages as they are
+   * asked for.
    */
   public void refill() {
     subscription.lock.run(() -> refills = true);
   }
 
-  /** Makes it part of a worker, whose loss counts against the messages that it has. */
+  /** Makes it part of a worker. If that worker is lost, the loss counts against its messages. */
   public void join(Worker whose) {
     subscription.lock.run(() -> {
       if (ended == null) {
@@ -176,7 +182,7 @@ public final class ConsumerState implements AutoCloseable {
   /** A delivery that a worker has from an earlier connection. */
   public record Running(String topic, int partition, long offset, int attempt) {}
 
-  /** Marks it as one request of a receiver that comes back. */
+  /** Marks it as a single request, whose client is expected to come back. */
   public void forOneRequest() {
     subscription.lock.run(() -> {
       oneRequest = true;
@@ -184,7 +190,7 @@ public final class ConsumerState implements AutoCloseable {
     });
   }
 
-  /** Takes nothing back from it for not answering, unless its group has a deadline of its own. */
+  /** Disables its ack deadline, unless its group has a deadline of its own. */
   public void disableDeadline() {
     subscription.lock.run(() -> inFlight.disabled = true);
   }
@@ -194,7 +200,9 @@ public final class ConsumerState implements AutoCloseable {
     subscription.lock.run(() -> pace = new Pace(this, subscription));
   }
 
-  /** From now on a message only waits in its buffer, until it says that it has {@link #started}. */
+  /**
+   * Makes the ack deadline of a message begin only when the consumer reports it {@link #started}.
+   */
   public void expectReports() {
     subscription.lock.run(() -> inFlight.reported = true);
   }
@@ -204,13 +212,13 @@ public final class ConsumerState implements AutoCloseable {
     subscription.lock.run(() -> inFlight.lastReportNanos = subscription.services().nanos());
   }
 
-  /** Keeps each message that it has started from expiring for this long, while it is alive. */
+  /** Extends the deadline of each started message up to this limit, while the consumer is alive. */
   public void extendUpTo(Duration limit) {
     long nanos = limit.toDays() > 36_500 ? Duration.ofDays(36_500).toNanos() : limit.toNanos();
     subscription.lock.run(() -> inFlight.extendUpToNanos = nanos);
   }
 
-  /** Starts the ack deadline of offsets from … to; returns how many were not in flight. */
+  /** Starts the ack deadline of an inclusive range; returns how many offsets were not in flight. */
   public int started(int cursor, long from, long to) {
     return subscription.settle(this, cursor, from, to, Disposition.START);
   }
@@ -226,7 +234,7 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /**
-   * Keeps offsets from … to from expiring for this long; returns how many were not in flight.
+   * Extends the deadline of an inclusive range; returns how many offsets were not in flight.
    *
    * @throws BlipException.InvalidRequest if the time is not above zero
    */
@@ -268,13 +276,12 @@ public final class ConsumerState implements AutoCloseable {
     });
   }
 
-  /** The subscription, for its name and numbers. */
   public Subscription subscription() {
     return subscription;
   }
 
   /**
-   * Allows so many more messages and bytes of payload to be taken.
+   * Allows it to take this many more messages and payload bytes.
    *
    * @param bytes 0 in every call if bytes are not limited
    */
@@ -282,17 +289,17 @@ public final class ConsumerState implements AutoCloseable {
     subscription.addCredit(this, messages, bytes);
   }
 
-  /** Says who this is, for people. */
+  /** Sets the name that reports show for it. */
   public void peer(Supplier<String> name) {
     peer = name;
   }
 
-  /** Who this is: an address such as {@code 127.0.0.1:51402}; empty if nobody has said. */
+  /** Returns its name in reports, such as {@code 127.0.0.1:51402}; empty if none was set. */
   public String peer() {
     return peer.get();
   }
 
-  /** Changes the QoS that deliveries have at most, from the next one on. */
+  /** Changes the maximum QoS of later deliveries. */
   public void qos(QoS most) {
     qos = most;
   }
@@ -303,8 +310,8 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /**
-   * Takes messages that are there now, in the order of their offsets for each cursor. If fewer than
-   * {@code max} came and the sink did not refuse one, {@code ready} is run when there is more.
+   * Takes the messages that are available, in offset order for each cursor. If it gets fewer than
+   * {@code max} and the sink has refused none, {@code ready} runs when there are more.
    *
    * @return how many were taken
    */
@@ -313,27 +320,27 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /**
-   * The same for a consumer that will poll again very soon: {@code ready} may then not be run for
-   * what comes in the meantime, so that publishers need not wake somebody who is awake.
+   * Like {@link #poll}, for a consumer that will poll again very soon. {@code ready} may not run
+   * for messages that arrive in between, which spares publishers a wake-up.
    */
   public int pollAndLinger(DeliverySink sink, int max) {
     return subscription.poll(this, sink, max, true);
   }
 
   /**
-   * Whether something was in flight and is not any more, without this consumer's doing; the next
-   * poll shows the sink what. Any thread, without a lock.
+   * Returns whether the broker has taken a delivery back; the next poll reports it to the sink.
+   * Takes no lock.
    */
   public boolean wasRevoked() {
     return wasRevoked;
   }
 
-  /** Acknowledges offsets from … to, both inclusive; returns how many were not in flight. */
+  /** Acknowledges an inclusive range of offsets; returns how many were not in flight. */
   public int accept(int cursor, long from, long to) {
     return subscription.settle(this, cursor, from, to, Disposition.ACCEPT);
   }
 
-  /** Acknowledges everything that this consumer has from a cursor up to an offset, inclusive. */
+  /** Acknowledges this consumer's deliveries from a cursor, up to and including an offset. */
   public int acceptThrough(int cursor, long to) {
     subscription.settle(this, cursor, 0, to, Disposition.ACCEPT_THROUGH);
     return 0;
@@ -358,12 +365,12 @@ public final class ConsumerState implements AutoCloseable {
     subscription.settle(this, cursor, offset, offset, new Disposition.GiveBack(false));
   }
 
-  /** Gives up on offsets. */
+  /** Makes dead letters of an inclusive range of offsets; returns how many were not in flight. */
   public int reject(int cursor, long from, long to) {
     return reject(cursor, from, to, "");
   }
 
-  /** Gives up on offsets, with the worker's reason. */
+  /** Like {@link #reject(int, long, long)}, with the worker's reason. */
   public int reject(int cursor, long from, long to, String reason) {
     return subscription.settle(this, cursor, from, to, new Disposition.Reject(reason));
   }
@@ -378,14 +385,14 @@ public final class ConsumerState implements AutoCloseable {
     return subscription.settle(this, settlement, reason);
   }
 
-  /** Where the subscription stands in the partitions that this consumer reads. */
+  /** Returns the subscription's positions in the partitions that this consumer reads. */
   public List<Position> positions() {
     return subscription.positions(this);
   }
 
   /**
-   * Calls the listener when what has been settled up to now is in the journal, or at once. A
-   * message that this consumer has given up is settled only after its dead letter is stored.
+   * Calls the listener once the journal has all settlements so far, which may be at once. A message
+   * that this consumer has given up on is settled only after its dead letter is stored.
    */
   public void afterRecorded(RecordedListener listener) {
     CompletableFuture<?> letters = deadLetters.get();
@@ -415,23 +422,26 @@ public final class ConsumerState implements AutoCloseable {
     subscription.seek(position);
   }
 
-  /** Why it gets nothing any more: closed, topic or subscription deleted, shutting down. */
+  /**
+   * Returns why it has ended, if it has: it was closed, its topic or group was deleted, or the
+   * broker is shutting down.
+   */
   public Optional<BlipException> ended() {
     return Optional.ofNullable(ended);
   }
 
-  /** Messages that it has not settled. */
+  /** Returns how many messages it has in flight. */
   public int unsettled() {
     return subscription.lock.call(inFlight::size);
   }
 
-  /** Detaches it; what it has not settled goes back. Idempotent. */
+  /** Detaches it, and returns its unsettled messages to the subscription. Idempotent. */
   @Override
   public void close() {
     subscription.detach(this, CLOSED);
   }
 
-  /** Under the subscription's lock. */
+  /** Returns its status; the subscription's lock is held. */
   ConsumerStatus status() {
     long now = subscription.services().nanos();
     Duration since =
@@ -460,7 +470,10 @@ public final class ConsumerState implements AutoCloseable {
     return credit > 0 && (!byBytes || creditBytes >= bytes);
   }
 
-  /** Returns whether it may take a suspect now; then it gets nothing else until that has left. */
+  /**
+   * Returns whether it may take a suspect now. If so, it gets nothing else until the suspect
+   * leaves.
+   */
   boolean admitSuspect() {
     if (leaseOwner != null) {
       return leaseOwner.admitSuspect();
@@ -487,13 +500,14 @@ public final class ConsumerState implements AutoCloseable {
 
   /** The deadline of a message in its buffer has passed: the whole buffer goes back, in order. */
   void bufferExpired(UnackedMessage first) {
-    // Unless it has shown that it is busy, its report of a start may just be on the way.
+    // Count an attempt unless the consumer is known to be busy: its report of a start may be on the
+    // way.
     giveBackBuffer(
         inFlight.lastReportNanos > first.sinceNanos
             || inFlight.all().stream().anyMatch(unacked -> unacked.started));
   }
 
-  /** Takes back the messages that it has not started; if untouched, that is no attempt. */
+  /** Takes back the messages that it has not started. If they are untouched, that is no attempt. */
   private void giveBackBuffer(boolean untouched) {
     List<UnackedMessage> buffer = inFlight.all();
     buffer.removeIf(unacked -> unacked.started);
@@ -504,7 +518,7 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** Gives back what it has in flight, once it has ended. */
+  /** Returns its messages in flight to the subscription, after it has ended. */
   void leave() {
     if (gate != null) {
       gate.cancel();
@@ -512,7 +526,7 @@ public final class ConsumerState implements AutoCloseable {
     Worker whose = worker;
     boolean lost = whose != null && whose.isLost() && subscription.countsLostWorkers();
     List<UnackedMessage> all = inFlight.all();
-    // The last of a key first, or the earlier ones would take it back uncounted.
+    // Fail the last message of a key first; otherwise an earlier one takes it back uncounted.
     all.sort(Comparator.comparingLong(unacked -> lost ? -unacked.offset : unacked.offset));
     for (UnackedMessage unacked : all) {
       if (lost) {
@@ -532,7 +546,7 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** A message has been delivered to it. */
+  /** Adds a delivered message, and starts its deadline. */
   void addInFlight(UnackedMessage unacked) {
     unacked.started = !inFlight.reported;
     unacked.sinceNanos = subscription.services().nanos();
@@ -571,7 +585,7 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** A delivery is in flight no more. */
+  /** Removes a message from flight; unless the consumer has settled it, that is a revocation. */
   void removeInFlight(UnackedMessage unacked, boolean byItself) {
     inFlight.remove(unacked);
     if (unacked == beforeAtMostOnce) {
@@ -607,7 +621,7 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** A cursor has gone with its topic. */
+  /** Forgets a cursor whose topic is gone. */
   void cursorGone(Cursor cursor) {
     owed.remove(cursor);
     if (inFlight.reported && cursor.counters.delivered > 0) {
@@ -625,7 +639,7 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** Shows the sink what was revoked, without waiting for the next poll. */
+  /** Reports revoked deliveries to the sink, without waiting for the next poll. */
   public void showRevoked(DeliverySink sink) {
     if (wasRevoked) {
       subscription.lock.run(() -> {
@@ -642,7 +656,7 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** What becomes of deliveries. */
+  /** An action on deliveries. */
   sealed interface Disposition {
     Disposition ACCEPT = new Accept(false);
     Disposition ACCEPT_THROUGH = new Accept(true);
@@ -670,12 +684,15 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** Learns that settlements have been recorded; called once, by any thread, must not block. */
+  /** Learns whether settlements were recorded. Called once, by any thread, and must not block. */
   public interface RecordedListener {
-    /** They are in the journal, or need not be. */
+    /** The settlements are in the journal, or do not need to be. */
     void recorded();
 
-    /** They are not; what was settled may be delivered again after a restart. */
+    /**
+     * The journal has refused the settlements, so their messages may be redelivered after a
+     * restart.
+     */
     void failed(BlipException reason);
   }
 }

@@ -19,9 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 // style: where a subscription and a partition meet; its parts live in files of their own
 /**
- * A subscription's place in one partition: what it has still to read, what it has taken from there,
- * and what it has settled. Guarded by the subscription's lock, but for what a {@link
- * PartitionReader} is asked by publishers.
+ * A subscription's position in one partition: its unread, unsettled and settled messages. Guarded
+ * by the subscription's lock, except for the {@link PartitionReader} methods that publishers call.
  */
 public final class Cursor extends PartitionReader {
   private static final Logger LOG = Logger.of(Cursor.class);
@@ -34,12 +33,15 @@ public final class Cursor extends PartitionReader {
   private final Backlog backlog;
   private final Partition partition;
 
-  // Of the partition, but kept here: publishers write to the memory beside it all the time.
+  // Copied from the partition, because publishers keep writing to the cache lines around its
+  // fields.
   private final BrokerTopic topic;
   private final int partitionIndex;
   private final boolean deadLetters;
 
-  /** Whether it knows what it has settled: for the journal, or because that is done singly. */
+  /**
+   * Whether it tracks its settled offsets: for the journal, or because they are settled one by one.
+   */
   private final boolean keepsSettled;
 
   private final int id;
@@ -48,27 +50,32 @@ public final class Cursor extends PartitionReader {
   private SettledOffsets settledOffsets;
   private int countedRanges;
 
-  /** Offsets below may have been settled before a restart or a move back, or out of turn. */
+  /**
+   * Unread offsets below this one may be settled: before a restart or a seek back, or out of turn.
+   */
   private long recoveredEnd;
 
-  /** It has read nothing that lies before, and why. */
+  /**
+   * The offset where it began or was last moved to; {@link #beforeOrigin} says why it skipped the
+   * rest.
+   */
   private long origin;
 
   private MessageStatus.Reason beforeOrigin = MessageStatus.Reason.BEFORE_START;
 
-  /** What it has passed over; null if there was nothing. */
+  /** The offsets that it has skipped; null if there are none. */
   private @Nullable PassedOver passedOver;
 
-  /** From there on it has read everything, or been moved over it. */
+  /** It has read or skipped every offset from this one up to its position. */
   private volatile long start;
 
-  /** Of dead letters, what has been settled from there on. */
+  /** For a dead-letter topic, the offset below which everything is settled. */
   private volatile long settledTo;
 
-  /** Whether its position is where the journal says that it should be. */
+  /** Whether its position matches the settlements that were recovered from the journal. */
   private boolean placed = true;
 
-  /** Whether it is on the subscription's list of those that may have something. */
+  /** Whether it is in the dispatcher's queue of cursors that may have messages. */
   boolean ready;
 
   /** Whether nobody has polled it since the dispatcher's timer was set. */
@@ -101,17 +108,14 @@ public final class Cursor extends PartitionReader {
     return id;
   }
 
-  /** The name of the topic it reads. */
   public String topic() {
     return topic.name();
   }
 
-  /** The topic it reads. */
   public BrokerTopic brokerTopic() {
     return topic;
   }
 
-  /** The number of the partition it reads. */
   public int partitionIndex() {
     return partitionIndex;
   }
@@ -120,7 +124,6 @@ public final class Cursor extends PartitionReader {
     return partition;
   }
 
-  /** Whose place this is. */
   public Subscription subscription() {
     return subscription;
   }
@@ -137,17 +140,20 @@ public final class Cursor extends PartitionReader {
     return settledOffsets;
   }
 
-  /** What the journal has to be told next of what has been settled. */
+  /** Returns the next settlement record for the journal. */
   LogRecord nextRecord() {
     return settledOffsets.next(subscription.id(), topic.id(), partitionIndex);
   }
 
-  /** All that has been settled, for a checkpoint. */
+  /** Returns a record of all settled offsets, for a checkpoint. */
   LogRecord wholeRecord() {
     return settledOffsets.whole(subscription.id(), topic.id(), partitionIndex);
   }
 
-  /** What a consumer is given in one go; 0 if there is nothing for it, or its sink is full. */
+  /**
+   * Delivers up to {@code max} messages; returns 0 if there are none for the consumer, or its sink
+   * is full.
+   */
   int deliver(ConsumerState consumerState, DeliverySink sink, int max) {
     refused = false;
     backlog.applyPolicies();
@@ -157,22 +163,22 @@ public final class Cursor extends PartitionReader {
         : count + backlog.deliver(consumerState, sink, max - count);
   }
 
-  /** Whether a poll by some consumer may find something. */
+  /** Returns whether a poll may find a message for some consumer. */
   boolean hasMore() {
     return taken.hasMore() || (!taken.isFull() && backlog.hasMore());
   }
 
-  /** Sees to it that it becomes ready when there is more to read; true if there is already. */
+  /** Arranges to become ready when there is more to read; returns true if there already is. */
   boolean awaitMore() {
     return !taken.isFull() && backlog.awaitMore();
   }
 
-  /** The partition knows it: what it is going to read stays. */
+  /** Called once the partition knows this cursor, and so keeps the chunks that it will read. */
   void followed() {
     backlog.enter();
   }
 
-  /** How far it lets publishers go has changed. */
+  /** Tells the partition that the limit which this cursor sets for publishers has changed. */
   void limitChanged() {
     partition.limitChanged(subscription.settings().holdsPublishersBack());
   }
@@ -201,14 +207,14 @@ public final class Cursor extends PartitionReader {
       subscription.changed(this);
       countRanges(settledOffsets.rangeCount());
     } else if (to > backlog.position() && from < recoveredEnd) {
-      // Without a journal nothing else notes them, and wants() has to pass over them.
+      // Without a journal, only these ranges tell wants() to skip the offsets.
       settledOffsets.add(0, backlog.position());
       settledOffsets.add(from, to);
       countRanges(settledOffsets.rangeCount());
     }
   }
 
-  /** Counts settled ranges as state, since a restart needs them too. A few are not worth it. */
+  /** Counts settled ranges as state, since a restart needs them too. Rounds down, to save work. */
   private void countRanges(int ranges) {
     int rounded = ranges - ranges % RANGES_COUNTED_TOGETHER;
     if (rounded != countedRanges) {
@@ -227,12 +233,15 @@ public final class Cursor extends PartitionReader {
     return offset < recoveredEnd;
   }
 
-  /** Whether it stands for the operators who resend and discard dead letters. */
+  /**
+   * Returns whether it belongs to the group through which operators resend and discard dead
+   * letters.
+   */
   private boolean isDeadLetterDesk() {
     return deadLetters && subscription.name().equals(DeadLetters.RESENDING);
   }
 
-  /** Settles a part of what it has not come to yet; the rest stays. */
+  /** Settles a range of unread offsets, and leaves the unread offsets before it. */
   void settleAhead(long from, long to) {
     recoveredEnd = Math.max(recoveredEnd, to);
     settleOffsets(from, to);
@@ -265,7 +274,9 @@ public final class Cursor extends PartitionReader {
     settleOffset(offset);
   }
 
-  /** Where there are no messages: they were never journaled and have left memory, or are gone. */
+  /**
+   * Skips offsets without messages: they were never journaled and have left memory, or are lost.
+   */
   void passOverGap(long from, long to) {
     long missing = settledOffsets.missing(from, to);
     long lost = Math.min(missing, partition.countLost(from, to));
@@ -308,7 +319,7 @@ public final class Cursor extends PartitionReader {
     settleOffset(offset);
   }
 
-  /** Remembers why offsets from one (inclusive) to another (exclusive) were not delivered. */
+  /** Remembers why a range of offsets was not delivered. The end is exclusive. */
   void passedOver(long from, long to, MessageStatus.Reason reason) {
     PassedOver all = passedOver;
     if (all == null) {
@@ -319,7 +330,7 @@ public final class Cursor extends PartitionReader {
     all.add(from, to, reason);
   }
 
-  /** Why a settled offset was not acknowledged; null if it was. */
+  /** Returns why a settled offset was not acknowledged; null if it was. */
   MessageStatus.@Nullable Reason whyPassedOver(long offset) {
     PassedOver all = passedOver;
     MessageStatus.Reason reason = all == null ? null : all.reason(offset);
@@ -334,7 +345,9 @@ public final class Cursor extends PartitionReader {
         : null;
   }
 
-  /** Whether it is done with an offset that is not among what was taken. */
+  /**
+   * Returns whether an offset is settled, given that it is not among the unacknowledged messages.
+   */
   boolean isSettled(long offset) {
     return subscription.durable() ? settledOffsets.contains(offset) : offset < backlog.position();
   }
@@ -349,7 +362,6 @@ public final class Cursor extends PartitionReader {
     topic.tally().dropped(reason, messages);
   }
 
-  /** Goes on elsewhere. */
   void seek(StartPosition position) {
     switch (position) {
       case StartPosition.LastCommitted ignored -> takeBack();
@@ -373,7 +385,7 @@ public final class Cursor extends PartitionReader {
     }
   }
 
-  /** What a move to an offset would do. */
+  /** Returns the effect that a seek to an offset would have. */
   SeekPreview preview(long offset) {
     long kept = partition.firstKept();
     long end = partition.visible();
@@ -388,9 +400,9 @@ public final class Cursor extends PartitionReader {
   }
 
   /**
-   * The same.
+   * Returns the effect of a seek.
    *
-   * @param all from there on everything comes, before it only what has not been settled
+   * @param all from this offset on, every message is delivered; before it, only the unsettled ones
    */
   private SeekPreview preview(long to, long all, long end) {
     if (keepsSettled) {
@@ -402,8 +414,8 @@ public final class Cursor extends PartitionReader {
   }
 
   /**
-   * Goes on at an offset, or behind it. Of what lies before the topic's history, only what has not
-   * been settled here is there for sure; the rest stays settled.
+   * Moves back to an offset, or as close to it as possible. Before the topic's history, only this
+   * cursor's unsettled messages are sure to exist, so the others stay settled.
    */
   private void goBack(long offset, long notBeforeMillis) {
     long kept = partition.firstKept();
@@ -434,13 +446,13 @@ public final class Cursor extends PartitionReader {
     subscription.look(this);
   }
 
-  /** Everything that has been delivered and not settled is to be delivered again. */
+  /** Returns all unsettled deliveries to the queue. */
   void takeBack() {
     taken.takeBack();
     subscription.look(this);
   }
 
-  /** Forgets everything that has been taken and not settled, and gives its memory back. */
+  /** Forgets all unsettled messages, and releases their memory. */
   void forget() {
     taken.clear();
     if (passedOver != null) {
@@ -452,12 +464,12 @@ public final class Cursor extends PartitionReader {
     recoveredEnd = 0;
   }
 
-  /** Lets go of what was read from the log and not delivered. */
+  /** Releases the undelivered messages that were read from the log. */
   void rest() {
     backlog.rest();
   }
 
-  /** Takes over what the journal says was settled, when {@link #recovered} follows. */
+  /** Applies a settlement record from the journal. {@link #recovered} follows the last one. */
   void recover(LogRecord.Settle record) {
     start = placed ? record.floor() : Math.min(start, record.floor());
     recoveredEnd = settledOffsets.recover(record);
@@ -468,7 +480,7 @@ public final class Cursor extends PartitionReader {
     placed = false;
   }
 
-  /** Goes where the journal says so far, so that what was settled can leave memory. */
+  /** Moves to the position recovered so far, so that settled messages can leave memory. */
   private void follow() {
     if (!placed && (backlog.position() != settledOffsets.floor() || backlog.chunk() == null)) {
       backlog.moveTo(partition.resume(settledOffsets.floor()));
@@ -476,8 +488,8 @@ public final class Cursor extends PartitionReader {
   }
 
   /**
-   * The journal has been read. Looks for its place even if it seems to be there: a checkpoint may
-   * have moved the partition on since, and what lies between is in the log, and no gap.
+   * Ends recovery. Looks its position up again even if it seems right: a checkpoint may have moved
+   * the partition on, and the offsets in between are in the log, not a gap.
    */
   void recovered() {
     if (!placed) {
@@ -489,12 +501,14 @@ public final class Cursor extends PartitionReader {
     }
   }
 
-  /** What a consumer has in flight of it can still be settled. */
+  /**
+   * Settles the purged messages, except those in flight, which their consumers can still settle.
+   */
   private void passOverPurged() {
     settleAllBefore(partition.purged(), false);
   }
 
-  /** Settles everything before an offset, but no more than there is. */
+  /** Settles all existing messages before an offset. */
   void commit(long offset) {
     subscription.answered();
     settleAllBefore(Math.min(offset, partition.visible()), true);
@@ -511,7 +525,7 @@ public final class Cursor extends PartitionReader {
 
   // ---- numbers
 
-  /** Everything before this offset is settled. */
+  /** Returns the offset below which everything is settled. */
   long committed() {
     return keepsSettled
         ? settledOffsets.floor()
@@ -531,14 +545,16 @@ public final class Cursor extends PartitionReader {
             oldest == 0 ? 0 : subscription.services().clock().ageMillis(oldest, nowMillis)));
   }
 
-  /** Messages that are not settled, those in flight included. */
+  /** Returns how many messages are not settled, including those in flight. */
   long lag() {
     return backlog.position() < recoveredEnd
         ? unsettledBefore(Long.MAX_VALUE)
         : backlog.count() + taken.count();
   }
 
-  /** The lag up to an offset, without what is unconfirmed or was settled ahead before a restart. */
+  /**
+   * Returns the lag up to an offset, without unconfirmed messages and those settled out of turn.
+   */
   long unsettledBefore(long end) {
     long from = backlog.position();
     long to = Math.max(from, Math.min(end, partition.visible()));
@@ -671,7 +687,7 @@ public final class Cursor extends PartitionReader {
     return subscription.settings().overflow() == OverflowPolicy.BLOCK;
   }
 
-  /** What a cursor has done since the broker started. Guarded by the subscription's lock. */
+  /** A cursor's counters since the broker started. Guarded by the subscription's lock. */
   static final class Counters {
     long delivered;
     long acknowledged;

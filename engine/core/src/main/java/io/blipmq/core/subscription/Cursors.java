@@ -42,10 +42,10 @@ final class Cursors {
   }
 
   /**
-   * Puts a new cursor into the order of arrival. Only a set of filters has that order, and only
-   * from its second cursor on: what the first one has until then came before all else.
+   * Adds a new cursor to the arrival order. Only a set of filters has that order, and only from its
+   * second cursor on, because the first cursor's earlier messages precede all others.
    *
-   * @return the merge, if it begins with this cursor
+   * @return the merge, if this cursor has started it
    */
   Optional<ArrivalMerge> order(Cursor cursor) {
     if (merge != null) {
@@ -58,14 +58,14 @@ final class Cursors {
     return Optional.empty();
   }
 
-  /** Whether none has anything left to read. */
+  /** Returns whether no cursor has unread messages. */
   boolean areCaughtUp() {
     return merge != null
         ? merge.isEmpty()
         : cursors.stream().allMatch(cursor -> cursor.position() >= cursor.partition().visible());
   }
 
-  /** The one that a commit is about. */
+  /** Returns the cursor that a commit refers to. */
   Cursor of(Settlement.Commit commit) {
     String topic = commit.topic().isEmpty() ? subscription.pattern() : commit.topic();
     boolean any = commit.partition() == Settlement.Commit.ONLY;
@@ -97,7 +97,9 @@ final class Cursors {
     }
   }
 
-  /** The subscription has ended: they count no more, but a last checkpoint may ask them. */
+  /**
+   * Releases the cursors' memory when the subscription ends. A last checkpoint may still read them.
+   */
   void release() {
     if (!released) {
       released = true;
@@ -131,14 +133,14 @@ final class Cursors {
     return topic.partitions().stream().map(byPartition::get).filter(Objects::nonNull).toList();
   }
 
-  /** By topic and partition. */
+  /** Returns the cursors, sorted by topic and partition. */
   List<Cursor> inOrder() {
     return cursors.stream()
         .sorted(Comparator.comparing(Cursor::topic).thenComparingInt(Cursor::partitionIndex))
         .toList();
   }
 
-  /** The one of a partition; there may be none any more. */
+  /** Returns the cursor of a partition; throws if its topic has been deleted. */
   Cursor require(Partition partition) {
     Cursor cursor = of(partition);
     if (cursor == null) {

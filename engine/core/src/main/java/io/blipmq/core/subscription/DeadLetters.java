@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 public final class DeadLetters {
   private static final Logger LOG = Logger.of(DeadLetters.class);
 
-  /** What dead-letter topics begin with. */
+  /** The prefix of dead-letter topics. */
   public static final String PREFIX = BrokerTopic.DEAD_LETTERS;
 
   /**
@@ -50,7 +50,9 @@ public final class DeadLetters {
   public static final String ATTEMPTS = "blip-dead-attempts";
   public static final String TIME = "blip-dead-time";
 
-  /** The group that sends them back; it needs them only while it does. */
+  /**
+   * The group that resends dead letters. It keeps them from deletion only while it is resending.
+   */
   public static final String RESENDING = "blip-resend";
 
   /** The group that stands for all unnamed subscriptions of a topic. */
@@ -100,7 +102,7 @@ public final class DeadLetters {
     }
   }
 
-  /** The group that a subscription's dead letters are for. */
+  /** Returns the group name under which a subscription's dead letters are kept. */
   public static String owner(Subscription subscription) {
     return subscription.identity().group().orElse(UNNAMED);
   }
@@ -118,7 +120,7 @@ public final class DeadLetters {
         + Integer.toHexString(group.hashCode());
   }
 
-  /** The message as it goes to the dead-letter topic; it has no TTL any more. */
+  /** Returns the dead letter for a message; it has no TTL. */
   static Message letter(
       UnackedMessage unacked, String group, Cause cause, String detail, Instant now) {
     Message message = unacked.message;
@@ -141,8 +143,8 @@ public final class DeadLetters {
   }
 
   /**
-   * The message as it goes back to its topic, for the group alone that gave up on it. It counts as
-   * created now, so that neither a TTL nor a retention's age takes it away at once.
+   * Returns the message to resend for a dead letter, addressed only to the group that gave up on
+   * it. It counts as created now, so that neither a TTL nor a retention age removes it at once.
    */
   public static Message back(Message letter, String group, long nowMillis) {
     Headers headers = letter.headers();
@@ -167,7 +169,7 @@ public final class DeadLetters {
     return all;
   }
 
-  /** What the dead-letter topic answered. */
+  /** Receives the dead-letter topic's answer, and settles or keeps the message accordingly. */
   record Sent(UnackedMessage entry, CompletableFuture<Void> stored) implements PublishListener {
     /** Unwraps the failure of {@link #stored}, or of a future that depends on it. */
     static BlipException refusal(Throwable failure) {

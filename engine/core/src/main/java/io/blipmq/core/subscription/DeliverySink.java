@@ -4,25 +4,26 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 
 /**
- * Takes what a consumer polls. Called under the subscription's lock: must not block or call back.
+ * Receives the messages of a poll. Called under the subscription's lock: must not block or call
+ * back.
  */
 @FunctionalInterface
 public interface DeliverySink {
   /**
-   * A message for the consumer.
+   * Offers a message to the consumer.
    *
-   * @param qos what it is delivered at: 1 is to be settled
+   * @param qos the QoS of the delivery; at QoS 1 it must be settled
    * @return false if there is no room; the message is not taken, and the poll ends
    */
   boolean accept(Cursor cursor, long offset, int attempt, QoS qos, Message message);
 
   /**
-   * A delivery that this consumer had is not in flight with it any more, without its doing: its ack
-   * deadline has passed, an earlier one of its key came back, the subscription was moved, or
-   * somebody has settled it. Comes before anything that was delivered since.
+   * Reports that the broker has taken a delivery back: its ack deadline has passed, an earlier
+   * message of its key came back, the subscription was moved, or somebody else has settled it.
+   * Called before any later delivery.
    */
   default void revoked(Cursor cursor, long offset) {}
 
-  /** Nothing more comes from a cursor: its topic is gone. Only for consumers that report. */
+  /** Reports that a cursor's topic is gone. Only for consumers that report their progress. */
   default void gone(Cursor cursor) {}
 }

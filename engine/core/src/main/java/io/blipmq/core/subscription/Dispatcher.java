@@ -11,17 +11,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose turn it is in a subscription. Guarded by its lock.
+ * Decides which cursor delivers next, and which consumer is signalled. Guarded by the
+ * subscription's lock.
  *
- * <p>{@code ready} has the cursors that may have something for any consumer, {@code waiting} the
- * consumers that have credit and found nothing. A cursor that becomes ready takes one consumer out
- * of {@code waiting} and signals it, and so does each poll that leaves something behind. What a key
- * binds to one consumer is in that one's {@code owed}.
+ * <p>{@code ready} has the cursors that may have a message for any consumer, and {@code waiting}
+ * the consumers that have credit and found nothing. A cursor that becomes ready takes one consumer
+ * out of {@code waiting} and signals it, and so does each poll that leaves messages behind. A
+ * cursor whose messages are bound to one consumer by their key is in that consumer's {@code owed}.
  *
- * <p>A consumer that is signalled owes nothing: it may poll late, or never. While a cursor is ready
- * beside a waiting consumer, a timer runs. Each millisecond in which nobody has polled that cursor,
- * it signals further consumers, twice as many each time. So a message usually wakes one consumer,
- * however many are idle, and an ignored signal costs a millisecond or two.
+ * <p>A signalled consumer may poll late, or never. So a timer runs while a cursor is ready and a
+ * consumer waits. After each millisecond in which nobody has polled that cursor, it signals further
+ * consumers, twice as many each time. A message therefore usually wakes one consumer, however many
+ * are idle, and an ignored signal costs a millisecond or two.
  */
 final class Dispatcher extends Timeout {
   private static final long PATIENCE_NANOS = 1_000_000;
@@ -50,12 +51,15 @@ final class Dispatcher extends Timeout {
     this.lock = lock;
   }
 
-  /** Whether the only consumer will poll again: then cursors stay ready, and nothing wakes them. */
+  /**
+   * Sets whether the only consumer will poll again soon; if so, cursors stay ready and need no
+   * wake-up.
+   */
   void linger(boolean comesBack) {
     lingers = comesBack;
   }
 
-  /** From now on delivers in the order of arrival; the merge has all cursors. */
+  /** Switches to delivery in the order of arrival; the merge has all cursors. */
   void merge(ArrivalMerge ordered) {
     merge = ordered;
     ready.clear();
@@ -65,7 +69,7 @@ final class Dispatcher extends Timeout {
     return paused;
   }
 
-  /** From now on nobody gets anything, or those that wait are told. */
+  /** Pauses delivery, or resumes it and signals the waiting consumers. */
   void pause(boolean pause) {
     paused = pause;
     if (!pause) {
@@ -74,7 +78,7 @@ final class Dispatcher extends Timeout {
     }
   }
 
-  /** Gives a consumer what it may have now. */
+  /** Delivers the messages that a consumer may take now. */
   int poll(ConsumerState consumer, DeliverySink sink, int max) {
     if (paused) {
       await(consumer);
@@ -84,7 +88,7 @@ final class Dispatcher extends Timeout {
     waiting.remove(consumer);
     holder.refusedSuspect = false;
     int taken = 0;
-    // A consumer has to empty its hands for an urgent suspect, so it takes nothing less urgent.
+    // A suspect runs alone, so skip lower priorities until nothing is in flight.
     for (int i = 0; i < consumer.priority.size() && !holder.refusedSuspect; i++) {
       String topic = consumer.priority.get(i);
       taken += pollReady(consumer, sink, max - taken, topic);
@@ -99,7 +103,8 @@ final class Dispatcher extends Timeout {
       taken += pollReady(consumer, sink, max - taken, null);
     }
     if (!holder.owed.isEmpty()) {
-      // What came back was delivered with the rest of its key, and is owed no more.
+      // A returned message may have been delivered with the rest of its key, so it is no longer
+      // owed.
       holder.owed.removeIf(cursor -> !cursor.taken.hasOwned(holder));
     }
     if (taken < max && consumer.credit > 0 && holder.owed.isEmpty() && !isReadyFor(consumer)) {
@@ -121,8 +126,8 @@ final class Dispatcher extends Timeout {
   }
 
   /**
-   * Cursors take turns, until none has anything. What comes after a cursor was looked at must be
-   * found here: its consumer is not on the list of those that wait, and nobody else would tell it.
+   * Polls the ready cursors in turn until none has a message. It must also find messages that
+   * arrive during the poll, because the consumer is not in {@code waiting} and would get no signal.
    *
    * @param topic the only topic to take from; null for all
    */
@@ -140,7 +145,7 @@ final class Dispatcher extends Timeout {
     return taken;
   }
 
-  /** The same; what the consumer does not read is put aside. */
+  /** Does the polling, and moves the cursors that the consumer does not read to {@code others}. */
   private int pollReady(
       ConsumerState consumer,
       DeliverySink sink,
@@ -179,8 +184,8 @@ final class Dispatcher extends Timeout {
   }
 
   /**
-   * Looks at a cursor that may have something for any consumer: it becomes ready, or is woken by
-   * what comes next. Whatever moves a cursor, or changes what it has, ends here.
+   * Makes a cursor ready if it may have a message for any consumer; otherwise its next message
+   * wakes it. Every change to a cursor's position or messages must end here.
    */
   void look(Cursor cursor) {
     if (merge != null) {
@@ -193,7 +198,7 @@ final class Dispatcher extends Timeout {
     }
   }
 
-  /** A cursor has something that only this consumer may have. */
+  /** Notes that a cursor has messages whose key binds them to this consumer, and signals it. */
   void owes(ConsumerState consumer, Cursor cursor) {
     if (consumer.owed.add(cursor) && !paused) {
       signalIfWaiting(consumer);
@@ -216,7 +221,7 @@ final class Dispatcher extends Timeout {
     }
   }
 
-  /** A consumer has credit, and is to be told when there is something. */
+  /** Signals a consumer with credit when there may be a message for it, which may be at once. */
   void await(ConsumerState consumer) {
     if (paused || (consumer.holder.owed.isEmpty() && !isReadyFor(consumer))) {
       enlist(consumer);
@@ -226,20 +231,20 @@ final class Dispatcher extends Timeout {
     }
   }
 
-  /** A page has come, or could not be read. */
+  /** Signals the consumers that wait for a page, because a read has finished or failed. */
   void pageSettled() {
     awaitingPage.forEach(consumer -> lock.later(consumer::signal));
     awaitingPage.clear();
   }
 
-  /** A consumer has no credit any more, or is gone. */
+  /** Stops signalling a consumer that has no credit or has left. */
   void stopWaiting(ConsumerState consumer) {
     awaitingPage.remove(consumer);
     waiting.remove(consumer);
     tellNext();
   }
 
-  /** A cursor is gone. */
+  /** Forgets a cursor that is gone. */
   void forget(Cursor cursor) {
     ready.remove(cursor);
     cursor.ready = true;
@@ -275,7 +280,8 @@ final class Dispatcher extends Timeout {
 
   /** Signals the first waiting consumers that the predicate accepts. */
   private void signal(Predicate<ConsumerState> wanted, int count) {
-    // A clock that stands runs no timer, and an embedded consumer need not be receiving.
+    // A manual clock runs no timer, and an embedded consumer may not be receiving, so signal them
+    // all.
     boolean standing = subscription.services().environment().manual();
     int left = count;
     for (Iterator<ConsumerState> each = waiting.iterator(); left > 0 && each.hasNext(); ) {
@@ -288,7 +294,7 @@ final class Dispatcher extends Timeout {
     }
   }
 
-  /** Keeps the timer running while a waiting consumer could have something. */
+  /** Keeps the timer running while there may be a message for a waiting consumer. */
   private void watch() {
     if (!timed && !paused && !ready.isEmpty() && waiting.stream().anyMatch(this::isReadyFor)) {
       timed = true;

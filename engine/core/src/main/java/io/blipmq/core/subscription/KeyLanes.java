@@ -10,13 +10,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lanes of a cursor: which keys are busy, and what waits behind them. Guarded by the
+ * Tracks a cursor's busy keys, and the messages that wait behind them. Guarded by the
  * subscription's lock.
  *
- * <p>Invariant: a lane with something to deliver is in exactly one place: {@code free} if any
- * consumer may have it, {@code owned} of its owner if that one has messages of the key in flight,
- * and nowhere if it waits for a backoff, or if a transfer has divided it among consumers. Every
- * change takes the lane out, changes it and puts it back where it belongs.
+ * <p>Invariant: a lane with pending messages is in exactly one place. It is in {@code free} if any
+ * consumer may take them, and in {@code owned} if a consumer has messages of the key in flight. It
+ * is in neither while it waits for a backoff, or while a transfer has divided it among consumers.
+ * Every change takes the lane out, changes it and puts it back where it belongs.
  */
 final class KeyLanes {
   private final Map<String, Lane> lanes = new HashMap<>();
@@ -32,12 +32,12 @@ final class KeyLanes {
     this.cursor = cursor;
   }
 
-  /** How many messages are to be delivered. */
+  /** Returns how many messages are pending. */
   int pending() {
     return pending;
   }
 
-  /** How many of them no consumer has had yet. */
+  /** Returns how many pending messages have never been delivered. */
   long neverDelivered() {
     return pending == 0
         ? 0
@@ -47,7 +47,7 @@ final class KeyLanes {
             .count();
   }
 
-  /** Whether something is to be delivered that any consumer may have. */
+  /** Returns whether a message is pending that any consumer may take. */
   boolean hasFree() {
     return !free.isEmpty();
   }
@@ -62,7 +62,7 @@ final class KeyLanes {
     return lane == null || lane.passes(consumer);
   }
 
-  /** The lowest entry that a consumer may have now, or null. */
+  /** Returns the pending entry with the lowest offset that a consumer may take now, or null. */
   @Nullable UnackedMessage peek(ConsumerState consumer) {
     UnackedMessage candidate = free.isEmpty() ? null : free.first().pending.peek();
     TreeSet<Lane> own = owned.get(consumer);
@@ -73,7 +73,7 @@ final class KeyLanes {
     return candidate;
   }
 
-  /** An entry is to be delivered. */
+  /** Adds a pending entry to the lane of its key. */
   void add(UnackedMessage unacked, String key) {
     Lane lane = lanes.computeIfAbsent(key, Lane::new);
     detach(lane);
@@ -84,7 +84,7 @@ final class KeyLanes {
     attach(lane);
   }
 
-  /** An entry goes to a consumer, from the lane or straight from the log. */
+  /** Notes the delivery of an entry, from its lane or straight from the backlog. */
   void deliver(UnackedMessage unacked, String key, ConsumerState consumer) {
     Lane lane = lanes.computeIfAbsent(key, Lane::new);
     detach(lane);
@@ -105,13 +105,13 @@ final class KeyLanes {
     attach(lane);
   }
 
-  /** An entry comes back from its consumer, and those of its key behind it with it. */
+  /** Returns the later entries of this one's key that are in flight, and so must return with it. */
   List<UnackedMessage> rewind(UnackedMessage unacked) {
     Lane lane = java.util.Objects.requireNonNull(unacked.lane);
     return lane.inFlight.stream().filter(other -> other.offset > unacked.offset).toList();
   }
 
-  /** An entry is with no consumer any more, and not (yet) to be delivered. */
+  /** Removes an entry from flight or from the queue; if it {@code waits}, it blocks its key. */
   void leave(UnackedMessage unacked, boolean waits) {
     Lane lane = java.util.Objects.requireNonNull(unacked.lane);
     detach(lane);
@@ -125,13 +125,13 @@ final class KeyLanes {
     attach(lane);
   }
 
-  /** An entry waits, without having been in flight; its key waits with it. */
+  /** Blocks a key for an entry that waits without having been in flight. */
   void await(UnackedMessage unacked, String key) {
     unacked.lane = lanes.computeIfAbsent(key, Lane::new);
     leave(unacked, true);
   }
 
-  /** An entry that waited does so no more. */
+  /** Ends an entry's wait, which may unblock its key. */
   void waitOver(UnackedMessage unacked) {
     Lane lane = java.util.Objects.requireNonNull(unacked.lane);
     detach(lane);
@@ -139,14 +139,13 @@ final class KeyLanes {
     attach(lane);
   }
 
-  /** The first offset that is to be delivered; {@code Long.MAX_VALUE} if there is none. */
+  /** Returns the first pending offset; {@code Long.MAX_VALUE} if there is none. */
   long firstPending() {
     return pending == 0
         ? Long.MAX_VALUE
         : lanes.values().stream().mapToLong(Lane::headOffset).min().orElse(Long.MAX_VALUE);
   }
 
-  /** Shows everything that is to be delivered. */
   void forEachPending(java.util.function.Consumer<UnackedMessage> seen) {
     lanes.values().forEach(lane -> lane.pending.forEach(seen));
   }
@@ -196,16 +195,16 @@ final class KeyLanes {
   static final class Lane {
     final String key;
 
-    /** To be delivered, lowest offset first. */
+    /** The pending messages, lowest offset first. */
     final PriorityQueue<UnackedMessage> pending =
         new PriorityQueue<>((a, b) -> Long.compare(a.offset, b.offset));
 
-    /**
-     * With {@link #owner} now, in the order of their deliveries, which is that of their offsets.
-     */
+    /** The messages in flight, in the order of their deliveries. */
     final List<UnackedMessage> inFlight = new ArrayList<>(2);
 
-    /** Who has all of them; null if there are none, or if several consumers have some. */
+    /**
+     * The consumer that has all messages in flight; null if there are none, or several have some.
+     */
     @Nullable ConsumerState owner;
 
     /** How many wait for their backoff, or are on their way to the dead letters. */
@@ -215,7 +214,7 @@ final class KeyLanes {
       this.key = key;
     }
 
-    /** Whether a message of this key that comes behind all others may go to a consumer now. */
+    /** Returns whether a new message of this key may go to a consumer now. */
     boolean passes(ConsumerState consumer) {
       return waiting == 0 && pending.isEmpty() && (inFlight.isEmpty() || owner == consumer);
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * twice). A message without the key or header matches only {@code !=}. Immutable.
  */
 public final class MessageFilter implements Predicate<Message> {
-  /** Each part only where those before it are right, so that the match ends at the mistake. */
+  /** Each part is optional and nested in the one before, so that the match ends at the mistake. */
   private static final Pattern CONDITION =
       Pattern.compile(
           "\\s*+(?:(key|header\\.[^\\s=!^]+)\\s*+"
@@ -28,9 +28,9 @@ public final class MessageFilter implements Predicate<Message> {
   }
 
   /**
-   * Reads a filter; an empty text lets everything through.
+   * Parses a filter; an empty text matches every message.
    *
-   * @throws BlipException.InvalidRequest if it is not one, with the place
+   * @throws BlipException.InvalidRequest if the syntax is wrong, with the position
    */
   public static MessageFilter parse(String text) {
     List<Condition> conditions = new ArrayList<>();

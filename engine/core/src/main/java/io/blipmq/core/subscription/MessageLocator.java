@@ -8,7 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says where a cursor stands with one message. Under the subscription's lock.
+ * Finds the status of one message in a cursor. Use it under the subscription's lock.
  *
  * @param message null if it cannot be read any more
  */

@@ -2,9 +2,9 @@ package io.blipmq.core.subscription;
 
 import java.time.Duration;
 
-/** Where a subscription stands with a message. */
+/** The status of a message in a subscription. */
 public sealed interface MessageStatus {
-  /** It has not come to it yet; so many messages are before it. */
+  /** The subscription has not reached the message; this many messages come first. */
   record Unread(long before) implements MessageStatus {}
 
   /**
@@ -16,59 +16,59 @@ public sealed interface MessageStatus {
   record Ready(int attempts, boolean failed) implements MessageStatus {}
 
   /**
-   * A consumer has it.
+   * A consumer has the message.
    *
-   * @param consumer where that is, as {@link ConsumerState#peer}
+   * @param consumer its name, as {@link ConsumerState#peer}
    * @param attempt which delivery this is, from 1
-   * @param since how long it has had it
-   * @param left after how long it is taken back
+   * @param since how long the consumer has had it
+   * @param left the time until it is taken back
    */
   record InFlight(String consumer, int attempt, Duration since, Duration left)
       implements MessageStatus {}
 
-  /** Its consumer has given it back, or has let its time pass: it is delivered again after that. */
+  /** An attempt has failed, and the message is redelivered after the time that is left. */
   record Waiting(int attempts, Duration left) implements MessageStatus {}
 
   /**
-   * Another message of its key has to be settled first.
+   * An earlier message of its key has to be settled first.
    *
-   * @param offset the first of them
-   * @param consumer who has that; empty if it waits to be delivered again
+   * @param offset the first such message
+   * @param consumer the consumer that has it; empty if it waits for redelivery
    */
   record BehindKey(String key, long offset, String consumer) implements MessageStatus {}
 
   /** It is on its way to the dead letters, whose topic has not taken it yet. */
   record GivenUp(int attempts) implements MessageStatus {}
 
-  /** It was delivered, and acknowledged where that is asked for. */
+  /** It was delivered, and acknowledged if its QoS requires that. */
   record Acknowledged() implements MessageStatus {}
 
   /** It is settled, and was not acknowledged. */
   record Passed(Reason reason) implements MessageStatus {}
 
-  /** Why a message is settled that nobody has acknowledged. */
+  /** Why a message was settled without an acknowledgement. */
   enum Reason {
     /** Its TTL was over. */
     EXPIRED,
-    /** The subscription was behind by its capacity. */
+    /** The overflow policy dropped it, because the backlog had reached its capacity. */
     CAPACITY,
-    /** The topic's retention let go of it first. */
+    /** The topic's retention deleted it first. */
     RETENTION,
-    /** It was in memory only, and left it. */
+    /** It was not journaled, and was evicted from memory. */
     MEMORY,
     /** The log could not read it any more. */
     DAMAGE,
     /** A consumer has rejected it. */
     REJECTED,
-    /** It was delivered as often as it may be. */
+    /** It has used up its attempts. */
     RETRIES,
     /** The filter did not let it through, or it was for another group. */
     FILTERED,
-    /** The subscription began behind it. */
+    /** The subscription started at a later offset. */
     BEFORE_START,
-    /** The subscription was moved behind it. */
+    /** A seek moved the subscription past it. */
     SKIPPED,
-    /** It was before a restart, or so long ago that nobody knows. */
+    /** The reason is unknown: it was settled before a restart, or too long ago. */
     FORGOTTEN
   }
 }

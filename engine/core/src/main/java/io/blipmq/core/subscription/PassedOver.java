@@ -5,12 +5,11 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cursor has settled without an acknowledgement, as far as it remembers: {@value #MOST}
- * stretches, the latest. Whoever asks why a message was not delivered is told from here. Guarded by
- * the subscription's lock.
+ * Remembers the latest {@value #MOST} ranges that a cursor has settled without an acknowledgement,
+ * and why. This explains why a message was not delivered. Guarded by the subscription's lock.
  */
 final class PassedOver {
-  /** What it takes of the memory limit once there is something, in bytes. */
+  /** The memory charged for an instance, in bytes. */
   static final int BYTES = 1_000;
 
   private static final int MOST = 16;
@@ -22,7 +21,7 @@ final class PassedOver {
 
   private record Stretch(long from, long to, MessageStatus.Reason reason) {}
 
-  /** Everything from an offset (inclusive) to another (exclusive). */
+  /** Adds a range of offsets. The end is exclusive. */
   void add(long from, long to, MessageStatus.Reason reason) {
     Stretch last = stretches.peekLast();
     if (last != null && last.reason() == reason && last.to() == from) {
@@ -36,7 +35,7 @@ final class PassedOver {
     stretches.addLast(new Stretch(from, to, reason));
   }
 
-  /** Why an offset was passed over; null if it was not, as far as this remembers. */
+  /** Returns why an offset was skipped; null if it was not, or if that has been forgotten. */
   MessageStatus.@Nullable Reason reason(long offset) {
     for (Stretch stretch : stretches) {
       if (offset >= stretch.from() && offset < stretch.to()) {
@@ -46,7 +45,9 @@ final class PassedOver {
     return null;
   }
 
-  /** Whether nothing has been forgotten that an offset could have been part of. */
+  /**
+   * Returns whether {@link #reason} is reliable for an offset: no forgotten range can contain it.
+   */
   boolean isSureOf(long offset) {
     return offset >= forgottenTo;
   }

@@ -3,13 +3,13 @@ package io.blipmq.core.subscription;
 import java.time.Duration;
 
 /**
- * How a subscription gets on with all of its topics together.
+ * The progress of a subscription across all its topics.
  *
  * @param consumers how many are attached
- * @param lag messages that are not settled, those in flight included
+ * @param lag unsettled messages, including those in flight
  * @param inFlight messages that its consumers have
  * @param alone how long it has had no consumer; zero if it has one
- * @param stuck how long no consumer has answered although something is due; zero if that is not so
+ * @param stuck how long no consumer has answered although an answer is due; otherwise zero
  * @param polled whether its consumers are single requests, which come and go
  */
 public record Progress(

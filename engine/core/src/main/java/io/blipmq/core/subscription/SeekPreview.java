@@ -1,10 +1,10 @@
 package io.blipmq.core.subscription;
 
 /**
- * What a move of a group would do in one partition.
+ * The effect that a group's seek would have in one partition.
  *
- * @param to where it goes on
- * @param again messages that it has settled and would get again
- * @param skipped messages that it has not settled and would not get
+ * @param to the offset where it would continue
+ * @param again settled messages that it would get again
+ * @param skipped unsettled messages that it would not get
  */
 public record SeekPreview(long to, long again, long skipped) {}

@@ -6,10 +6,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cursor has settled, and what of that its next record has to say: all of it where that is
- * little, at first, after a move, and after a record that the journal has refused; else what has
- * come since the last one. So a record's size does not grow with the number of messages that wait
- * between settled ones. Guarded by the subscription's lock.
+ * A cursor's settled offsets, and the part of them that its next journal record must contain.
+ * Guarded by the subscription's lock.
+ *
+ * <p>A record is whole if there are few ranges, and also at first, after a seek, and after the
+ * journal has refused a record. Otherwise it has only the ranges settled since the last record. So
+ * its size does not grow with the number of messages that wait between settled ones.
  *
  * <p>Recovery takes the union of these records, so a repeat does no harm. If damage destroys one,
  * its messages are delivered again. A bitmap would still grow with the gaps, and writing whole
@@ -24,7 +26,7 @@ final class SettledOffsets {
 
   private boolean wholeDue = true;
 
-  /** Everything below an offset. */
+  /** Starts with everything below an offset settled. */
   SettledOffsets(long floor) {
     all = new SettledRanges(floor);
   }
@@ -37,7 +39,7 @@ final class SettledOffsets {
     return all.contains(offset);
   }
 
-  /** The first offset from one on that is not settled. */
+  /** Returns the first unsettled offset at or after this one. */
   long firstUnsettled(long offset) {
     return all.firstUnsettled(offset);
   }
@@ -57,12 +59,15 @@ final class SettledOffsets {
     return all.missingOfTail(from, to);
   }
 
-  /** The last offset up to one that is not settled; negative if there is none. */
+  /** Returns the last unsettled offset at or before this one; negative if there is none. */
   long lastUnsettled(long offset) {
     return all.lastUnsettled(offset);
   }
 
-  /** The first settled offset behind one that is not; {@code Long.MAX_VALUE} if there is none. */
+  /**
+   * Returns the first settled offset after an unsettled one; {@code Long.MAX_VALUE} if there is
+   * none.
+   */
   long nextSettled(long offset) {
     return all.nextSettled(offset);
   }
@@ -87,7 +92,7 @@ final class SettledOffsets {
     }
   }
 
-  /** Takes over what was settled before a move, up to an offset (exclusive). */
+  /** Copies the ranges that were settled before a seek, up to an offset (exclusive). */
   void keep(SettledOffsets before, long end) {
     List<Long> ranges = before.all.toList(floor());
     for (int i = 0; i < ranges.size() && ranges.get(i) < end; i += 2) {
@@ -95,19 +100,19 @@ final class SettledOffsets {
     }
   }
 
-  /** Takes over what the journal says; the offset behind the last that is settled. */
+  /** Applies a journal record; returns the offset after the last settled one. */
   long recover(LogRecord.Settle record) {
     all.add(record);
     return all.end();
   }
 
-  /** The next record says all. */
+  /** Makes the next record a whole one. */
   void wholeIsDue() {
     wholeDue = true;
     since = null;
   }
 
-  /** What the journal has to be told next; from then on it counts as told. */
+  /** Returns the next journal record, and from then on treats its ranges as recorded. */
   LogRecord.Settle next(int subscription, int topic, int partition) {
     if (wholeDue) {
       wholeDue = all.size() == 0;
@@ -122,7 +127,7 @@ final class SettledOffsets {
     return new LogRecord.Settle(subscription, topic, partition, false, all.floor(), more);
   }
 
-  /** All of it, whatever the journal has been told. */
+  /** Returns a whole record, regardless of what has been recorded. */
   LogRecord.Settle whole(int subscription, int topic, int partition) {
     return new LogRecord.Settle(subscription, topic, partition, all.floor(), all.toList());
   }

@@ -10,12 +10,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings a named subscription's settlements to the journal, in rounds: a round writes one record
- * for each cursor that has changed ({@link SettledOffsets}), and while it is under way further
- * settlements gather for the next. So the number of records follows the journal's speed, not the
- * number of acknowledgements.
+ * Writes a group's settlements to the journal in rounds. A round writes one record for each cursor
+ * that has changed (see {@link SettledOffsets}), while further settlements gather for the next
+ * round. So the number of records follows the journal's speed, not the number of acknowledgements.
  *
- * <p>Guarded by the subscription's lock; the journal's answers come on its thread and take it.
+ * <p>Guarded by the subscription's lock, which the journal's thread takes to hand over its answers.
  */
 final class SettlementRecorder implements MessageLog.AppendListener {
   private final Subscription subscription;
@@ -37,17 +36,17 @@ final class SettlementRecorder implements MessageLog.AppendListener {
     this.log = log;
   }
 
-  /** A cursor has settled something. */
+  /** Includes a cursor in the next round. */
   void changed(Cursor cursor) {
     changed.add(cursor);
   }
 
-  /** A cursor is gone, with its topic. */
+  /** Forgets a cursor whose topic is gone. */
   void forget(Cursor cursor) {
     changed.remove(cursor);
   }
 
-  /** While the journal is being read, what it says is not written again. */
+  /** Pauses during recovery, so that recovered settlements are not written again. */
   void pause(boolean reading) {
     paused = reading;
     changed.clear();
@@ -83,7 +82,7 @@ final class SettlementRecorder implements MessageLog.AppendListener {
     }
   }
 
-  /** Calls a listener behind all that has been settled; true if that is already so. */
+  /** Returns true if all settlements are recorded; otherwise calls the listener once they are. */
   boolean isRecorded(ConsumerState.RecordedListener listener) {
     if (!changed.isEmpty()) {
       next.add(listener);
@@ -122,7 +121,7 @@ final class SettlementRecorder implements MessageLog.AppendListener {
         }
         now.clear();
         if (why == null && changed.isEmpty()) {
-          // What these waited for has gone with its topic.
+          // The settlements that these listeners waited for have gone with their topic.
           next.forEach(listener -> subscription.lock.later(listener::recorded));
           next.clear();
         } else if (why != null) {

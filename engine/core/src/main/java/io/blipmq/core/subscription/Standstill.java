@@ -4,11 +4,11 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Since when a subscription has not got on: it has no consumer, or none that answers. Guarded by
- * the subscription's lock.
+ * Tracks how long a subscription has made no progress, because it has no consumer or none that
+ * answers. Guarded by the subscription's lock.
  */
 final class Standstill {
-  /** Where deliveries are never taken back, as in MQTT, an answer is due after this. */
+  /** An answer is due after this long from consumers that have no deadline, as in MQTT. */
   private static final Duration MOST = Duration.ofMinutes(1);
 
   private static final long GRACE_NANOS = 10_000_000_000L;
@@ -28,20 +28,20 @@ final class Standstill {
     this.aloneSinceNanos = subscription.services().nanos();
   }
 
-  /** A consumer has said what becomes of something. */
+  /** Ends a stall, because a consumer has settled a message. */
   void end() {
     stuck = false;
     answered = true;
   }
 
-  /** A consumer has gone. */
+  /** Notes that a consumer has left. */
   void left(boolean wasLast) {
     if (wasLast) {
       aloneSinceNanos = subscription.services().nanos();
     }
   }
 
-  /** A consumer has not answered in time. */
+  /** Notes that a consumer has missed a deadline. */
   void deadlinePassed(UnackedMessage unacked) {
     if (!stuck) {
       stuck = true;
@@ -64,7 +64,7 @@ final class Standstill {
     for (ConsumerState consumer : consumers) {
       inFlight += consumer.inFlight.size();
     }
-    // A receiver over HTTP is attached only now and then, and stays stuck in between.
+    // An HTTP worker is attached only now and then, so a stall must last through the gaps.
     boolean abandoned =
         lag == 0 || (consumers.isEmpty() && now - aloneSinceNanos >= MOST.toNanos());
     stuck &= !abandoned;
@@ -86,7 +86,8 @@ final class Standstill {
     }
     Duration shortest = Duration.ofNanos(Long.MAX_VALUE);
     for (ConsumerState consumer : consumers) {
-      // What is settled makes room for more: if there is none, nothing has been.
+      // Each settlement makes room for a new delivery, so an old last delivery means no
+      // settlements.
       UnackedMessage last = consumer.inFlight.youngest();
       if (last == null || consumer.inFlight.deadlineNanos() < Duration.ofDays(1).toNanos()) {
         return Duration.ZERO;

@@ -30,18 +30,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * A subscription: cursors over the partitions of its topics, shared by its consumers. Any thread.
  *
- * <p>Everything here is guarded by one lock; what calls out is put off with {@link
- * DeferringLock#later} until it is free. {@link Dispatcher} says which consumer is told of what,
- * {@link SettlementRecorder} what the journal is told.
+ * <p>One lock guards all state. Calls to other components are deferred with {@link
+ * DeferringLock#later} until the lock is free. {@link Dispatcher} decides which consumer to signal,
+ * and {@link SettlementRecorder} writes settlements to the journal.
  */
 public final class Subscription {
-  /** What a cursor takes of the memory limit, beside what it has taken, in bytes. */
+  /** The memory charged for a cursor, without its unsettled messages, in bytes. */
   public static final long CURSOR_BYTES = 1_200;
 
-  /** What a consumer takes, with what its connection has for it, in bytes. */
+  /** The memory charged for a consumer and its state in the connection, in bytes. */
   public static final long CONSUMER_BYTES = 512;
 
-  /** A consumer that comes back at once looks at no more cursors than these. */
+  /** A consumer may linger only if the subscription has at most this many cursors. */
   private static final int MOST_LINGERING = 4;
 
   private final Identity identity;
@@ -59,7 +59,7 @@ public final class Subscription {
   private @Nullable AttemptStore attempts;
   private @Nullable FailureLog failureLog;
 
-  /** The settings in force: {@code defaults}, with {@code own} in their place. */
+  /** The settings in force: {@code defaults}, overridden by {@code own}. */
   private volatile SubscriptionSettings settings;
 
   private SubscriptionSettings defaults;
@@ -67,14 +67,14 @@ public final class Subscription {
   private volatile boolean keepsLeases;
   private volatile GroupSettings own = GroupSettings.unchanged();
 
-  /** Messages of the current poll that were counted when they were first delivered. */
+  /** The released messages in the current poll, which were counted at their first delivery. */
   private int deliveredAgain;
 
   private MessageFilter filter;
   private List<Integer> partitions = List.of();
   private @Nullable BlipException ended;
 
-  /** A subscription without cursors and consumers. */
+  /** Creates a subscription without cursors and consumers. */
   public Subscription(
       Identity identity,
       SubscriptionSettings settings,
@@ -109,12 +109,12 @@ public final class Subscription {
     return identity.group().orElse("#" + id());
   }
 
-  /** Whether it is a named one. */
+  /** Returns whether it is a group. */
   public boolean named() {
     return identity.group().isPresent();
   }
 
-  /** Whether what it settles goes to the journal. */
+  /** Returns whether its settlements are written to the journal. */
   boolean durable() {
     return recorder != null;
   }
@@ -161,7 +161,7 @@ public final class Subscription {
     return attempts;
   }
 
-  /** A cursor has moved or is gone; a shutdown keeps the attempts for the next start. */
+  /** Forgets the attempts of a cursor that has moved or is gone, except during a shutdown. */
   void forgetAttempts(Cursor cursor) {
     if (attempts != null && !isRecovering() && !(ended instanceof BlipException.ShuttingDown)) {
       attempts.forget(cursor);
@@ -192,7 +192,7 @@ public final class Subscription {
   void embeddedAttached() {
     if (attempts != null) {
       attempts.embeddedAttached();
-      // A record that the consumer can wait for.
+      // Forces a journal record that the consumer can wait for.
       cursors.all().stream().limit(1).forEach(this::changed);
     }
   }
@@ -212,7 +212,9 @@ public final class Subscription {
 
   // ---- consumers
 
-  /** Attaches a consumer; the first one of a subscription without any sets how it behaves. */
+  /**
+   * Attaches a consumer. If it is the only one, its settings and filter apply to the subscription.
+   */
   public ConsumerState attach(
       SubscribeOptions options, SubscriptionSettings wanted, Runnable signal) {
     MessageFilter parsed = MessageFilter.parse(options.filter());
@@ -258,7 +260,7 @@ public final class Subscription {
     return cursors.of(topic, partition);
   }
 
-  /** The lock is held. */
+  /** Returns its cursors; the lock is held. */
   List<Cursor> cursors() {
     return cursors.all();
   }
@@ -268,7 +270,7 @@ public final class Subscription {
     return cursors.of(partition);
   }
 
-  /** A page has come or failed: signals the consumers that would take nothing less urgent. */
+  /** Signals the consumers that wait for an urgent page, because a read has finished or failed. */
   void pageSettled() {
     dispatcher.pageSettled();
   }
@@ -281,7 +283,6 @@ public final class Subscription {
     });
   }
 
-  /** Whether it has any. */
   public boolean hasConsumers() {
     return lock.call(() -> !consumers.isEmpty());
   }
@@ -290,7 +291,7 @@ public final class Subscription {
     lock.run(() -> credit(consumer, messages, bytes));
   }
 
-  /** More credit; a consumer that had some is told of messages anyway. */
+  /** Adds credit. A consumer that already had credit is already registered for signals. */
   private void credit(ConsumerState consumer, int messages, long bytes) {
     boolean told = consumer.credit > 0 && !consumer.byBytes;
     consumer.credit += messages;
@@ -301,7 +302,7 @@ public final class Subscription {
     }
   }
 
-  /** A consumer has credit again; the lock is held. */
+  /** Registers a consumer for signals, because it may take messages again. The lock is held. */
   void refilled(ConsumerState consumer) {
     dispatcher.await(consumer);
   }
@@ -320,7 +321,7 @@ public final class Subscription {
     });
   }
 
-  /** Gives a consumer what it may have now; the lock is held. */
+  /** Delivers the messages that a consumer may take now. The lock is held. */
   int dispatch(ConsumerState consumer, DeliverySink sink, int max) {
     int taken = dispatcher.poll(consumer, sink, max);
     if (taken > 0) {
@@ -334,7 +335,7 @@ public final class Subscription {
     standstill.polled = byRequests;
   }
 
-  /** Signals the consumers that stopped at a suspect: what was behind it may be for them. */
+  /** Signals the consumers that stopped at a suspect, since they may take the messages after it. */
   void suspectLeftQueue() {
     for (ConsumerState consumer : consumers) {
       if (consumer.refusedSuspect) {
@@ -360,7 +361,7 @@ public final class Subscription {
     return lag() / Math.max(1, consumers.size());
   }
 
-  /** Detaches a consumer and gives back what it has not settled. */
+  /** Detaches a consumer, and returns its unsettled messages to the subscription. */
   void detach(ConsumerState consumer, BlipException reason) {
     lock.run(() -> {
       if (consumer.ended != null) {
@@ -382,7 +383,7 @@ public final class Subscription {
     });
   }
 
-  /** A cursor has something that only this consumer may have. */
+  /** Notes that a cursor has messages whose key binds them to this consumer. */
   void owes(ConsumerState consumer, Cursor cursor) {
     dispatcher.owes(consumer, cursor);
   }
@@ -395,24 +396,25 @@ public final class Subscription {
     lock.run(() -> look(cursor));
   }
 
-  /** Looks at a cursor that has moved, or has something else than before. */
+  /** Checks whether a cursor is ready, after it has moved or its messages have changed. */
   void look(Cursor cursor) {
     dispatcher.look(cursor);
   }
 
-  /** Whether it delivers nothing. */
   public boolean isPaused() {
     return lock.call(dispatcher::isPaused);
   }
 
-  /** Delivers nothing from now on, to whoever is attached, or goes on. */
+  /** Pauses or resumes delivery to all consumers. */
   public void pause(boolean pause) {
     lock.run(() -> dispatcher.pause(pause));
   }
 
   // ---- settling
 
-  /** Settles offsets from … to, inclusive; returns how many the consumer did not have in flight. */
+  /**
+   * Settles an inclusive range of offsets; returns how many the consumer did not have in flight.
+   */
   int settle(
       ConsumerState consumer, int cursorId, long from, long to, ConsumerState.Disposition how) {
     return lock.call(() -> {
@@ -451,7 +453,7 @@ public final class Subscription {
     });
   }
 
-  /** Where it stands in the partitions that a consumer reads. */
+  /** Returns the subscription's positions in the partitions that a consumer reads. */
   List<Position> positions(ConsumerState consumer) {
     return lock.call(() -> {
       consumer.throwIfEnded();
@@ -485,7 +487,7 @@ public final class Subscription {
     return settings.backoffNanos(failures, services.environment().random().nextDouble());
   }
 
-  /** What orders a message among others: its key, if this is a group. */
+  /** Returns the key that orders a message; only groups order by key. */
   @Nullable String laneKey(Message message) {
     return named() ? message.keyOrNull() : null;
   }
@@ -506,7 +508,7 @@ public final class Subscription {
     }
   }
 
-  /** Calls the listener when what has been settled up to now is in the journal, or at once. */
+  /** Calls the listener once the journal has all settlements so far, which may be at once. */
   public void afterRecorded(ConsumerState.RecordedListener listener) {
     lock.run(() -> {
       if (recorder == null || recorder.isRecorded(listener)) {
@@ -527,12 +529,12 @@ public final class Subscription {
     return sent.stored();
   }
 
-  /** Has cursors in these partitions only, of the topics that come from now on; empty for all. */
+  /** Restricts the topics that are added later to these partitions; an empty list means all. */
   public void only(List<Integer> numbers) {
     lock.run(() -> partitions = numbers);
   }
 
-  /** Adds a cursor for each partition of a topic, at the places that a start position names. */
+  /** Adds a cursor for each partition of a topic, at a start position. */
   public void addTopic(BrokerTopic topic, StartPosition start) {
     lock.run(() -> {
       for (Partition partition : topic.partitions()) {
@@ -553,7 +555,9 @@ public final class Subscription {
     look(cursors.all().getFirst());
   }
 
-  /** The offset that it reads next in a partition; negative if it does not read that one. */
+  /**
+   * Returns the next offset to read in a partition; negative if it does not read that partition.
+   */
   public long position(Partition partition) {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
@@ -561,15 +565,15 @@ public final class Subscription {
     });
   }
 
-  /** Whether it has read everything that its topics have. */
+  /** Returns whether it has read all messages of its topics. */
   public boolean isCaughtUp() {
     return lock.call(cursors::areCaughtUp);
   }
 
-  /** Takes the cursors of a topic away; what is in flight from there is forgotten. */
+  /** Removes the cursors of a topic, and forgets their messages in flight. */
   public void removeTopic(BrokerTopic topic) {
     for (Cursor cursor : lock.call(() -> cursors.of(topic))) {
-      // Nobody polls it any more when what it reads leaves memory.
+      // Stop the polling first, because unfollowing lets the cursor's chunks leave memory.
       lock.run(() -> dispatcher.forget(cursor));
       cursor.partition().unfollow(cursor);
       topicDeleted(cursor);
@@ -581,7 +585,7 @@ public final class Subscription {
     return lock.call(() -> cursors.inOrder().stream().map(Cursor::partition).toList());
   }
 
-  /** What a move to an offset would do in a partition that it reads. */
+  /** Returns the effect that a seek to an offset would have in one partition. */
   public SeekPreview preview(Partition partition, long offset) {
     return lock.call(() -> cursors.require(partition).preview(offset));
   }
@@ -604,7 +608,7 @@ public final class Subscription {
     });
   }
 
-  /** Settles offsets (the last one exclusive) that it has not come to, or is not going to. */
+  /** Settles a range of offsets that the cursor has not read. The end is exclusive. */
   public void settleAhead(Partition partition, long from, long to) {
     lock.run(() -> cursors.require(partition).settleAhead(from, to));
   }
@@ -620,12 +624,12 @@ public final class Subscription {
     });
   }
 
-  /** Everything before this offset is settled. */
+  /** Returns the offset below which everything is settled. */
   public long committed(Partition partition) {
     return lock.call(() -> cursors.require(partition).committed());
   }
 
-  /** How many offsets from one (inclusive) to another (exclusive) are not settled. */
+  /** Returns how many offsets of a range are not settled. The end is exclusive. */
   public long unsettled(Partition partition, long from, long to) {
     return lock.call(() -> cursors.require(partition).settled().missing(from, to));
   }
@@ -638,7 +642,7 @@ public final class Subscription {
             .forEach(cursor -> cursor.seek(new StartPosition.Latest())));
   }
 
-  /** Moves every cursor; what is in flight is forgotten. */
+  /** Moves every cursor, and forgets the messages in flight. */
   public void seek(StartPosition position) {
     lock.run(() -> cursors.seek(position));
   }
@@ -655,7 +659,7 @@ public final class Subscription {
     });
   }
 
-  /** Ends the subscription: its cursors let go, its consumers are told why. */
+  /** Ends the subscription: releases its cursors, and gives its consumers the reason. */
   public void end(BlipException reason) {
     List<ConsumerState> attached = new ArrayList<>();
     List<Cursor> followed = new ArrayList<>();
@@ -674,7 +678,7 @@ public final class Subscription {
 
   // ---- recovery and upkeep
 
-  /** Says whether the journal is being read; what it says is not written again. */
+  /** Begins or ends recovery. Settlements that are read from the journal are not written again. */
   public void recovering(boolean reading) {
     if (recorder != null) {
       lock.run(() -> {
@@ -691,17 +695,17 @@ public final class Subscription {
     }
   }
 
-  /** Appends to the log where its cursors stand, for a checkpoint. */
+  /** Appends the settled offsets of each cursor to a checkpoint. */
   public void checkpoint(java.util.function.Consumer<LogRecord> log) {
     lock.run(() -> cursors.all().forEach(cursor -> log.accept(cursor.wholeRecord())));
   }
 
-  /** Whether the journal is being read, and positions are not yet what it says. */
+  /** Returns whether the journal is still being read, so that positions are not final. */
   boolean isRecovering() {
     return recorder != null && recorder.isPaused();
   }
 
-  /** Takes over what the journal says was settled of a partition. */
+  /** Applies a settlement record from the journal. */
   public void recover(Partition partition, LogRecord.Settle settle) {
     lock.run(() -> {
       Cursor cursor = cursors.of(partition);
@@ -711,12 +715,12 @@ public final class Subscription {
     });
   }
 
-  /** A consumer has said what becomes of something. */
+  /** Notes that a consumer has settled a message, so the subscription is not stalled. */
   void answered() {
     standstill.end();
   }
 
-  /** How it gets on. */
+  /** Returns its lag, and how long it has been stalled or without consumers. */
   public Progress progress() {
     return lock.call(() -> standstill.progress(cursors.all(), consumers));
   }
@@ -726,13 +730,13 @@ public final class Subscription {
     return lock.call(() -> Retries.of(cursors.all(), services().nanos()));
   }
 
-  /** What each of its consumers is doing. */
+  /** Returns the status of each consumer. */
   public List<ConsumerStatus> consumers() {
     return lock.call(() -> consumers.stream().map(ConsumerState::status).toList());
   }
 
   /**
-   * Where it stands with a message; empty if it does not read that partition.
+   * Returns the status of a message; empty if it does not read that partition.
    *
    * @param message null if it cannot be read any more
    */
@@ -745,37 +749,37 @@ public final class Subscription {
     });
   }
 
-  /** What the messages take that it has read and not settled. */
+  /** Returns the memory of the messages that it has read and not settled, in bytes. */
   public long heldBytes() {
     return lock.call(() -> cursors.all().stream().mapToLong(one -> one.taken.heldBytes()).sum());
   }
 
-  /** Whether what it gives up on goes to a topic of dead letters. */
+  /** Returns whether the messages that it gives up on go to a dead-letter topic. */
   public boolean keepsDeadLetters() {
     return settings.deadLetters();
   }
 
-  /** Deliveries that are not settled yet. */
+  /** Returns how many deliveries are not settled. */
   public long inFlight() {
     return lock.call(() -> consumers.stream().mapToLong(one -> one.inFlight.size()).sum());
   }
 
-  /** What it has done on one topic, and where it stands there. */
+  /** Returns its counters and positions for one topic. */
   public SubscriptionStats stats(BrokerTopic topic) {
     return lock.call(() -> new SubscriptionReport(this, cursors.of(topic), consumers).of(topic));
   }
 
-  /** Messages that are not settled, those in flight included. */
+  /** Returns how many messages are not settled, including those in flight. */
   public long lag() {
     return lock.call(() -> cursors.all().stream().mapToLong(Cursor::lag).sum());
   }
 
-  /** Messages that wait for a consumer: neither settled nor in flight. */
+  /** Returns how many messages wait for a consumer: neither settled nor in flight. */
   public long waiting() {
     return waitingBefore(Long.MAX_VALUE);
   }
 
-  /** The same without the unread messages from an offset on. */
+  /** Like {@link #waiting}, but leaves out the unread messages from an offset on. */
   public long waitingBefore(long end) {
     return lock.call(() -> {
       long waiting = 0;
@@ -789,7 +793,9 @@ public final class Subscription {
     });
   }
 
-  /** Their offsets in a partition, as rising pairs of from (inclusive) and to (exclusive). */
+  /**
+   * Returns a partition's waiting offsets, as rising pairs of from (inclusive) and to (exclusive).
+   */
   public List<Long> waitingRanges(Partition partition) {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
@@ -797,7 +803,7 @@ public final class Subscription {
     });
   }
 
-  /** The highest of these offsets from one (inclusive) to another (exclusive), or -1. */
+  /** Returns the highest waiting offset of a range, or -1. The end is exclusive. */
   public long lastWaiting(Partition partition, long from, long to) {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
@@ -810,7 +816,7 @@ public final class Subscription {
     });
   }
 
-  /** Settles these offsets from one (inclusive) to another (exclusive); returns how many. */
+  /** Settles the waiting offsets of a range; returns how many. The end is exclusive. */
   public long discardWaiting(Partition partition, long from, long to) {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
@@ -826,13 +832,13 @@ public final class Subscription {
     });
   }
 
-  /** What segments of the log take that it holds back with messages of a topic. */
+  /** Returns the size of the log segments that its unsettled messages of a topic keep on disk. */
   public long pinnedBytes(BrokerTopic topic) {
     return lock.call(
         () -> new SubscriptionReport(this, cursors.of(topic), consumers).pinnedBytes(topic));
   }
 
-  /** Whether it holds back a segment of the log, as far as that is known. */
+  /** Returns whether its unsettled messages keep a log segment on disk. */
   public boolean pins(LogNeeds.Pin pin) {
     return lock.call(() -> new SubscriptionReport(this, cursors.all(), consumers).pins(pin));
   }
@@ -844,18 +850,18 @@ public final class Subscription {
   }
 
   /**
-   * What tells a subscription from others.
+   * Identifies a subscription.
    *
-   * @param id the number that the journal knows it by
+   * @param id its number in the journal
    * @param pattern the topic or pattern
    * @param group the name, if it has one
-   * @param filter what it was made with
+   * @param filter the filter that it was created with
    */
   public record Identity(int id, String pattern, Optional<String> group, String filter) {}
 
   /** Publishes to a dead-letter topic. Called without locks. */
   public interface DeadLetterPublisher {
-    /** Makes the topic if need be; the listener learns how it ended. */
+    /** Publishes a letter, and creates the topic if it is missing. The listener gets the result. */
     void send(String topic, Message letter, PublishListener listener);
   }
 }

@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Sums up what a subscription has done on a topic. Under the subscription's lock. */
+/** Sums up a subscription's figures for a topic. Use it under the subscription's lock. */
 record SubscriptionReport(
     Subscription subscription, List<Cursor> cursors, List<ConsumerState> consumers) {
 
@@ -50,7 +50,7 @@ record SubscriptionReport(
         positions(subscription, cursors, partition -> partition.topic() == topic));
   }
 
-  /** Where it stands in some partitions, ordered by topic and partition. */
+  /** Returns its positions in some partitions, ordered by topic and partition. */
   static List<Position> positions(
       Subscription subscription, List<Cursor> cursors, Predicate<Partition> which) {
     long now = subscription.services().millis();
@@ -61,7 +61,7 @@ record SubscriptionReport(
         .toList();
   }
 
-  /** What segments take that hold something which a cursor has still to settle. */
+  /** Returns the size of the log segments that hold its unsettled messages of a topic. */
   long pinnedBytes(BrokerTopic topic) {
     long bytes = 0;
     long counted = 0;
@@ -74,7 +74,7 @@ record SubscriptionReport(
     return bytes;
   }
 
-  /** Whether it has still to settle something of a segment. */
+  /** Returns whether a log segment holds one of its unsettled messages. */
   boolean pins(LogNeeds.Pin pin) {
     for (Cursor cursor : cursors) {
       if (cursor.brokerTopic().id() == pin.topic()

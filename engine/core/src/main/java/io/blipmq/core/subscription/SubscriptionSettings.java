@@ -8,11 +8,11 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a subscription does, with the broker's defaults filled in.
+ * A subscription's settings, with the broker's defaults filled in.
  *
- * @param capacity messages it may fall behind in memory
+ * @param capacity how many messages it may fall behind in memory
  * @param maxRetries attempts after the first before a message is given up
- * @param deadLetters whether what is given up goes to the dead-letter topic, else it is discarded
+ * @param deadLetters whether a message that is given up becomes a dead letter, or is discarded
  * @param maxLostWorkers workers that one message may kill before it is given up; 0 for no limit
  * @param newGroupsAtLatest whether a new group that names no position starts at the latest message
  */
@@ -108,8 +108,8 @@ public record SubscriptionSettings(
   }
 
   /**
-   * How long to wait before the attempt after so many failures: the backoff doubled each time,
-   * capped, and up to a fifth more, so that what failed together does not come back together.
+   * Returns the wait after this many failures. The backoff doubles with each failure up to its cap.
+   * Up to a fifth is added, so that messages that failed together do not return together.
    *
    * @param random from 0 to 1
    */

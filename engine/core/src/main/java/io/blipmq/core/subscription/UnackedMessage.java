@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
  * backoff is over. Guarded by the subscription's lock.
  */
 final class UnackedMessage extends Timeout {
-  /** Where an entry is; see the picture on the package's page. */
+  /** The state of an entry; see the diagram in the package's documentation. */
   enum State {
-    /** With a consumer. */
+    /** A consumer has it. */
     IN_FLIGHT,
-    /** Until its backoff is over. */
+    /** It waits for its backoff to end. */
     WAITING,
-    /** To be delivered to the next consumer that may have it. */
+    /** It goes to the next consumer that may take it. */
     PENDING,
     /** On its way to the dead-letter topic. */
     DEAD,
@@ -46,10 +46,10 @@ final class UnackedMessage extends Timeout {
   /** When it was delivered, or when its consumer started on it. */
   long sinceNanos;
 
-  /** Null as long as nothing has gone wrong. */
+  /** Null until an attempt fails, its deadline is extended, or it is recorded in the journal. */
   @Nullable Attempts history;
 
-  /** Who has it or had it last. */
+  /** The consumer that has it, or had it last. */
   @Nullable ConsumerState consumer;
 
   /** Its lease, while it is in flight with a {@link LeaseOwner}. */

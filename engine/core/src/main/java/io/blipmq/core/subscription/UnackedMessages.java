@@ -21,22 +21,22 @@ import org.jspecify.annotations.Nullable;
 
 // style: the states of an entry; splitting them would hide the order of its steps
 /**
- * What a cursor has read and not settled. Guarded by the subscription's lock.
+ * The messages that a cursor has read and not settled. Guarded by the subscription's lock.
  *
- * <p>An entry is to be delivered (in {@code held} if the overflow policy kept it, in a lane if it
- * has a key, else in {@code returned}), or with a consumer, or waits, or is on its way to the dead
- * letters. {@code unsettled} has everything that was ever delivered. What is to be delivered goes
- * out lowest offset first. An entry that is accepted while it is in {@code returned} stays there as
- * settled, and is passed over.
+ * <p>An entry is pending, in flight, waiting for its backoff, or on its way to the dead letters. A
+ * pending entry is in {@code held} if the overflow policy kept it, in a lane if it has a key, and
+ * otherwise in {@code returned}. Pending entries go out lowest offset first. An entry that is
+ * acknowledged while it is in {@code returned} stays there as settled, and is skipped. {@code
+ * unsettled} has every entry that was ever delivered.
  *
- * <p>An entry that was taken before the backlog came to it is also in {@code ahead}. If it comes
- * back, it is to be delivered only once the backlog has reached it, so that it overtakes nothing.
+ * <p>An entry that was taken before the backlog reached it is also in {@code ahead}. If it comes
+ * back, it is queued only once the backlog has reached it, so that it overtakes nothing.
  */
 final class UnackedMessages {
-  /** The most keyed messages that may wait for their consumer while others overtake them. */
+  /** The maximum number of messages that may wait behind busy keys while others overtake them. */
   private static final int MOST_PARKED = 4_096;
 
-  /** What an entry takes beside its message, and what the lane of its key takes, in bytes. */
+  /** The memory of an entry without its message, and of a key's lane, in bytes. */
   private static final int ENTRY_BYTES = 112;
 
   private static final int LANE_BYTES = 330;
@@ -49,7 +49,9 @@ final class UnackedMessages {
   private final OffsetMap unsettled = new OffsetMap();
   private final KeyLanes lanes;
 
-  /** What its entries take, and whether that is more than its share of the memory that is left. */
+  /**
+   * The memory of all entries; {@link #beyondShare} says whether it exceeds this cursor's share.
+   */
   private long heldBytes;
 
   private boolean beyondShare;
@@ -68,7 +70,7 @@ final class UnackedMessages {
 
   // ---- what is to be delivered
 
-  /** Whether some consumer may have something. */
+  /** Returns whether an entry is pending that any consumer may take. */
   boolean hasMore() {
     return !returned.isEmpty() || !held.isEmpty() || lanes.hasFree();
   }
@@ -83,8 +85,8 @@ final class UnackedMessages {
   }
 
   /**
-   * Whether no new message may be taken for now. It becomes ready again when something is settled;
-   * memory that others give back is found by the broker's regular round.
+   * Returns whether it must stop reading new messages for now. The cursor becomes ready again when
+   * a message is settled, or when the broker's maintenance finds that others have freed memory.
    */
   boolean isFull() {
     if (beyondShare) {
@@ -102,19 +104,19 @@ final class UnackedMessages {
     return subscription.services().budget();
   }
 
-  /** A new message whose key is busy. */
+  /** Queues a new message behind its busy key. */
   void park(UnackedMessage unacked, String key) {
     charge(unacked);
     lanes.add(unacked, key);
   }
 
-  /** A new message that the overflow policy keeps. */
+  /** Queues a new message that the overflow policy keeps. */
   void hold(UnackedMessage unacked) {
     charge(unacked);
     held.add(unacked);
   }
 
-  /** What there is of an offset; null if it has been settled, or not been read. */
+  /** Returns the entry of an offset; null if it is settled or unread. */
   @Nullable UnackedMessage find(long offset) {
     UnackedMessage delivered = unsettled.get(offset);
     if (delivered != null) {
@@ -135,7 +137,7 @@ final class UnackedMessages {
     return unsettled.get(offset);
   }
 
-  /** What of a lane has to be settled before an offset can be delivered. */
+  /** Returns the entries of a lane that must be settled before an offset can be delivered. */
   List<UnackedMessage> before(long offset, KeyLanes.Lane lane) {
     List<UnackedMessage> before = new ArrayList<>(unsettled.between(Long.MIN_VALUE, offset - 1));
     before.removeIf(unacked -> unacked.lane != lane);
@@ -152,7 +154,6 @@ final class UnackedMessages {
     return unsettled.between(Long.MIN_VALUE, Long.MAX_VALUE);
   }
 
-  /** What they take, in bytes. */
   long heldBytes() {
     return heldBytes;
   }
@@ -161,7 +162,9 @@ final class UnackedMessages {
     return held.size();
   }
 
-  /** Gives a consumer what it may have; less than {@code max} if there is no more for it. */
+  /**
+   * Delivers pending entries to a consumer; returns less than {@code max} if it may take no more.
+   */
   int deliver(ConsumerState consumer, DeliverySink sink, int max) {
     int count = 0;
     while (count < max) {
@@ -205,7 +208,7 @@ final class UnackedMessages {
     }
   }
 
-  /** An entry that was taken ahead has no deadline of its own. */
+  /** An entry that was taken ahead has no TTL deadline, so its topic is asked instead. */
   private boolean hasExpired(UnackedMessage unacked) {
     return unacked.deadlineNanos == 0
         ? cursor.isOutOfTurn(unacked.offset) && cursor.brokerTopic().isExpired(unacked.message)
@@ -251,7 +254,7 @@ final class UnackedMessages {
     return true;
   }
 
-  /** Takes an entry out of whatever has it to be delivered; it is usually the first there. */
+  /** Removes a pending entry from its queue, where it is usually the first. */
   private void remove(UnackedMessage unacked) {
     if (held.peekFirst() == unacked) {
       held.removeFirst();
@@ -336,12 +339,15 @@ final class UnackedMessages {
     return ahead != null && ahead.containsKey(offset);
   }
 
-  /** How many of those lie before an offset. */
+  /** Returns how many entries that were taken ahead lie before an offset. */
   int aheadBefore(long offset) {
     return ahead == null ? 0 : ahead.size() - ahead.tailMap(offset, true).size();
   }
 
-  /** The first offset of a range that was taken ahead and has not come back; else its end. */
+  /**
+   * Returns the first offset of a range that was taken ahead and has not come back, or else its
+   * end.
+   */
   long firstHeldAhead(long from, long to) {
     if (ahead != null) {
       for (UnackedMessage unacked : ahead.subMap(from, to).values()) {
@@ -353,7 +359,7 @@ final class UnackedMessages {
     return to;
   }
 
-  /** The backlog has passed everything before an offset: those entries take their turn. */
+  /** Queues the pending entries that were taken ahead, once the backlog has passed them. */
   void reached(long position) {
     while (ahead != null && ahead.firstKey() < position) {
       UnackedMessage unacked = ahead.firstEntry().getValue();
@@ -378,7 +384,6 @@ final class UnackedMessages {
     return true;
   }
 
-  /** An entry goes to a consumer. */
   void markInFlight(UnackedMessage unacked, ConsumerState consumer) {
     unacked.attempt++;
     if (!unacked.delivered) {
@@ -412,7 +417,8 @@ final class UnackedMessages {
   }
 
   /**
-   * Takes over a message that failed before the start, with its attempts and its wait.
+   * Restores a message that failed or was in flight before the start, with its attempts and its
+   * wait.
    *
    * @return false if the journal knows nothing about it
    */
@@ -447,7 +453,7 @@ final class UnackedMessages {
 
   // ---- what becomes of it
 
-  /** Disposes of what a consumer has from … to, both inclusive; returns how many it did. */
+  /** Applies an action to a consumer's deliveries in an inclusive range; returns to how many. */
   int dispose(ConsumerState consumer, long from, long to, ConsumerState.Disposition disposition) {
     int done = 0;
     if (to - from >= 0 && to - from < 2L * unsettled.size() + 16) {
@@ -549,7 +555,7 @@ final class UnackedMessages {
         && unacked.attempt == attempt;
   }
 
-  /** Takes an entry out of flight, out of its backoff, or out of what is to be delivered. */
+  /** Takes an entry out of flight, out of its backoff, or out of its lane. */
   private void withdraw(UnackedMessage unacked, boolean byConsumer) {
     switch (unacked.state) {
       case IN_FLIGHT -> leaveFlight(unacked, false, byConsumer);
@@ -579,7 +585,7 @@ final class UnackedMessages {
     }
   }
 
-  /** Takes an entry back at once, unless an earlier one of its key has; that is no failure. */
+  /** Takes an entry back at once, if it is still in flight. That is no failed attempt. */
   void giveBackIfInFlight(UnackedMessage unacked) {
     if (unacked.state != UnackedMessage.State.IN_FLIGHT) {
       return;
@@ -589,7 +595,7 @@ final class UnackedMessages {
     makePending(unacked);
   }
 
-  /** Takes back the entries in flight that are behind this one in its key. */
+  /** Takes back the later messages of this entry's key that are in flight. */
   private void rewind(UnackedMessage unacked) {
     if (unacked.lane != null) {
       for (UnackedMessage behind : lanes.rewind(unacked)) {
@@ -656,7 +662,7 @@ final class UnackedMessages {
     subscription.services().timers().schedule(unacked, unacked.ackDeadlineNanos);
   }
 
-  /** Whether nobody is to get it any more, whoever had it at the time of the purge. */
+  /** Returns whether a purge covers the entry, so that it must not be redelivered. */
   private boolean isPurged(UnackedMessage unacked) {
     return unacked.offset < cursor.partition().purged();
   }
@@ -677,7 +683,7 @@ final class UnackedMessages {
     subscription.look(cursor);
   }
 
-  /** The wait of an entry is over; perhaps it has been settled in the meantime. */
+  /** Makes an entry pending after its backoff, unless it has been settled meanwhile. */
   void backoffOver(UnackedMessage unacked) {
     if (unacked.state == UnackedMessage.State.WAITING) {
       waitOver(unacked);
@@ -707,7 +713,7 @@ final class UnackedMessages {
     }
   }
 
-  /** Everything that was delivered is to be delivered again, at once; that is no failure of it. */
+  /** Makes all delivered entries pending at once. That is no failed attempt. */
   void takeBack() {
     for (UnackedMessage unacked : delivered()) {
       if (unacked.state == UnackedMessage.State.IN_FLIGHT
@@ -719,9 +725,9 @@ final class UnackedMessages {
   }
 
   /**
-   * Settles what lies before an offset; not what is on its way to dead letters.
+   * Settles the entries before an offset, except those on their way to the dead letters.
    *
-   * @param inFlight whether also what consumers have
+   * @param inFlight whether to settle the entries in flight too
    */
   void settleBefore(long offset, boolean inFlight) {
     for (UnackedMessage unacked : unsettled.between(Long.MIN_VALUE, offset - 1)) {
@@ -746,7 +752,9 @@ final class UnackedMessages {
     }
   }
 
-  /** Settles offsets, the last one exclusive, whoever has them; returns how many there were. */
+  /**
+   * Settles a range, whoever holds its entries; returns how many there were. The end is exclusive.
+   */
   long discard(long from, long to) {
     long count = 0;
     List<UnackedMessage> found = new ArrayList<>();
@@ -821,7 +829,7 @@ final class UnackedMessages {
     settle(unacked);
   }
 
-  /** The dead-letter topic did not take it: it stays with the subscription, for another attempt. */
+  /** Keeps an entry for another attempt, because the dead-letter topic has refused it. */
   void deadLetterRefused(UnackedMessage unacked) {
     if (unacked.state == UnackedMessage.State.DEAD) {
       cursor.counters.deadLettered--;
@@ -831,7 +839,7 @@ final class UnackedMessages {
 
   // ---- all of it
 
-  /** Forgets everything, and gives its memory back. */
+  /** Forgets all entries, and releases their memory. */
   void clear() {
     for (UnackedMessage unacked : delivered()) {
       if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
@@ -853,7 +861,7 @@ final class UnackedMessages {
     subscription.suspectLeftQueue();
   }
 
-  /** An entry holds its message in memory, whatever becomes of the chunk that it was in. */
+  /** Charges an entry's memory, since it keeps its message alive after the chunk is gone. */
   private void charge(UnackedMessage unacked) {
     if (!unacked.charged) {
       unacked.charged = true;
@@ -879,7 +887,7 @@ final class UnackedMessages {
     return ENTRY_BYTES + lane + unacked.message.memoryBytes();
   }
 
-  /** The offsets of a range whose entries are to be delivered, now or after a backoff. */
+  /** Returns the offsets of a range whose entries are pending or wait for a backoff. */
   SortedSet<Long> waitingOffsets(long from, long to) {
     SortedSet<Long> offsets = new TreeSet<>();
     if (from >= to) {
@@ -895,7 +903,7 @@ final class UnackedMessages {
     return offsets.subSet(from, to);
   }
 
-  /** How many. */
+  /** Returns the number of entries. */
   long count() {
     return held.size() + unsettled.size() + lanes.neverDelivered();
   }
