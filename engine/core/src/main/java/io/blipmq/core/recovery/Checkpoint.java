@@ -48,7 +48,7 @@ public final class Checkpoint extends Timeout {
   private static final Logger LOG = Logger.of(Checkpoint.class);
 
   /** The maximum number of parts that may wait for the log's answer. */
-  private static final int MOST_UNANSWERED = 2_000;
+  private static final int MAX_UNANSWERED = 2_000;
 
   private static final long PAUSE_NANOS = 2_000_000;
 
@@ -189,7 +189,7 @@ public final class Checkpoint extends Timeout {
   }
 
   private void drain(Queue<Consumer<Consumer<LogRecord>>> parts, MessageLog log) {
-    while (!parts.isEmpty() && unanswered.get() < MOST_UNANSWERED) {
+    while (!parts.isEmpty() && unanswered.get() < MAX_UNANSWERED) {
       parts.remove().accept(part -> append(log, part, Durability.MEMORY, () -> {}));
     }
   }

@@ -15,7 +15,7 @@ import java.util.Set;
  * after such a worker has left; otherwise each of its requests would find the topics on disk empty.
  */
 final class BacklogScheduler extends Timeout {
-  private static final int MOST = 4;
+  private static final int MAX_READERS = 4;
   private static final long LINGER_NANOS = Duration.ofSeconds(30).toNanos();
 
   private final Subscription subscription;
@@ -74,7 +74,7 @@ final class BacklogScheduler extends Timeout {
 
   /** Whether more readers hold a page than could have a turn. */
   boolean holdsMany() {
-    return holding.size() > MOST;
+    return holding.size() > MAX_READERS;
   }
 
   /** Ends a reader's turn, and lets it keep its page. */
@@ -132,7 +132,7 @@ final class BacklogScheduler extends Timeout {
   }
 
   private void giveOut() {
-    while (consumers && reading.size() < MOST && !waiting.isEmpty()) {
+    while (consumers && reading.size() < MAX_READERS && !waiting.isEmpty()) {
       BacklogReader next = waiting.removeFirst();
       next.queued = false;
       reading.add(next);

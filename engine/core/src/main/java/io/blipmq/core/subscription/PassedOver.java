@@ -5,16 +5,17 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the latest {@value #MOST} ranges that a cursor has settled without an acknowledgement,
- * and why. This explains why a message was not delivered. Guarded by the subscription's lock.
+ * Remembers the latest {@value #MAX_RANGES} ranges that a cursor has settled without an
+ * acknowledgement, and why. This explains why a message was not delivered. Guarded by the
+ * subscription's lock.
  */
 final class PassedOver {
   /** The memory charged for an instance, in bytes. */
   static final int BYTES = 1_000;
 
-  private static final int MOST = 16;
+  private static final int MAX_RANGES = 16;
 
-  private final ArrayDeque<Stretch> stretches = new ArrayDeque<>(MOST);
+  private final ArrayDeque<Stretch> stretches = new ArrayDeque<>(MAX_RANGES);
 
   /** Offsets below may have been forgotten. */
   private long forgottenTo;
@@ -29,7 +30,7 @@ final class PassedOver {
       stretches.addLast(new Stretch(last.from(), to, reason));
       return;
     }
-    if (stretches.size() == MOST) {
+    if (stretches.size() == MAX_RANGES) {
       forgottenTo = Math.max(forgottenTo, stretches.removeFirst().to());
     }
     stretches.addLast(new Stretch(from, to, reason));

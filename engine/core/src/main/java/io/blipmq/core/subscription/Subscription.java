@@ -42,7 +42,7 @@ public final class Subscription {
   public static final long CONSUMER_BYTES = 512;
 
   /** A consumer may linger only if the subscription has at most this many cursors. */
-  private static final int MOST_LINGERING = 4;
+  private static final int MAX_LINGERING = 4;
 
   private final Identity identity;
   private final EngineServices services;
@@ -54,7 +54,7 @@ public final class Subscription {
   private final List<ConsumerState> consumers = new ArrayList<>();
   private final Map<String, Leases> leases = new HashMap<>(0);
   private final KeptLeases keptLeases = new KeptLeases(this);
-  private final Standstill standstill;
+  private final StallTracker stalls;
   private final @Nullable SettlementRecorder recorder;
   private @Nullable AttemptStore attempts;
   private @Nullable FailureLog failureLog;
@@ -88,7 +88,7 @@ public final class Subscription {
     this.deadLetters = deadLetters;
     this.recorder =
         named() ? services.log().map(log -> new SettlementRecorder(this, log)).orElse(null) : null;
-    this.standstill = new Standstill(this);
+    this.stalls = new StallTracker(this);
   }
 
   public Identity identity() {
@@ -310,7 +310,7 @@ public final class Subscription {
   int poll(ConsumerState consumer, DeliverySink sink, int max, boolean lingers) {
     return lock.call(() -> {
       consumer.showRevoked(sink);
-      dispatcher.linger(lingers && consumers.size() == 1 && cursors.all().size() <= MOST_LINGERING);
+      dispatcher.linger(lingers && consumers.size() == 1 && cursors.all().size() <= MAX_LINGERING);
       if (consumer.ended != null) {
         return 0;
       }
@@ -332,7 +332,7 @@ public final class Subscription {
   }
 
   void polled(boolean byRequests) {
-    standstill.polled = byRequests;
+    stalls.polled = byRequests;
   }
 
   /** Signals the consumers that stopped at a suspect, since they may take the messages after it. */
@@ -369,7 +369,7 @@ public final class Subscription {
       }
       consumer.ended = reason;
       consumers.remove(consumer);
-      standstill.left(consumers.isEmpty());
+      stalls.left(consumers.isEmpty());
       polled(consumer.oneRequest);
       services.budget().release(CONSUMER_BYTES);
       dispatcher.stopWaiting(consumer);
@@ -466,7 +466,7 @@ public final class Subscription {
       long now = services.nanos();
       UnackedMessage unacked = consumer.inFlight.overdue(now);
       while (unacked != null) {
-        standstill.deadlinePassed(unacked);
+        stalls.deadlinePassed(unacked);
         if (unacked.started) {
           consumer.wasOverdue = true;
           if (consumer.isLostAtDeadline()) {
@@ -717,12 +717,12 @@ public final class Subscription {
 
   /** Notes that a consumer has settled a message, so the subscription is not stalled. */
   void answered() {
-    standstill.end();
+    stalls.end();
   }
 
   /** Returns its lag, and how long it has been stalled or without consumers. */
   public Progress progress() {
-    return lock.call(() -> standstill.progress(cursors.all(), consumers));
+    return lock.call(() -> stalls.progress(cursors.all(), consumers));
   }
 
   /** Returns the failed messages that wait for another attempt. */

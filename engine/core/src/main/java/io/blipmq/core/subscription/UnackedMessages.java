@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnackedMessages {
   /** The maximum number of messages that may wait behind busy keys while others overtake them. */
-  private static final int MOST_PARKED = 4_096;
+  private static final int MAX_PARKED = 4_096;
 
   /** The memory of an entry without its message, and of a key's lane, in bytes. */
   private static final int ENTRY_BYTES = 112;
@@ -92,7 +92,7 @@ final class UnackedMessages {
     if (beyondShare) {
       beyondShare = !budget().isWithinShare(heldBytes);
     }
-    return beyondShare || lanes.pending() >= MOST_PARKED;
+    return beyondShare || lanes.pending() >= MAX_PARKED;
   }
 
   /** Whether the last {@link #isFull} was for lack of memory. */

@@ -23,7 +23,7 @@ import tools.jackson.core.JsonToken;
  * once the journal has it, with the receipts that it could do nothing for and those that came late.
  */
 record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
-  private static final int MOST_RECEIPTS = 10_000;
+  private static final int MAX_RECEIPTS = 10_000;
   private static final long BACKOFF = -1;
 
   /** What is done to the deliveries. */
@@ -72,7 +72,7 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
     boolean member(String name, JsonParser json) {
       switch (name) {
         case "receipts" ->
-            Json.strings(name, json, MOST_RECEIPTS).stream()
+            Json.strings(name, json, MAX_RECEIPTS).stream()
                 .map(Receipt::parse)
                 .forEach(receipts::add);
         case "delay_ms" -> {

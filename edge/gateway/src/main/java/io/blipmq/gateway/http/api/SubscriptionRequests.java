@@ -39,7 +39,7 @@ import tools.jackson.core.JsonToken;
 
 /** Subscriptions: shown, made, moved, deleted, and their dead letters sent back. Stateless. */
 final class SubscriptionRequests {
-  private static final int MOST_POSITIONS = 100_000;
+  private static final int MAX_POSITIONS = 100_000;
 
   /** The path of a group in the first release. */
   private static final String DEPRECATED_GROUP = Api.TOPIC + "/subscriptions/{group}";
@@ -126,22 +126,22 @@ final class SubscriptionRequests {
     Request request = exchange.request();
     request.query().allow(List.of());
     exchange.services().refuseIfGoingDown();
-    Wish wish = new Wish();
+    GroupBody body = new GroupBody();
     if (request.body().length > 0) {
-      wish.readGroup(request.body());
+      body.readGroup(request.body());
     }
-    GroupSettings changes = wish.changes();
+    GroupSettings changes = body.changes();
     String pattern = request.path("topic");
     String group = request.path("group");
     Broker broker = exchange.services().broker();
     Optional<GroupSettings> before =
         broker.findGroup(pattern, group).map(Subscription::ownSettings);
     // A first consumer sets the filter, which a mere change of settings must leave alone.
-    if (before.isEmpty() || wish.settings.isEmpty() || !wish.filter.isEmpty()) {
-      SubscribeOptions options = SubscribeOptions.group(group).withFilter(wish.filter);
+    if (before.isEmpty() || body.settings.isEmpty() || !body.filter.isEmpty()) {
+      SubscribeOptions options = SubscribeOptions.group(group).withFilter(body.filter);
       ConsumerState consumer =
           broker.subscribe(
-              pattern, wish.from == null ? options : options.from(wish.from), () -> {});
+              pattern, body.from == null ? options : options.from(body.from), () -> {});
       try {
         broker.admin().alterGroup(pattern, group, changes);
         broker.afterRecorded(consumer, exchange.doneWhenRecorded());
@@ -153,7 +153,7 @@ final class SubscriptionRequests {
       broker.afterRecorded(pattern, group, exchange.doneWhenRecorded());
     }
     Map<String, ?> detail =
-        wish.settings.isEmpty() ? Map.of() : Map.of("settings", changes.toMap().toString());
+        body.settings.isEmpty() ? Map.of() : Map.of("settings", changes.toMap().toString());
     if (before.isEmpty()) {
       changed(exchange, "group.created", detail);
     } else if (!before.get().with(changes).equals(before.get())) {
@@ -165,10 +165,10 @@ final class SubscriptionRequests {
   static void seek(Exchange exchange) {
     Request request = exchange.request();
     request.query().allow(List.of(TopicRequests.DRY_RUN));
-    Wish wish = new Wish();
-    wish.readSeek(request.body());
-    StartPosition from = wish.from;
-    if ((from == null) == wish.positions.isEmpty()) {
+    GroupBody body = new GroupBody();
+    body.readSeek(request.body());
+    StartPosition from = body.from;
+    if ((from == null) == body.positions.isEmpty()) {
       throw new BlipException.InvalidRequest(
           "send {\"from\":\"earliest\"} or another position, or the positions of a dry run");
     }
@@ -179,7 +179,7 @@ final class SubscriptionRequests {
       if (dryRun) {
         throw new BlipException.InvalidRequest("a dry run looks up positions; send from instead");
       }
-      Api.change(exchange, admin -> admin.seek(pattern, group, wish.positions));
+      Api.change(exchange, admin -> admin.seek(pattern, group, body.positions));
     } else if (dryRun) {
       Api.answer(exchange, admin -> wouldSeek(admin.previewSeek(pattern, group, from)));
     } else {
@@ -219,7 +219,7 @@ final class SubscriptionRequests {
   }
 
   /** What a body asks for. One thread. */
-  private static final class Wish {
+  private static final class GroupBody {
     private @Nullable StartPosition from;
     private List<Long> positions = List.of();
     private String filter = "";
@@ -274,7 +274,7 @@ final class SubscriptionRequests {
     private boolean member(String name, JsonParser json) {
       switch (name) {
         case "from" -> from = Values.position(Json.string(name, json));
-        case "positions" -> positions = Json.numbers(name, json, MOST_POSITIONS);
+        case "positions" -> positions = Json.numbers(name, json, MAX_POSITIONS);
         case "preset" -> preset = FetchParameters.preset(Json.string(name, json));
         case "filter" -> filter = Json.string(name, json);
         default -> {

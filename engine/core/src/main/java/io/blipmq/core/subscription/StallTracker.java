@@ -7,9 +7,9 @@ import java.util.List;
  * Tracks how long a subscription has made no progress, because it has no consumer or none that
  * answers. Guarded by the subscription's lock.
  */
-final class Standstill {
+final class StallTracker {
   /** An answer is due after this long from consumers that have no deadline, as in MQTT. */
-  private static final Duration MOST = Duration.ofMinutes(1);
+  private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
 
   private static final long GRACE_NANOS = 10_000_000_000L;
 
@@ -23,7 +23,7 @@ final class Standstill {
   /** Whether its consumers are single requests, so that having none for a moment is normal. */
   boolean polled;
 
-  Standstill(Subscription subscription) {
+  StallTracker(Subscription subscription) {
     this.subscription = subscription;
     this.aloneSinceNanos = subscription.services().nanos();
   }
@@ -66,7 +66,7 @@ final class Standstill {
     }
     // An HTTP worker is attached only now and then, so a stall must last through the gaps.
     boolean abandoned =
-        lag == 0 || (consumers.isEmpty() && now - aloneSinceNanos >= MOST.toNanos());
+        lag == 0 || (consumers.isEmpty() && now - aloneSinceNanos >= MAX_SILENCE.toNanos());
     stuck &= !abandoned;
     return new Progress(
         consumers.size(),
@@ -95,6 +95,6 @@ final class Standstill {
       Duration since = Duration.ofNanos(now - last.sinceNanos);
       shortest = since.compareTo(shortest) < 0 ? since : shortest;
     }
-    return shortest.compareTo(MOST) < 0 ? Duration.ZERO : shortest;
+    return shortest.compareTo(MAX_SILENCE) < 0 ? Duration.ZERO : shortest;
   }
 }
