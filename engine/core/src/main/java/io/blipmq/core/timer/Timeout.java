@@ -3,7 +3,7 @@ package io.blipmq.core.timer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that is to happen at a time. The object itself is the wheel's list node, so scheduling
+ * A task that runs at a given time. The object itself is the wheel's list node, so scheduling
  * allocates nothing; its links belong to the wheel and are guarded by the wheel's lock. It can be
  * scheduled again once it has fired or was cancelled.
  */

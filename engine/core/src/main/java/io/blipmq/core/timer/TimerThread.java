@@ -16,14 +16,16 @@ public final class TimerThread implements AutoCloseable {
   private volatile @Nullable Thread thread;
   private volatile boolean closed;
 
-  /** Not started yet; never is if somebody else advances the wheel. */
+  /**
+   * Creates the thread without starting it; a manual one never starts, and a test advances its
+   * wheel.
+   */
   public TimerThread(LongSupplier nanos, boolean manual) {
     this.closed = manual;
     this.nanos = nanos;
     this.wheel = new TimerWheel(nanos.getAsLong(), this::wake);
   }
 
-  /** The wheel that it advances. */
   public TimerWheel wheel() {
     return wheel;
   }

@@ -29,10 +29,10 @@ public final class TimerWheel {
   private int size;
 
   /**
-   * A wheel that stands at that time.
+   * Creates a wheel at the given time.
    *
    * @param earlier called when a timeout was scheduled before all others, so that a thread that
-   *     sleeps until {@link #nextNanos} can look again
+   *     sleeps until {@link #nextNanos} can wake up
    */
   public TimerWheel(long nowNanos, Runnable earlier) {
     this.current = nowNanos / TICK_NANOS;
