@@ -58,7 +58,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class Broker implements AutoCloseable {
   /** The most history that a partition keeps in memory, unless it has its own retention. */
-  private static final long MOST_HISTORY_BYTES = 4 << 20;
+  private static final long MAX_HISTORY_BYTES = 4 << 20;
 
   private static final Duration CHECKPOINT_PATIENCE = Duration.ofSeconds(20);
 
@@ -132,7 +132,7 @@ public final class Broker implements AutoCloseable {
     long share = Math.max(1, config.memoryLimitBytes() / 32);
     return new RegistryConfig(
         config.subscriptions(),
-        new Retention(config.historyMessages(), Math.min(share, MOST_HISTORY_BYTES), Duration.ZERO),
+        new Retention(config.historyMessages(), Math.min(share, MAX_HISTORY_BYTES), Duration.ZERO),
         config.historyAge(),
         new Retention(config.maxDeadLetters(), journaled ? 0 : share, Duration.ZERO),
         config.defaultTtl(),

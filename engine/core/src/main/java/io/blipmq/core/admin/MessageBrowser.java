@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class MessageBrowser {
   /** The most messages, and bytes, that one page examines in all partitions together. */
-  private static final int MOST_SEARCHED = 10_000;
+  private static final int MAX_SEARCHED = 10_000;
 
-  private static final long MOST_SEARCHED_BYTES = 64 << 20;
+  private static final long MAX_SEARCHED_BYTES = 64 << 20;
 
   /** A page ends with the message that brings it to this many bytes of memory. */
-  private static final long MOST_BYTES = 1 << 20;
+  private static final long MAX_BYTES = 1 << 20;
 
   /** The length of the first range that is read backwards; each further one is twice as long. */
   private static final int FIRST_STRETCH = 16;
@@ -164,7 +164,7 @@ final class MessageBrowser {
     int[] taken = new int[walks.size()];
     int best = 0;
     long bytes = 0;
-    while (page.size() < options.max() && bytes < MOST_BYTES && best >= 0) {
+    while (page.size() < options.max() && bytes < MAX_BYTES && best >= 0) {
       best = -1;
       for (int i = 0; i < taken.length; i++) {
         if (taken[i] < walks.get(i).found().size()
@@ -216,7 +216,7 @@ final class MessageBrowser {
               one.partition(),
               one.offset(),
               message.createdMillis(),
-              keptBytes < 2 * MOST_BYTES ? message : null));
+              keptBytes < 2 * MAX_BYTES ? message : null));
       keptBytes += message.memoryBytes();
     }
     return new Walk(hits, start, end);
@@ -260,7 +260,7 @@ final class MessageBrowser {
         continue;
       }
       from = search.takeBackwards(stretch.found, before);
-      length = Math.min(2 * length, MOST_SEARCHED / parts);
+      length = Math.min(2 * length, MAX_SEARCHED / parts);
     }
     return walk(search.found, to, from);
   }
@@ -278,13 +278,13 @@ final class MessageBrowser {
     }
 
     private boolean isFull() {
-      return found.size() >= options.max() || foundBytes >= MOST_BYTES / parts;
+      return found.size() >= options.max() || foundBytes >= MAX_BYTES / parts;
     }
 
     boolean isOver() {
       return isFull()
-          || looked >= MOST_SEARCHED / parts
-          || lookedBytes >= MOST_SEARCHED_BYTES / parts;
+          || looked >= MAX_SEARCHED / parts
+          || lookedBytes >= MAX_SEARCHED_BYTES / parts;
     }
 
     void look(long offset, Message message) {

@@ -15,7 +15,7 @@ import java.util.function.Function;
  * #add} and {@link #remove} may take milliseconds, and {@link #message} waits for the log.
  */
 public final class Explainer {
-  private static final int MOST_GROUPS = 100;
+  private static final int MAX_GROUPS = 100;
 
   private final EngineView engine;
   private final MessageFinder finder;
@@ -146,7 +146,7 @@ public final class Explainer {
         .sorted(
             Comparator.comparing((Subscription one) -> !one.named())
                 .thenComparing(Subscription::name))
-        .limit(MOST_GROUPS)
+        .limit(MAX_GROUPS)
         .toList();
   }
 

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /** Explains why a subscription makes progress or does not. */
 record GroupExplainer(EngineView engine, Subscription subscription) {
-  private static final int MOST_CONSUMERS = 10;
+  private static final int MAX_CONSUMERS = 10;
   private static final int MAX_LETTER_TOPICS = 10;
 
   /** The cause first, then its dead letters, then what each consumer does. */
@@ -34,7 +34,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
     }
     consumers.stream()
         .filter(one -> nameless.size() == 1 || !one.peer().isEmpty())
-        .limit(MOST_CONSUMERS)
+        .limit(MAX_CONSUMERS)
         .map(this::consumer)
         .forEach(found::add);
     return found;

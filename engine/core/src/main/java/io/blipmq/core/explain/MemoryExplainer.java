@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Explains what uses the memory. */
 record MemoryExplainer(EngineView engine) {
-  private static final int MOST = 20;
+  private static final int MAX_HOLDERS = 20;
 
   private record User(long bytes, Finding finding) {}
 
@@ -35,7 +35,7 @@ record MemoryExplainer(EngineView engine) {
     users.stream()
         .filter(user -> user.bytes() > 0)
         .sorted(Comparator.comparingLong(User::bytes).reversed())
-        .limit(MOST)
+        .limit(MAX_HOLDERS)
         .map(User::finding)
         .forEach(found::add);
     return found;

@@ -7,12 +7,12 @@ import java.util.List;
 /**
  * The findings of a request, most severe first.
  *
- * @param findings no more than {@value #MOST}
+ * @param findings no more than {@value #MAX_FINDINGS}
  * @param more how many have been left out
  * @param checked the names of the checks
  */
 public record Report(List<Finding> findings, int more, List<String> checked) {
-  private static final int MOST = 200;
+  private static final int MAX_FINDINGS = 200;
 
   /** Runs checks. */
   static Report of(List<Check> checks) {
@@ -27,10 +27,10 @@ public record Report(List<Finding> findings, int more, List<String> checked) {
   }
 
   private Report(List<Finding> found, List<String> checked) {
-    this(mostSevere(found), Math.max(0, found.size() - MOST), checked);
+    this(mostSevere(found), Math.max(0, found.size() - MAX_FINDINGS), checked);
   }
 
   private static List<Finding> mostSevere(List<Finding> found) {
-    return found.stream().sorted(Comparator.comparing(Finding::severity)).limit(MOST).toList();
+    return found.stream().sorted(Comparator.comparing(Finding::severity)).limit(MAX_FINDINGS).toList();
   }
 }

@@ -56,7 +56,7 @@ final class Backpressure {
   }
 
   /** Whether the cached limit shows that this many messages fit. */
-  boolean isThere(int messages) {
+  boolean hasCachedRoom(int messages) {
     return chain.next() + messages <= roomBelow && !topicHoldsBack();
   }
 
@@ -69,7 +69,7 @@ final class Backpressure {
   }
 
   /** Whether the topic's retention has room for a publication. */
-  boolean inTopic(int messages, long bytes, long visible) {
+  boolean fitsRetention(int messages, long bytes, long visible) {
     if (fits(messages, bytes)) {
       return true;
     }

@@ -26,7 +26,7 @@ final class DedupWindow {
 
   private final EngineServices services;
   private final long windowMillis;
-  private final long mostIds;
+  private final long maxIds;
   private final Map<DedupId, Entry> byId = new HashMap<>();
 
   /** Sorted, because a start reads the ids of a checkpoint after some newer ones. */
@@ -38,7 +38,7 @@ final class DedupWindow {
   DedupWindow(EngineServices services, long windowMillis) {
     this.services = services;
     this.windowMillis = windowMillis;
-    this.mostIds = services.budget().limitBytes() / 8 / ID_BYTES;
+    this.maxIds = services.budget().limitBytes() / 8 / ID_BYTES;
   }
 
   boolean contains(DedupId id, long nowMillis) {
@@ -60,7 +60,7 @@ final class DedupWindow {
     byId.put(id, entry);
     byAge.add(entry);
     services.budget().take(ID_BYTES);
-    if (byId.size() > mostIds) {
+    if (byId.size() > maxIds) {
       evicted += isExpired(byAge.first(), now) ? 0 : 1;
       remove(byAge.first());
     }

@@ -26,7 +26,7 @@ public final class MemoryBudget {
   /** The overhead of a string, in bytes. */
   private static final long TEXT_BYTES = 48;
 
-  private static final long LEAST_FREE_BYTES = 8 << 10;
+  private static final long MIN_FREE_BYTES = 8 << 10;
 
   /** From this size on, counting a message's holders costs little beside delivering it. */
   private static final int SHARED_BYTES = 16 << 10;
@@ -252,7 +252,7 @@ public final class MemoryBudget {
 
   /** Whether so little is left that a topic with a few readers may not fit. */
   public boolean isStateFull() {
-    return stateLimitBytes() - state.get() < Math.max(stateLimitBytes() / 200, LEAST_FREE_BYTES);
+    return stateLimitBytes() - state.get() < Math.max(stateLimitBytes() / 200, MIN_FREE_BYTES);
   }
 
   /** How often {@link #checkState} has refused because the share for state was used up. */

@@ -108,7 +108,7 @@ final class PartitionAppender {
     if (partition.isDeleted()) {
       return DELETED;
     }
-    if (backpressure.isLimited() && !isThere(publication.count())) {
+    if (backpressure.isLimited() && !hasCachedRoom(publication.count())) {
       long held = hold(publication, listener, cost);
       if (held != PENDING) {
         return held;
@@ -124,7 +124,7 @@ final class PartitionAppender {
     }
     boolean first = waiting.isEmpty();
     PartitionReader full = first ? backpressure.fullReader(publication.count(), true) : null;
-    boolean topicFull = first && full == null && !inTopic(publication.count(), cost);
+    boolean topicFull = first && full == null && !fitsRetention(publication.count(), cost);
     if (first && full == null && !topicFull) {
       return PENDING;
     }
@@ -274,7 +274,7 @@ final class PartitionAppender {
     try {
       if (partition.isDeleted()) {
         outcome = DELETED;
-      } else if (backpressure.isLimited() && !inTopic(1, message.memoryBytes())) {
+      } else if (backpressure.isLimited() && !fitsRetention(1, message.memoryBytes())) {
         outcome = TOPIC_FULL;
       } else {
         outcome = store(publication, delayed, listener, waitedNanos);
@@ -290,21 +290,21 @@ final class PartitionAppender {
     return !partition.isDeleted() && partition.stamps() == null;
   }
 
-  private boolean isThere(int messages) {
-    return waiting.isEmpty() && backpressure.isThere(messages);
+  private boolean hasCachedRoom(int messages) {
+    return waiting.isEmpty() && backpressure.hasCachedRoom(messages);
   }
 
   /** Whether the messages do not fit, or other publishers are already waiting. */
   private boolean mustWait(int messages, long cost) {
     return backpressure.isLimited()
-        && !isThere(messages)
+        && !hasCachedRoom(messages)
         && (!waiting.isEmpty()
             || backpressure.fullReader(messages, false) != null
-            || !inTopic(messages, cost));
+            || !fitsRetention(messages, cost));
   }
 
-  private boolean inTopic(int messages, long cost) {
-    return backpressure.inTopic(messages, cost, partition.visible());
+  private boolean fitsRetention(int messages, long cost) {
+    return backpressure.fitsRetention(messages, cost, partition.visible());
   }
 
   /**
@@ -482,7 +482,7 @@ final class PartitionAppender {
 
   private boolean hasRoom(WaitingPublish first) {
     int messages = first.publication.count();
-    return backpressure.fullReader(messages, true) == null && inTopic(messages, first.cost);
+    return backpressure.fullReader(messages, true) == null && fitsRetention(messages, first.cost);
   }
 
   private void gaveUpWaiting(WaitingPublish one) {

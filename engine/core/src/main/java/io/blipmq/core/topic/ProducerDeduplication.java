@@ -18,17 +18,17 @@ import org.jspecify.annotations.Nullable;
  * reconnect is stored only once. Sequence numbers rise; a refused one may be used again. A
  * duplicate is confirmed without an offset, once its original is confirmed.
  *
- * <p>Only the {@value #MOST} most recent producers are remembered, or fewer if they would take more
+ * <p>Only the {@value #MAX_PRODUCERS} most recent producers are remembered, or fewer if they would take more
  * than an eighth of the memory limit. The duplicates of a forgotten producer are stored. Any
  * thread.
  */
 public final class ProducerDeduplication {
-  private static final int MOST = 10_000;
+  private static final int MAX_PRODUCERS = 10_000;
   private static final int PRODUCER_BYTES = 500;
   private static final int RANGE_BYTES = 80;
 
   private final EngineServices services;
-  private final long mostBytes;
+  private final long maxBytes;
 
   /** The number of sequence ranges of all producers together. */
   private final AtomicLong ranges = new AtomicLong();
@@ -38,7 +38,7 @@ public final class ProducerDeduplication {
 
   public ProducerDeduplication(EngineServices services) {
     this.services = services;
-    this.mostBytes = services.budget().limitBytes() / 8;
+    this.maxBytes = services.budget().limitBytes() / 8;
   }
 
   /**
@@ -78,7 +78,7 @@ public final class ProducerDeduplication {
   private Producer producer(long id) {
     synchronized (producers) {
       Producer producer = producers.computeIfAbsent(id, key -> new Producer());
-      while (producers.size() > MOST || (producers.size() > 1 && bytes() > mostBytes)) {
+      while (producers.size() > MAX_PRODUCERS || (producers.size() > 1 && bytes() > maxBytes)) {
         producers.pollFirstEntry().getValue().forget();
       }
       return producer;
@@ -99,7 +99,7 @@ public final class ProducerDeduplication {
     /** The number of ranges that it always keeps, and the most that it keeps. */
     private static final int FEW_RANGES = 256;
 
-    private static final int MOST_RANGES = 16_384;
+    private static final int MAX_RANGES = 16_384;
 
     /** Beyond {@value #FEW_RANGES} ranges, it keeps only those of this many recent batches. */
     private static final long BATCHES = 32;
@@ -158,7 +158,7 @@ public final class ProducerDeduplication {
         }
         if (!stored.contains(Math.min(sequence, LAST))) {
           underWay.put(sequence, new ArrayList<>(0));
-          return new Noting(this, sequence, listener);
+          return new Recording(this, sequence, listener);
         }
       }
       duplicate.confirmStored(services);
@@ -197,7 +197,7 @@ public final class ProducerDeduplication {
     private void add(long from, long to) {
       int before = stored.size();
       stored.add(from, to);
-      while (stored.size() > MOST_RANGES || (stored.size() > FEW_RANGES && isFirstOld())) {
+      while (stored.size() > MAX_RANGES || (stored.size() > FEW_RANGES && isFirstOld())) {
         stored.forgetFirst();
       }
       if (!forgotten) {
@@ -211,7 +211,7 @@ public final class ProducerDeduplication {
   }
 
   /** Forwards the outcome, and records it in the producer's state. */
-  private record Noting(Producer producer, long sequence, PublishListener listener)
+  private record Recording(Producer producer, long sequence, PublishListener listener)
       implements PublishListener {
     @Override
     public void stamped(long millis) {

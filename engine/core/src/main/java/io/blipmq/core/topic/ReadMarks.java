@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * Guarded by the partition's lock.
  *
  * <p>Each reader covers one range, so there are as many ranges as there were gaps between readers.
- * Beyond {@value #MOST} ranges, the shortest is forgotten and counts as unread.
+ * Beyond {@value #MAX_RANGES} ranges, the shortest is forgotten and counts as unread.
  */
 final class ReadMarks {
-  private static final int MOST = 64;
+  private static final int MAX_RANGES = 64;
 
   private @Nullable SettledRanges read;
 
@@ -27,7 +27,7 @@ final class ReadMarks {
     if (from < to) {
       SettledRanges all = read == null ? new SettledRanges(0) : read;
       all.add(from, to);
-      read = all.size() > MOST ? withoutShortest(all) : all;
+      read = all.size() > MAX_RANGES ? withoutShortest(all) : all;
     }
   }
 

@@ -6,11 +6,11 @@ import java.util.List;
 
 /**
  * An index of the messages that are only in the log. For some offsets, it has the bytes before them
- * and their creation time. It never has more than {@value #MOST} entries: when it is full, every
+ * and their creation time. It never has more than {@value #MAX_ENTRIES} entries: when it is full, every
  * second one is dropped. Guarded by the partition's lock.
  */
 final class SparseIndex {
-  private static final int MOST = 64;
+  private static final int MAX_ENTRIES = 64;
   private static final int FIELDS = 3;
 
   /** Offset, bytes before it, creation time, offset, … */
@@ -49,11 +49,11 @@ final class SparseIndex {
 
   /** Appends an entry. */
   void add(long offset, long bytesBefore, long createdMillis) {
-    if (size == MOST) {
-      for (int i = 1; i < MOST / 2; i++) {
+    if (size == MAX_ENTRIES) {
+      for (int i = 1; i < MAX_ENTRIES / 2; i++) {
         System.arraycopy(values, 2 * i * FIELDS, values, i * FIELDS, FIELDS);
       }
-      size = MOST / 2;
+      size = MAX_ENTRIES / 2;
     }
     if (values.length == size * FIELDS) {
       values = Arrays.copyOf(values, Math.max(4 * FIELDS, 2 * values.length));
