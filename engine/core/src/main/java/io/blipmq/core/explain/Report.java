@@ -31,6 +31,9 @@ public record Report(List<Finding> findings, int more, List<String> checked) {
   }
 
   private static List<Finding> mostSevere(List<Finding> found) {
-    return found.stream().sorted(Comparator.comparing(Finding::severity)).limit(MAX_FINDINGS).toList();
+    return found.stream()
+        .sorted(Comparator.comparing(Finding::severity))
+        .limit(MAX_FINDINGS)
+        .toList();
   }
 }

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * reconnect is stored only once. Sequence numbers rise; a refused one may be used again. A
  * duplicate is confirmed without an offset, once its original is confirmed.
  *
- * <p>Only the {@value #MAX_PRODUCERS} most recent producers are remembered, or fewer if they would take more
- * than an eighth of the memory limit. The duplicates of a forgotten producer are stored. Any
- * thread.
+ * <p>Only the {@value #MAX_PRODUCERS} most recent producers are remembered, or fewer if they would
+ * take more than an eighth of the memory limit. The duplicates of a forgotten producer are stored.
+ * Any thread.
  */
 public final class ProducerDeduplication {
   private static final int MAX_PRODUCERS = 10_000;

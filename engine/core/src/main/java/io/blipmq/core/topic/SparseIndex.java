@@ -6,8 +6,8 @@ import java.util.List;
 
 /**
  * An index of the messages that are only in the log. For some offsets, it has the bytes before them
- * and their creation time. It never has more than {@value #MAX_ENTRIES} entries: when it is full, every
- * second one is dropped. Guarded by the partition's lock.
+ * and their creation time. It never has more than {@value #MAX_ENTRIES} entries: when it is full,
+ * every second one is dropped. Guarded by the partition's lock.
  */
 final class SparseIndex {
   private static final int MAX_ENTRIES = 64;
