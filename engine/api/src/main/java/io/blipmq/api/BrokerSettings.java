@@ -39,8 +39,18 @@ public final class BrokerSettings {
     return DEFAULTS;
   }
 
-  /** Sets the default ack deadline and retry settings for subscriptions. */
+  /**
+   * Sets the default ack deadline and retry settings for subscriptions.
+   *
+   * @throws BlipException.InvalidRequest if they include {@link GroupSettings#withKeepLeases},
+   *     which only a group can set
+   */
   public BrokerSettings withGroups(GroupSettings defaults) {
+    if (defaults.keepLeases().isPresent()) {
+      throw new BlipException.InvalidRequest(
+          "keep_leases cannot be a default of the broker; set it for each group, for example with"
+              + " SubscribeOptions.forJobs()");
+    }
     return new BrokerSettings(defaults, newGroupsAtLatest, listen, serverConfig, serverSettings);
   }
 
