@@ -11,6 +11,7 @@ source "$repository/verification/scripts/manual.sh"
 
 release=$(realpath --canonicalize-missing "${1:-$work/release}")
 [[ -n ${1:-} ]] || "$repository/distribution/packages.sh" "$release"
+blipmq=$repository/blipmq
 start broker
 export BLIPMQ_ADDR=127.0.0.1:$port PYTHONPATH=$work/site
 mkdir "$work/app"
