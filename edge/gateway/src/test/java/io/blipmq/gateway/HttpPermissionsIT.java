@@ -171,7 +171,8 @@ final class HttpPermissionsIT {
 
       MqttAdministration mqtt = new MqttProtocol(MqttConfig.defaults()).administration();
       for (Routes.Route route : Api.routes(HttpConfig.defaults(), mqtt, List.of()).all()) {
-        String path = route.template().replaceAll("\\{\\w+}", "t");
+        String path =
+            route.template().replace("/messages/{id}", "/messages/0:0").replaceAll("\\{\\w+}", "t");
         String method = route.method().name();
         if (!method.equals("GET") || path.endsWith("/messages") || path.contains("/backups")) {
           assertThat(peer.send(method, path, "").status()).as(method + path).isEqualTo(403);
