@@ -200,6 +200,34 @@ final class StreamDeliveryIT {
     assertThat(text(next("bob"))).isEqualTo("waiting");
   }
 
+  @ParameterizedTest(name = "on disk: {0}")
+  @ValueSource(booleans = {false, true})
+  void keptLeasesStayWithTheirConsumersThroughARestart(boolean onDisk) throws IOException {
+    broker.engine.admin().alterGroup("s", "g", GroupSettings.unchanged().withKeepLeases(true));
+    StreamEntryID running = add("s", "running");
+    StreamEntryID claimed = add("s", "claimed");
+    add("s", "waiting");
+    if (onDisk) {
+      broker.moveToDisk("s");
+    }
+    assertThat(List.of(text(next("ann")), text(next("ann")))).containsExactly("running", "claimed");
+    redis.xclaim("s", "g", "bob", 0, new XClaimParams(), claimed);
+    restart(HOUR);
+
+    assertThat(redis.xpending("s", "g").getConsumerMessageCount())
+        .isEqualTo(Map.of("ann", 1L, "bob", 1L));
+    assertThat(redis.xinfoConsumers2("s", "g"))
+        .map(StreamConsumerInfo::getName)
+        .containsExactly("ann", "bob");
+    assertThat(text(next("cy"))).isEqualTo("waiting");
+    assertThat(redis.xack("s", "g", running)).isOne();
+
+    broker.advance(Duration.ofMinutes(59));
+    assertThat(redis.xpending("s", "g").getTotal()).isEqualTo(2);
+    broker.advance(Duration.ofMinutes(2));
+    assertThat(redis.xpending("s", "g").getTotal()).isZero();
+  }
+
   @Test
   void aChangedDefaultDeadlineReachesGroupsWithoutTheirOwn() throws IOException {
     List<String> keys = List.of("s", "older", "own");

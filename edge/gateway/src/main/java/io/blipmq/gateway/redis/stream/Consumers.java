@@ -58,10 +58,6 @@ final class Consumers {
     this.hasEntries = hasEntries;
   }
 
-  int size() {
-    return byName.size();
-  }
-
   List<Consumer> sorted() {
     return byName.values().stream().sorted(Comparator.comparing(one -> one.name)).toList();
   }

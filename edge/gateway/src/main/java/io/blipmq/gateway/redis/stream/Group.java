@@ -3,9 +3,14 @@ package io.blipmq.gateway.redis.stream;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.GroupAccess;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.subscription.LeaseWaiter;
 import io.blipmq.core.subscription.Leases;
+import io.blipmq.gateway.redis.command.Client;
+import io.blipmq.gateway.redis.command.PendingReply;
+import io.blipmq.gateway.redis.command.Postponed;
+import io.blipmq.gateway.redis.resp.Reply;
 import io.blipmq.gateway.redis.stream.Consumers.Consumer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +60,7 @@ final class Group {
   private final DeliveredMark delivered;
   private final Duration ackDeadline;
   private final PendingList pending;
+  private final CompletableFuture<?> restored;
 
   private long sweptMillis;
   private boolean closed;
@@ -70,6 +77,7 @@ final class Group {
     this.pending = new PendingList(broker, engine, leases, reader);
     this.consumers = new Consumers(broker.budget(), streams.consumerBytes, pending::hasEntries);
     this.delivered = new DeliveredMark(broker, engine, reader.end());
+    this.restored = leases.restored();
     broker.budget().takeState(BYTES);
   }
 
@@ -79,6 +87,38 @@ final class Group {
 
   Leases leases() {
     return leases;
+  }
+
+  /** Postpones a command until the leases that were kept through a restart have been read. */
+  Group whenRestored() {
+    if (!restored.isDone()) {
+      throw new Postponed(restored.thenApply(ignored -> Optional.empty()));
+    }
+    return this;
+  }
+
+  /**
+   * If the group keeps its leases, holds a reply back until the journal has their owners. The
+   * client has the entries even if that fails, so it gets them in either case.
+   */
+  Reply afterLeasesRecorded(Client client, Reply reply) {
+    if (!leases.areKept()) {
+      return reply;
+    }
+    PendingReply held = client.pending();
+    engine.afterRecorded(
+        new RecordedListener() {
+          @Override
+          public void recorded() {
+            held.complete(reply);
+          }
+
+          @Override
+          public void failed(BlipException reason) {
+            held.complete(reply);
+          }
+        });
+    return held;
   }
 
   private Consumer see(String name) {
@@ -268,20 +308,18 @@ final class Group {
 
   // ---- consumers and position
 
-  synchronized int consumerCount() {
-    return consumers.size();
-  }
-
   /** In the order of their names. */
   synchronized List<ConsumerInfo> consumers() {
     long now = pending.nowMillis();
     SortedMap<String, Integer> counts = pending.counts();
+    // The owners of leases that were kept through a restart may not have come back yet.
+    counts.keySet().stream().filter(name -> consumers.find(name) == null).forEach(this::see);
     return consumers.sorted().stream()
         .map(one ->
             new ConsumerInfo(
                 one.name,
                 counts.getOrDefault(one.name, 0),
-                now - one.seenMillis,
+                Math.max(0, now - one.seenMillis),
                 one.activeMillis < 0 ? -1 : now - one.activeMillis))
         .toList();
   }

@@ -30,20 +30,22 @@ final class GroupRead extends Wait {
   private record Source(Key key, @Nullable StreamId after) {}
 
   private final Streams streams;
+  private final Client client;
   private final Arguments args;
   private final ReadOptions options;
   private final List<Source> sources = new ArrayList<>();
   private final Map<Group, LeaseWaiter> waiters = new HashMap<>();
   private int lateAttempts;
 
-  private GroupRead(Streams streams, Arguments args) {
+  private GroupRead(Streams streams, Client client, Arguments args) {
+    this.client = client;
     this.streams = streams;
     this.args = args;
     this.options = ReadOptions.parse(args, true);
   }
 
   static Reply run(Streams streams, Client client, Arguments args) {
-    GroupRead read = new GroupRead(streams, args);
+    GroupRead read = new GroupRead(streams, client, args);
     for (int i = 0; i < read.options.keys(); i++) {
       Key key = Streams.readable(client, args.bytes(read.options.firstKey() + i));
       var ignored = read.group(key, i);
@@ -94,7 +96,11 @@ final class GroupRead extends Wait {
       }
     }
     if (!found.isEmpty()) {
-      return Entry.byKey(found);
+      Reply reply = Entry.byKey(found);
+      for (Group group : groups) {
+        reply = group.afterLeasesRecorded(client, reply);
+      }
+      return reply;
     }
     if (!expired) {
       reserve(streams.keys(), sources.stream().map(Source::key).toList());

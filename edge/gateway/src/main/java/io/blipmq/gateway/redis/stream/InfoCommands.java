@@ -77,10 +77,10 @@ record InfoCommands(Streams streams) {
 
   private static Reply group(Stream stream, Group group) {
     StreamId lastDelivered = group.lastDelivered();
-    int consumers = group.consumerCount();
+    int consumers = group.consumers().size();
     int pending = group.withPending(PendingList::size);
     long lag = group.lag();
-    long read = Math.max(0, stream.reader().end() - stream.topic().created().firstOffset() - lag);
+    long read = Math.max(0, stream.reader().end() - origin(stream) - lag);
     return out -> {
       out.map(6).bulk("name").bulk(name(group));
       out.bulk("consumers").integer(consumers).bulk("pending").integer(pending);

@@ -141,7 +141,8 @@ record PendingCommands(Streams streams) {
       ids.add(id);
     }
     Group.Claim claim = claimOptions(args, 5 + ids.size(), minIdleMillis);
-    return claimed(group.claim(claim, ids, streams.replyBudget()), claim);
+    List<Entry> entries = group.claim(claim, ids, streams.replyBudget());
+    return group.afterLeasesRecorded(client, claimed(entries, claim));
   }
 
   private Group.Claim claimOptions(Arguments args, int first, long minIdleMillis) {
@@ -192,11 +193,14 @@ record PendingCommands(Streams streams) {
       }
     }
     var claim = new Group.Claim(consumerName(args, 3), minIdleMillis, 0, -1, !justId);
-    Group.Claimed done = group(client, args).claimFrom(claim, start, count, streams.replyBudget());
-    return out -> {
-      out.array(3).bulk(done.next().toString());
-      claimed(done.entries(), claim).write(out);
-      ids(done.deleted()).write(out);
-    };
+    Group group = group(client, args);
+    Group.Claimed done = group.claimFrom(claim, start, count, streams.replyBudget());
+    Reply reply =
+        out -> {
+          out.array(3).bulk(done.next().toString());
+          claimed(done.entries(), claim).write(out);
+          ids(done.deleted()).write(out);
+        };
+    return group.afterLeasesRecorded(client, reply);
   }
 }

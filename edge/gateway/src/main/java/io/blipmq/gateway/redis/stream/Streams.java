@@ -203,7 +203,8 @@ public final class Streams implements DataType {
   /** The group of a key's stream; null if there is no such stream or group. */
   @Nullable Group findGroup(Key key, byte[] name) {
     Stream stream = find(key);
-    return stream == null ? null : stream.group(GroupNames.name(name));
+    Group group = stream == null ? null : stream.group(GroupNames.name(name));
+    return group == null ? null : group.whenRestored();
   }
 
   /** The topic of a key as a stream; created if it is missing. */
