@@ -4,33 +4,32 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What a {@link Replicator} tells its node. One thread calls all but those that say "any thread",
- * in the order of the log. Nothing here throws.
+ * Receives a {@link Replicator}'s events. One thread calls the methods in log order, except those
+ * marked "any thread". No method throws.
  */
 public interface Applier {
-  /** An entry that all nodes apply, now or later. May wait. */
+  /** Applies a committed entry. May block. */
   void committed(LogPosition at, ByteBuffer entry);
 
-  /** This node leads in that term; everything before it has been {@link #committed} here. */
+  /** Reports that this node leads in a term. All earlier entries have been {@link #committed}. */
   void leading(long term);
 
-  /** This node does not lead any more. Any thread, and perhaps more than once. */
+  /** Reports that this node no longer leads. Any thread, and perhaps more than once. */
   void deposed();
 
   /**
-   * The other nodes are a cluster that this one has not been in. Any thread.
-   *
-   * @return whether it may join them, and so lose what it has kept
+   * Returns whether this node may join a cluster that it has never been in, which replaces its
+   * journal. Any thread.
    */
   boolean mayJoinAnotherCluster();
 
   /**
-   * The leader does not have the next entries any more, so this node has to copy what it has kept.
+   * Copies the leader's journal, because the leader no longer has the entries that this node needs.
    *
-   * @return done when that is here, with the last entry that is in it
+   * @return completes with the last entry in the copy
    */
   CompletableFuture<LogPosition> farBehind(String leader);
 
-  /** Another node asks. Any thread. */
+  /** Answers another node's question. Any thread. */
   CompletableFuture<ByteBuffer> asked(ByteBuffer question);
 }

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replicator tells its node, passed on to the log of the engine that is there: while there
- * is none, the thread that applies waits. Belongs to one replicator; another one gets another.
+ * Passes a replicator's events to the current engine's log. Between two engines, the applying
+ * thread waits. Each replicator has its own instance.
  */
 final class Applying implements Applier {
   private static final Logger LOG = Logger.of(Applying.class);
@@ -53,7 +53,7 @@ final class Applying implements Applier {
     }
   }
 
-  /** A log that takes entries and is not that one; empty if it is over. */
+  /** Waits for a log other than the one that has ended. Returns empty after {@link #end}. */
   private Optional<ClusterLog> awaitLogBut(@Nullable ClusterLog ended) {
     return monitor.await(() -> {
       if (over) {
@@ -64,7 +64,7 @@ final class Applying implements Applier {
     });
   }
 
-  /** Applies nothing more, but lives and votes. */
+  /** Stops applying entries. The node keeps running and voting. */
   private void stopAt(LogPosition at, String why) {
     String reason = "entry " + at.index() + " of the cluster's log " + why;
     LOG.error("event=cluster_stopped reason=\"{}\"", reason);
@@ -113,7 +113,7 @@ final class Applying implements Applier {
   @Override
   public CompletableFuture<LogPosition> farBehind(String leader) {
     CompletableFuture<LogPosition> copied = exchange.order(leader);
-    // A log that comes later finds the order itself.
+    // The next log finds the pending copy by itself.
     boolean late =
         monitor.locked(() -> {
           if (log != null) {
@@ -135,11 +135,11 @@ final class Applying implements Applier {
   // --- the node ---------------------------------------------------------------------------------
 
   /**
-   * Passes on to that log from now on.
+   * Passes events to a new log from now on.
    *
-   * @param stored the last entry that it has
+   * @param stored the last entry in that log's journal
    * @param led the last term in which an engine of this node has led
-   * @return whether that can be: else the replicator has to begin anew
+   * @return false if the replicator must be restarted instead
    */
   boolean passTo(ClusterLog next, LogPosition stored, long led) {
     return monitor.locked(() -> {
@@ -155,7 +155,7 @@ final class Applying implements Applier {
     });
   }
 
-  /** The replicator takes part no more, by itself: so this engine ends, and another one follows. */
+  /** Ends the current engine because the replicator has stopped by itself. */
   void fail() {
     monitor.change(() -> {
       failed = true;
@@ -169,12 +169,12 @@ final class Applying implements Applier {
     return monitor.locked(() -> failed);
   }
 
-  /** The replicator is about to be closed, or is: nothing waits here any more. */
+  /** Releases the applying thread, because the replicator is closing. */
   void end() {
     monitor.change(() -> over = true);
   }
 
-  /** Why nothing is applied any more; empty if that is not so. */
+  /** Returns why this node cannot apply entries; empty if it can. */
   String problem() {
     return monitor.locked(() -> problem);
   }

@@ -4,9 +4,9 @@ import io.blipmq.core.port.LogRecord;
 import java.util.List;
 
 /**
- * Records that are agreed on together: one entry.
+ * The records of one Raft entry.
  *
- * @param term of the leader whose engine appended them
- * @param number which of its entries it is, from 1
+ * @param term the term of the leader whose engine appended them
+ * @param number the batch's sequence number in that engine, from 1
  */
 record Batch(long term, long number, List<LogRecord> records) {}

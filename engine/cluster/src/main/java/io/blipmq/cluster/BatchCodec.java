@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The bytes of an entry. Little-endian.
+ * Encodes and decodes Raft entries. Little-endian.
  *
  * <pre>
  *   0        1               9               17          21
@@ -19,7 +19,7 @@ import java.util.List;
  *   +--------+---------------+---------------+-----------+--------------------------------+
  * </pre>
  *
- * <p>{@link #encode} by one thread, the rest by any.
+ * <p>One thread calls {@link #encode}; any thread may call the other methods.
  */
 final class BatchCodec {
   static final int HEADER_BYTES = 1 + 2 * Long.BYTES + Integer.BYTES;
@@ -27,7 +27,7 @@ final class BatchCodec {
 
   private final RecordCodec records = new RecordCodec();
 
-  /** Makes an entry of a batch, whose records take so many bytes. */
+  /** Encodes a batch whose records take {@code bytes} bytes. */
   ByteBuffer encode(Batch batch, int bytes) {
     ByteBuffer entry =
         ByteBuffer.allocate(HEADER_BYTES + bytes)
@@ -40,7 +40,7 @@ final class BatchCodec {
     return entry.flip();
   }
 
-  /** Whether an entry is that one of an engine's, without a look at its records. */
+  /** Returns whether an entry has this term and batch number, without decoding its records. */
   static boolean isOf(ByteBuffer entry, long term, long number) {
     ByteBuffer source = entry.duplicate().order(ByteOrder.LITTLE_ENDIAN);
     return source.remaining() >= HEADER_BYTES
@@ -50,9 +50,9 @@ final class BatchCodec {
   }
 
   /**
-   * Reads an entry.
+   * Decodes an entry.
    *
-   * @throws NewerRecordException if only a newer BlipMQ knows it
+   * @throws NewerRecordException if only a newer release can read it
    */
   static Batch decode(ByteBuffer entry) throws MalformedRecordException, NewerRecordException {
     ByteBuffer source = entry.duplicate().order(ByteOrder.LITTLE_ENDIAN);

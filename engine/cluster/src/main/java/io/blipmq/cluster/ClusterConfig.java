@@ -7,18 +7,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How a node takes part.
+ * The cluster settings of one node.
  *
  * @param node this node's name, one of {@code members}
- * @param members who founds the cluster; later changes are in its log
- * @param advertise where clients reach this node, host:port; empty if that is not known
- * @param folder where it keeps the entries on which the nodes agree
- * @param electionTimeout how long it waits for a leader's sign of life, at least; at most twice
- *     that
- * @param catchUpBytes how much of the entries it keeps for nodes that were away, though it needs
- *     them no more; who was away for longer copies the journal
- * @param minFreeBytes with less space on the disk it takes no messages any more
- * @param tls how nodes know each other; empty if they speak in clear
+ * @param members the founding members; later changes are in the Raft log
+ * @param advertise where clients reach this node, as host:port; empty if unknown
+ * @param folder the folder of the Raft log
+ * @param electionTimeout the minimum wait for a heartbeat; the maximum is twice as long
+ * @param catchUpBytes how much of the Raft log to keep for absent nodes; a node that needs more
+ *     copies the journal
+ * @param minFreeBytes the free disk space below which the node refuses messages
+ * @param tls the certificates for connections between nodes; empty for no encryption
  */
 public record ClusterConfig(
     String node,
@@ -30,28 +29,28 @@ public record ClusterConfig(
     long minFreeBytes,
     Optional<Tls> tls) {
   /**
-   * A file of that name in the folder says that this node had data and lost them. It joins the
-   * others, however long it waits for them, and deletes the file then.
+   * The name of a marker file that says this node has lost its data. Such a node never founds a
+   * cluster; it waits to join the others, and then deletes the file.
    */
   public static final String LOST = "lost";
 
   /**
-   * PEM files.
+   * The PEM files for TLS between nodes.
    *
-   * @param certificate what this node shows, with those up to its authority
-   * @param key the private key of that
-   * @param authority who signs the certificates of all nodes
+   * @param certificate this node's certificate chain
+   * @param key its private key
+   * @param authority the authority that signs all nodes' certificates
    */
   public record Tls(Path certificate, Path key, Path authority) {}
 
-  /** With a copy of the members. */
+  /** Copies the list of members. */
   public ClusterConfig {
     members = List.copyOf(members);
   }
 
   /**
-   * Whether a cluster of so many nodes must not serve yet. Its founder is alone at first, and would
-   * confirm what only one disk has.
+   * Returns whether a cluster of this size must not serve yet. A founder that is still alone would
+   * confirm messages that only one disk has.
    */
   public boolean lacksSecondNode(int nodes) {
     return nodes == 1 && members.size() > 1;

@@ -19,37 +19,37 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The log of one engine of a node: shows it what is committed until the node leads, and then has
- * the cluster agree on what it appends.
+ * The log of one engine. While the node follows, it replays committed records to the engine. Once
+ * the node leads, it replicates the engine's appends.
  *
  * <pre>
  *   FOLLOWING ──▶ LEADING ──▶ ENDED ──▶ closed, and the next engine gets another one
  *       └──────────────────────▲
  * </pre>
  *
- * <p>The thread that opens the engine is in {@link #replay} while the node follows. {@link #apply}
- * is called by the one that applies, the rest of {@link MessageLog} by any.
+ * <p>The thread that opens the engine stays in {@link #replay} while the node follows. The applying
+ * thread calls {@link #apply}; any thread may call the rest of {@link MessageLog}.
  */
 final class ClusterLog implements MessageLog {
   private static final Logger LOG = Logger.of(ClusterLog.class);
 
-  /** What the engine of a follower may be behind its journal. */
+  /** How far a follower's engine may lag behind its journal, in bytes. */
   private static final long MOST_BYTES = 32L << 20;
 
-  /** How often the engine of a follower gives back what it does not need. */
+  /** How often a follower's engine releases memory and journal space. */
   private static final long PAUSE_NANOS = 1_000_000_000;
 
   private static final long PATIENCE_NANOS = 3_000_000_000L;
 
-  /** Who has the log. */
+  /** The node that owns this log. */
   interface Owner {
-    /** The journal has been read, and takes entries. On the engine's thread. */
+    /** Reports that the journal has been read and accepts entries. On the engine's thread. */
     void replayed(ClusterLog log, LogPosition stored);
 
     /**
-     * The engine leads from now on. On its thread, before it knows.
+     * Reports that the engine now leads. On its thread, before {@link #replay} returns.
      *
-     * @return by whom it proposes
+     * @return the replicator that takes its proposals
      */
     Replicator leads(long term);
   }
@@ -60,7 +60,7 @@ final class ClusterLog implements MessageLog {
     ENDED
   }
 
-  /** An entry for the engine of a follower. */
+  /** A committed entry that a follower's engine has yet to replay. */
   private record Shown(List<LogRecord> records, long bytes) {}
 
   private final NodeThreads threads;
@@ -71,7 +71,7 @@ final class ClusterLog implements MessageLog {
   private final ClusterFormat format;
   private final Owner owner;
 
-  /** Why no messages are taken now; empty if they are. */
+  /** Why messages are refused; empty if they are accepted. */
   private volatile String shortage = "";
 
   // All guarded by the monitor.
@@ -80,10 +80,10 @@ final class ClusterLog implements MessageLog {
   private long shownBytes;
   private State state = State.FOLLOWING;
 
-  /** In which the node leads; behind the last entry of the others. 0 if it does not. */
+  /** The term in which the node leads, or 0. Set after the last entry of earlier leaders. */
   private long term;
 
-  /** Whether the node ends. */
+  /** Whether the node is shutting down. */
   private boolean stopping;
 
   ClusterLog(
@@ -139,7 +139,7 @@ final class ClusterLog implements MessageLog {
     counters.replayed.incrementAndGet();
   }
 
-  /** Nothing yet, or nothing more. */
+  /** Returns empty to keep waiting, and a present but empty value when the replay is over. */
   private Optional<Optional<Shown>> next() {
     if (state == State.ENDED || stopping) {
       return Optional.of(Optional.empty());
@@ -157,7 +157,7 @@ final class ClusterLog implements MessageLog {
     return Optional.of(Optional.empty());
   }
 
-  /** {@inheritDoc} Always on a majority of the nodes, whatever is asked. */
+  /** {@inheritDoc} The record always goes to a majority, whatever durability is requested. */
   @Override
   public void append(LogRecord record, Durability atLeast, AppendListener listener) {
     Optional<BlipException> full =
@@ -172,8 +172,8 @@ final class ClusterLog implements MessageLog {
   }
 
   /**
-   * {@inheritDoc} A single broker passes over what is damaged, and its groups are done with it.
-   * Here other nodes have it, so this engine ends, and the journal is copied from one of them.
+   * {@inheritDoc} A single broker skips damaged messages. In a cluster other nodes have them, so
+   * this engine ends and the node copies another's journal.
    */
   @Override
   public void read(ReadRequest request, PageListener listener) {
@@ -227,8 +227,8 @@ final class ClusterLog implements MessageLog {
   }
 
   /**
-   * {@inheritDoc} When the node ends, there is nothing that a last checkpoint would be worth: the
-   * others would have to agree on it, and may be ending too.
+   * {@inheritDoc} Discourages a final checkpoint at shutdown: it would need the other nodes, which
+   * may be stopping too.
    */
   @Override
   public LogStats stats() {
@@ -254,8 +254,8 @@ final class ClusterLog implements MessageLog {
   }
 
   /**
-   * {@inheritDoc} If the node has lost the lead, only the engine is left to wait for what it has
-   * appended: it is told that this failed, though the cluster may have it.
+   * {@inheritDoc} After a lost leadership, unanswered appends fail although the cluster may have
+   * them. Only the engine hears that; its clients are already gone.
    */
   @Override
   public void close() {
@@ -270,11 +270,12 @@ final class ClusterLog implements MessageLog {
   // --- the node ---------------------------------------------------------------------------------
 
   /**
-   * Stores a committed entry, and shows it to the engine, or answers the engine.
+   * Stores a committed entry. A follower's engine then replays it; a leader's gets its
+   * confirmations.
    *
-   * @return false if this log has ended, and the entry is the next one's
-   * @throws MalformedRecordException if it is none of ours
-   * @throws NewerRecordException if only a newer BlipMQ knows what is in it
+   * @return false if this log has ended, so the entry must go to the next log
+   * @throws MalformedRecordException if the entry is damaged
+   * @throws NewerRecordException if only a newer release can read it
    */
   boolean apply(LogPosition at, ByteBuffer entry)
       throws MalformedRecordException, NewerRecordException {
@@ -289,7 +290,7 @@ final class ClusterLog implements MessageLog {
       throws MalformedRecordException, NewerRecordException {
     Batch batch = BatchCodec.decode(entry);
     if (batch.term() != at.term()) {
-      // An engine proposed it that had ended by then.
+      // The engine that proposed it had already ended.
       return true;
     }
     List<LogRecord> records = batch.records();
@@ -329,7 +330,7 @@ final class ClusterLog implements MessageLog {
     int bytes = entry.remaining() - BatchCodec.HEADER_BYTES;
     Optional<Integer> missing = store.store(at, records, bytes, listener);
     if (missing.isEmpty()) {
-      // It is closed, or has to be.
+      // The journal is closed, or must be reopened.
       end();
     }
     return missing;
@@ -348,7 +349,7 @@ final class ClusterLog implements MessageLog {
     return Optional.of(true);
   }
 
-  /** The node leads, as soon as the engine has seen everything so far. */
+  /** Makes the engine lead once it has replayed all earlier entries. */
   void lead(long newTerm) {
     boolean ledBefore =
         monitor.locked(() -> {
@@ -363,7 +364,7 @@ final class ClusterLog implements MessageLog {
     }
   }
 
-  /** The node does not lead: an engine that does has ended, one that follows goes on. */
+  /** Handles the loss of leadership: a leading engine ends, and a following one continues. */
   void depose() {
     boolean led =
         monitor.locked(() -> {
@@ -375,7 +376,7 @@ final class ClusterLog implements MessageLog {
     }
   }
 
-  /** Refuses messages for that reason, or takes them again if it is empty. */
+  /** Refuses messages with a reason, or accepts them again if it is empty. */
   void refuseMessages(String reason) {
     shortage = reason;
   }
@@ -394,23 +395,23 @@ final class ClusterLog implements MessageLog {
     return proposals.first().isPresent();
   }
 
-  /** Up to where the journal is synced. */
+  /** Returns the last entry that the journal has synced. */
   LogPosition synced() {
     return store.synced();
   }
 
-  /** Shows nothing more, proposes nothing more, answers nobody. Any thread. */
+  /** Stops replaying, proposing and confirming. Any thread. */
   void end() {
     proposals.end();
     monitor.change(() -> state = State.ENDED);
   }
 
-  /** The node ends: so does an engine that follows; one that leads is to be closed. */
+  /** Begins the node's shutdown. A following engine ends; the caller closes a leading one. */
   void stop() {
     monitor.change(() -> stopping = true);
   }
 
-  /** Waits until this engine has ended, or is to be closed; whether it has ended. */
+  /** Waits until this log ends (true) or the node shuts down (false). */
   boolean awaitEnd() {
     return monitor.await(() ->
         state == State.ENDED || stopping ? Optional.of(state == State.ENDED) : Optional.empty());

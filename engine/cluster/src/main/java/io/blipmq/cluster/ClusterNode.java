@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node: its journal, its part in the agreement, and one broker after the other.
+ * A cluster node: its journal, its replicator, and a succession of engines.
  *
  * <pre>
  *   blipmq-node: opens the journal ─▶ Lives.begin ─▶ … follows … ─▶ leads ─▶ Life.abandon ─┐
@@ -31,17 +31,17 @@ import org.jspecify.annotations.Nullable;
  *                     └────────────────────────────────────────────────────────────────────┘
  * </pre>
  *
- * <p>An engine that has led never follows: what it has appended and nobody committed is in its
- * memory. So the journal is closed, and the next engine is made of it.
+ * <p>An engine that has led never follows again, because its memory holds uncommitted appends.
+ * Instead, the node closes the journal and recovers a new engine from it.
  *
- * <p>A proposal has no timeout: it is applied, or its engine ends. So nobody is told "not stored"
- * about a record that the next leader may have. An engine never leads in a term in which an earlier
- * engine of the same node did; the node leaves the group for a moment instead.
+ * <p>A proposal has no timeout: either it is applied, or its engine ends. So no client is told "not
+ * stored" about a record that the next leader may have. Two engines of one node never lead in the
+ * same term; the node restarts its replicator instead.
  */
 public final class ClusterNode implements AutoCloseable {
   private static final Logger LOG = Logger.of(ClusterNode.class);
 
-  /** Beside what the cluster's log syncs, so that there is never much left to be synced. */
+  /** How often the journal syncs. The Raft log provides durability; this keeps each sync small. */
   private static final Duration SYNC_INTERVAL = Duration.ofSeconds(5);
 
   private static final long ROUND_NANOS = 1_000_000_000;
@@ -60,7 +60,7 @@ public final class ClusterNode implements AutoCloseable {
   private final Exchange exchange;
   private final NodeCounters counters = new NodeCounters();
 
-  /** The one that takes part, and what it tells; null until the journal has been read. */
+  /** The running replicator and its applier; null until the journal has been read. */
   private volatile @Nullable Participation participation;
 
   // Guarded by the monitor.
@@ -74,24 +74,24 @@ public final class ClusterNode implements AutoCloseable {
 
   private volatile String problem = "";
 
-  /** Whether there is an engine that leads, and its clients may come. */
+  /** Whether an engine of this node leads and accepts clients. */
   private volatile boolean serves;
 
-  /** How often its part in the cluster has ended by itself, one time soon after the other. */
+  /** How many times in quick succession the replicator has stopped by itself. */
   private int failures;
 
   private long startedNanos;
 
-  /** Makes brokers. */
+  /** Creates the node's brokers. */
   public interface Lives {
     /**
-     * Opens an engine on that log ({@code Broker.open}) and then lets clients in. The log's replay,
-     * and so the opening of the engine, returns when this node leads; until then it goes on showing
-     * committed records. On the node's thread, which must not wait for what it appends here.
+     * Opens an engine on a log ({@code Broker.open}), and then admits clients. The log's replay,
+     * and with it this method, returns only when this node leads. Runs on the node's thread, which
+     * must not wait for its own appends.
      *
-     * @param log what the engine appends to and reads
-     * @param local this node's part of it; only for what it says of itself
-     * @throws BlipException as the opening of the engine does, when the life ended first
+     * @param log the replicated log for the engine
+     * @param local this node's journal, for statistics and health only
+     * @throws BlipException if the engine fails to open, or ends before it leads
      */
     Life begin(MessageLog log, Journal local);
 
@@ -104,19 +104,19 @@ public final class ClusterNode implements AutoCloseable {
   /** An engine and the connections of its clients. */
   public interface Life {
     /**
-     * This node does not lead any more: the engine is abandoned, and all connections are closed
-     * without a farewell. Any thread; quick.
+     * Abandons the engine and drops all connections, because this node no longer leads. Any thread;
+     * returns quickly.
      */
     void abandon();
 
-    /** Ends in order, as a single broker does. */
+    /** Shuts down gracefully, as a single broker does. */
     void close();
   }
 
   /**
-   * What a node is made of; a simulation has others.
+   * The dependencies of a node, which a simulation replaces.
    *
-   * @param freeBytes what the journal's disk has left
+   * @param freeBytes the free space on the journal's disk
    */
   record Parts(
       ReplicatorProvider replicators,
@@ -125,19 +125,19 @@ public final class ClusterNode implements AutoCloseable {
       LongSupplier freeBytes,
       NodeThreads threads) {}
 
-  /** Puts another node's journal in the place of this one's, which is closed. */
+  /** Replaces this node's closed journal with another node's. */
   interface Receiver {
     /**
-     * Copies, and tells of each piece how many bytes it had.
+     * Copies a snapshot, and reports the size of each piece.
      *
-     * @throws BlipException if either side fails; the old journal is there then
+     * @throws BlipException if either side fails; the old journal then remains
      */
     void receive(LogSnapshot source, LongConsumer copied);
 
     /**
-     * Moves the journal away, which is damaged, and deletes what the node knows of the cluster.
+     * Moves a damaged journal away, and deletes the node's Raft state.
      *
-     * @param agreed the folder of the entries on which the nodes agree
+     * @param agreed the folder of the Raft log
      */
     void setAside(Path agreed);
   }
@@ -149,7 +149,7 @@ public final class ClusterNode implements AutoCloseable {
     this.config = config;
     this.lives = lives;
     this.parts = parts;
-    // The cluster's log is synced, and damage is mended by a copy of another node's journal.
+    // The Raft log provides durability, and a copy of another journal repairs damage.
     journalConfig =
         journal
             .withPolicy(new FsyncPolicy.Interval(SYNC_INTERVAL))
@@ -167,9 +167,9 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   /**
-   * Takes part from now on. Returns at once; lives begin and end on a thread of the node's own.
+   * Starts a node and returns at once. Its engines begin and end on the node's own thread.
    *
-   * @param journal where this node keeps what is committed; how it syncs does not matter
+   * @param journal the node's journal; its sync policy is ignored
    * @throws BlipException.InvalidRequest if the libraries are missing, or a host name is unusable
    */
   public static ClusterNode start(ClusterConfig config, JournalConfig journal, Lives lives) {
@@ -222,7 +222,7 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
-  /** Waits a little before the next attempt; another node may lead meanwhile. */
+  /** Reports a failed engine, hands over the lead, and pauses before the next attempt. */
   private void failed(String reason, Throwable failure) {
     if (!reason.equals(problem)) {
       if (failure instanceof BlipException.Disconnected) {
@@ -243,7 +243,7 @@ public final class ClusterNode implements AutoCloseable {
     monitor.until(() -> closing, ROUND_NANOS);
   }
 
-  /** So that the others need not notice first that the leader is gone. */
+  /** Transfers leadership, so that the other nodes need not wait for an election timeout. */
   private void handOver() {
     Participation now = participation;
     if (now == null || now.replicator().standing().role() != Role.LEADER) {
@@ -280,14 +280,14 @@ public final class ClusterNode implements AutoCloseable {
     } finally {
       serves = false;
       next.close();
-      // A node that never took part has what no other one has.
+      // A node that has never joined may have the only copy of its data.
       if (next.isDamaged() && config.members().size() > 1 && Files.exists(config.folder())) {
         replaceJournal();
       }
     }
   }
 
-  /** The others have what is damaged here: this node joins them as one that has lost its disk. */
+  /** Sets a damaged journal aside, so that this node rejoins like one with a new disk. */
   private void replaceJournal() {
     LOG.error(
         "event=cluster_journal_damaged node={} setting the journal aside and copying"
@@ -298,7 +298,7 @@ public final class ClusterNode implements AutoCloseable {
     parts.receiver().setAside(config.folder());
   }
 
-  /** What the log of an engine tells; on the node's thread. */
+  /** Receives the events of an engine's log, on the node's thread. */
   private final class Engine implements ClusterLog.Owner {
     @Override
     public void replayed(ClusterLog next, LogPosition stored) {
@@ -312,7 +312,7 @@ public final class ClusterNode implements AutoCloseable {
       }
       exchange.read(stored);
       if (exchange.isOrdered()) {
-        // While this journal was opened.
+        // A copy was ordered while this journal was being opened.
         next.end();
       }
       problem = "";
@@ -342,8 +342,8 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   /**
-   * Waits until there is a use in taking part again: not on a full disk, which has ended it
-   * probably, and not for ever.
+   * Waits for disk space before rejoining, since a full disk is the likely cause of the failure.
+   * After too many failures, waits until the node is stopped.
    */
   private void awaitUse() {
     boolean soon = threads.nanos() - startedNanos < SOON_NANOS;
@@ -362,7 +362,7 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
-  /** Takes part no more. */
+  /** Stops the replicator. */
   private void leave() {
     Participation now = participation;
     if (now != null) {
@@ -405,7 +405,10 @@ public final class ClusterNode implements AutoCloseable {
     return supervision.introduce(standing(), serves, threads.wall().millis());
   }
 
-  /** Has this node report others whose API keys have another fingerprint. Any thread. */
+  /**
+   * Sets the fingerprint of this node's API keys, so that it reports nodes with other keys. Any
+   * thread.
+   */
   public void compareKeys(String fingerprint) {
     supervision.keys(fingerprint);
   }
@@ -418,13 +421,13 @@ public final class ClusterNode implements AutoCloseable {
     return now.snapshot();
   }
 
-  /** What this node knows of the cluster. Any thread, does not block. */
+  /** Returns this node's view of the cluster. Any thread; does not block. */
   public Standing standing() {
     Participation now = participation;
     return now == null ? Standing.outside(config.members()) : now.replicator().standing();
   }
 
-  /** Where clients reach the node that leads; empty if nobody does, or it did not say. */
+  /** Returns where clients reach the leader; empty if there is none, or its address is unknown. */
   public Optional<String> leaderAddress() {
     Standing now = standing();
     return supervision.isAlone(now) ? Optional.empty() : now.leader().flatMap(supervision::address);
@@ -435,7 +438,7 @@ public final class ClusterNode implements AutoCloseable {
     return supervision.addresses();
   }
 
-  /** For metrics and health. Any thread, does not block. */
+  /** Returns the figures for metrics and health checks. Any thread; does not block. */
   public NodeStats stats() {
     Standing now = standing();
     return new NodeStats(
@@ -471,8 +474,7 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   /**
-   * Ends the life in order, so that everything is answered, hands over the lead and takes part no
-   * more. Idempotent.
+   * Shuts the engine down gracefully, hands over the lead, and stops the replicator. Idempotent.
    */
   @Override
   public void close() {
@@ -480,7 +482,7 @@ public final class ClusterNode implements AutoCloseable {
     monitor.until(() -> ended);
   }
 
-  /** Begins to close. */
+  /** Begins the shutdown without waiting for it. */
   void stop() {
     monitor.change(() -> {
       closing = true;
@@ -491,7 +493,7 @@ public final class ClusterNode implements AutoCloseable {
     exchange.cancel();
   }
 
-  /** Whether it is closed. */
+  /** Returns whether the shutdown is complete. */
   boolean hasEnded() {
     return monitor.locked(() -> ended);
   }

@@ -10,15 +10,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node tells others that ask, and its own copying of another node's journal. A copy is
- * ordered by the replicator, made by the node's thread between two engines, and done when the next
- * engine has read it.
+ * Answers other nodes' questions, and copies another node's journal. The replicator orders a copy,
+ * the node's thread makes it between two engines, and it is complete when the next engine has read
+ * it.
  */
 final class Exchange {
   private static final Logger LOG = Logger.of(Exchange.class);
   private static final long ANSWER_NANOS = 60_000_000_000L;
 
-  /** After a copy that has failed. */
+  /** The pause after a failed copy. */
   private static final long PAUSE_NANOS = 1_000_000_000;
 
   private final NodeThreads threads;
@@ -30,16 +30,18 @@ final class Exchange {
   /** Guarded by the monitor. */
   private @Nullable Order order;
 
-  /** Whose journal is here now, and has to be read. The node's thread. */
+  /** The order whose copy has arrived but has not been read yet. The node's thread. */
   private @Nullable Order copied;
 
   /** A copy that the replicator waits for. */
   private record Order(String leader, CompletableFuture<LogPosition> done) {}
 
   /**
-   * @param introduction what this node says of itself
-   * @param journal a snapshot of its journal
-   * @param receiver puts another node's journal in the place of its own
+   * Creates the exchange of a node.
+   *
+   * @param introduction describes this node
+   * @param journal takes a snapshot of its journal
+   * @param receiver replaces its journal with another node's
    */
   Exchange(
       NodeThreads threads,
@@ -55,7 +57,7 @@ final class Exchange {
 
   // --- answers ----------------------------------------------------------------------------------
 
-  /** Answers another node. Any thread; those that read a disk get one of their own. */
+  /** Answers another node. Any thread; a question that needs the disk gets a thread of its own. */
   CompletableFuture<ByteBuffer> asked(ByteBuffer bytes) {
     Question question;
     try {
@@ -89,26 +91,26 @@ final class Exchange {
     };
   }
 
-  /** Whether somebody copies this node's journal, and will need the log from then on. */
+  /** Returns whether a node is copying this journal, and so will need the later entries. */
   boolean isCopied() {
     return snapshots.isBusy();
   }
 
   // --- this node's copy -------------------------------------------------------------------------
 
-  /** This node is to have that one's journal. */
+  /** Orders a copy of the leader's journal. */
   CompletableFuture<LogPosition> order(String leader) {
     var next = new Order(leader, new CompletableFuture<>());
     monitor.change(() -> order = next);
     return next.done();
   }
 
-  /** Whether the journal that is here is to be replaced. */
+  /** Returns whether a copy is waiting to replace this node's journal. */
   boolean isOrdered() {
     return monitor.locked(() -> order != null);
   }
 
-  /** Copies if that is ordered. The journal is closed. */
+  /** Makes the copy, if one is ordered. The local journal must be closed. */
   void copyIfOrdered(Replicator replicator) {
     Order now = monitor.locked(() -> order);
     if (now == null) {
@@ -121,7 +123,7 @@ final class Exchange {
       LOG.info("event=cluster_copied from={} files={}", now.leader(), source.files().size());
     } catch (BlipException e) {
       LOG.warn("event=cluster_copy_failed from={} reason=\"{}\"", now.leader(), e.getMessage());
-      // Who ordered it does so again at once.
+      // Pause, because the replicator orders another copy at once.
       monitor.until(() -> !now.equals(order), PAUSE_NANOS);
       forget(now);
       now.done().completeExceptionally(e);
@@ -135,7 +137,7 @@ final class Exchange {
   private ByteBuffer ask(Replicator replicator, Order now, Question question) {
     String node = now.leader();
     CompletableFuture<ByteBuffer> answer = replicator.ask(node, question.encode());
-    // Not a part of the answer, which has to be complete before anybody wakes up.
+    // A separate stage, so that the answer is complete before the waiter wakes.
     var unused = answer.whenComplete((ignored, failure) -> monitor.change(() -> {}));
     boolean done = monitor.until(() -> answer.isDone() || !now.equals(order), ANSWER_NANOS);
     if (!monitor.locked(() -> now.equals(order))) {
@@ -149,7 +151,7 @@ final class Exchange {
     return answer.join().duplicate();
   }
 
-  /** The journal has been read, up to there: so a copy is done. */
+  /** Completes a copy, now that the journal has been read up to this entry. */
   void read(LogPosition stored) {
     Order now = copied;
     if (now != null) {
@@ -159,7 +161,7 @@ final class Exchange {
     }
   }
 
-  /** Who ordered a copy does not wait for it any more, or must not. Any thread. */
+  /** Cancels the ordered copy, if there is one. Any thread. */
   void cancel() {
     Order now = monitor.locked(() -> order);
     if (now != null) {

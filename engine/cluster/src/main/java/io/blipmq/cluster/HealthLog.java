@@ -13,7 +13,7 @@ import java.util.Optional;
 final class HealthLog {
   private static final Logger LOG = Logger.of(HealthLog.class);
 
-  /** A state is logged when so many checks in a row have found it: elections pass sooner. */
+  /** A state is logged after this many consecutive checks, so that elections go unreported. */
   private static final int CHECKS = 3;
 
   private final Map<String, History> nodes = new HashMap<>();

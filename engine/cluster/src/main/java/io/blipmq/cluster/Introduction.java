@@ -6,16 +6,17 @@ import io.blipmq.journal.format.FormatLevel;
 import java.nio.ByteBuffer;
 
 /**
- * What a node says of itself to another one that asks. Three numbers are followed by texts, which
- * NUL separates. Older nodes send and expect only the first text.
+ * A node's description of itself: three numbers, then texts separated by NUL. The oldest release
+ * sends and expects only the first text.
  *
  * @param wallMillis its clock, in milliseconds since 1970
  * @param applied the last entry that it has applied
- * @param freeBytes the space on the disk of its journal
- * @param advertise where clients reach it; empty if it does not know
- * @param caughtUp whether it considers itself caught up; true if it does not say
- * @param keys the fingerprint of its API keys; empty if it does not say
- * @param format the newest {@link FormatLevel} that it reads; older nodes show it by their texts
+ * @param freeBytes the free space on its journal's disk
+ * @param advertise where clients reach it; empty if unknown
+ * @param caughtUp whether it considers itself caught up; true if not reported
+ * @param keys the fingerprint of its API keys; empty if not reported
+ * @param format the newest {@link FormatLevel} that it reads; if not reported, the number of texts
+ *     implies it
  */
 record Introduction(
     long wallMillis,

@@ -21,10 +21,10 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
- * Puts another node's journal in the place of this one's, which is closed. One thread.
+ * Replaces this node's closed journal with another node's. One thread.
  *
- * <p>Every new node copies, even if the leader still has all entries: the journal of a single
- * broker that founded the cluster is older than the cluster's log.
+ * <p>Every new node copies, even if the leader still has all entries, because a founder's journal
+ * may be older than the Raft log.
  */
 final class JournalCopy implements ClusterNode.Receiver {
   private final Path folder;
@@ -34,10 +34,10 @@ final class JournalCopy implements ClusterNode.Receiver {
   }
 
   /**
-   * Opens a node's journal. After an interrupted first copy that is an empty one: the node has to
-   * take part before it can go on copying.
+   * Opens a node's journal. After an interrupted first copy it opens an empty one, because the node
+   * must start its replicator before it can resume copying.
    *
-   * @param agreed the folder of the cluster's log; a node without it has never copied
+   * @param agreed the folder of the Raft log; a node without it has never copied
    */
   static Journal open(JournalConfig config, Path agreed) {
     if (IncomingJournal.isIncomplete(config.folder()) && Files.exists(agreed)) {
@@ -51,7 +51,7 @@ final class JournalCopy implements ClusterNode.Receiver {
     return Journal.open(config);
   }
 
-  /** {@inheritDoc} What an earlier attempt has brought is not copied again. */
+  /** {@inheritDoc} Resumes where an earlier attempt stopped. */
   @Override
   public void receive(LogSnapshot source, LongConsumer copied) {
     try (IncomingJournal incoming = IncomingJournal.open(folder)) {
@@ -73,8 +73,8 @@ final class JournalCopy implements ClusterNode.Receiver {
   }
 
   /**
-   * {@inheritDoc} A file {@value ClusterConfig#LOST} stays there: a node that has it never founds a
-   * cluster, for the others have one.
+   * {@inheritDoc} Leaves the marker {@value ClusterConfig#LOST}, so that the node rejoins instead
+   * of founding a new cluster.
    */
   @Override
   public void setAside(Path agreed) {

@@ -3,11 +3,11 @@ package io.blipmq.cluster;
 import io.blipmq.core.port.LogRecord;
 
 /**
- * How far a journal has come in the cluster's log, as its records say: {@link LogRecord.Applied}
- * stands before those of each entry. One thread.
+ * Tracks the journal's position in the Raft log, from the {@link LogRecord.Applied} that precedes
+ * each entry's records. One thread.
  *
  * <p>The position is in the journal itself, because a second file would have to be synced in the
- * right order. If a power cut leaves part of an entry, the rest is added when the entry comes
+ * right order. If a power cut leaves part of an entry, the rest is added when the entry is applied
  * again.
  */
 final class JournalPosition {
@@ -16,7 +16,7 @@ final class JournalPosition {
   private int missing;
   private boolean empty = true;
 
-  /** The next record of the journal. */
+  /** Advances over the journal's next record. */
   void see(LogRecord record) {
     empty = false;
     if (record instanceof LogRecord.Applied applied) {
@@ -30,12 +30,12 @@ final class JournalPosition {
     }
   }
 
-  /** The last entry that is there as a whole. */
+  /** Returns the last entry that the journal has completely. */
   LogPosition whole() {
     return missing == 0 ? entry : before;
   }
 
-  /** How many records of an entry are missing, which has so many. */
+  /** Returns how many of an entry's {@code records} the journal lacks. */
   int missing(LogPosition at, int records) {
     if (at.index() == entry.index()) {
       return missing;

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * The journal of this node, which has what is committed, entry by entry. Whoever opens the engine
- * calls {@link #replay}, then the thread that applies calls {@link #store}.
+ * Writes committed entries to this node's journal. The thread that opens the engine calls {@link
+ * #replay}; then the applying thread calls {@link #store}.
  */
 final class LocalStore {
   private static final Logger LOG = Logger.of(LocalStore.class);
@@ -27,16 +27,16 @@ final class LocalStore {
   private final Monitor monitor;
   private final JournalPosition position = new JournalPosition();
 
-  /**
-   * What has been stored since a sync was asked for, and when that was. The thread that applies.
-   */
+  /** The bytes stored since the last sync request, and that request's time. The applying thread. */
   private long unsyncedBytes;
 
   private long syncedNanos;
   private LogPosition waiting = LogPosition.NONE;
   private volatile LogPosition synced = LogPosition.NONE;
 
-  /** From before this node was one of a cluster; no other node has what they took. */
+  /**
+   * The damage that predates the cluster. No other node has that data, so a copy would not help.
+   */
   private volatile int knownDamages = Integer.MAX_VALUE;
 
   /** Guarded by the monitor. */
@@ -53,7 +53,7 @@ final class LocalStore {
     return journal;
   }
 
-  /** Shows what is there; {@link Reader#lost} included, though more records may follow. */
+  /** Replays the journal, including {@link Reader#lost}, although more records may follow. */
   LogPosition replay(Reader reader, Consumer<LogRecord> progress) {
     journal.replay(
         new Reader() {
@@ -73,18 +73,18 @@ final class LocalStore {
     return position.whole();
   }
 
-  /** Whether damage was found that was not known before, by the replay or since. */
+  /** Returns whether the journal has damage beyond {@link #knownDamages}. */
   boolean isDamaged() {
     return journal.refusesDamage() || journal.damages().size() > knownDamages;
   }
 
   /**
-   * Returns when the journal has the whole entry, however long it refuses it.
+   * Stores an entry, and retries for as long as the journal is full.
    *
-   * @param bytes what the records take in the entry
-   * @param listener run by the journal's thread for each record that it has taken
-   * @return how many of its records were missing; empty if the journal was closed before, or takes
-   *     nothing until it is opened again, and a part of them may be there
+   * @param bytes the size of the records in the entry
+   * @param listener run by the journal's thread for each stored record
+   * @return how many of its records were new; empty if the journal is closed or must be reopened,
+   *     in which case some may be stored
    */
   Optional<Integer> store(LogPosition at, List<LogRecord> records, int bytes, Runnable listener) {
     int missing = position.missing(at, records.size());
@@ -105,7 +105,7 @@ final class LocalStore {
     return Optional.of(missing);
   }
 
-  /** Has the journal synced now and then, so that the cluster's log can be deleted up to there. */
+  /** Syncs the journal periodically, so that the Raft log can be purged up to that entry. */
   private void syncIfDue(LogPosition at, int bytes) {
     long now = threads.nanos();
     unsyncedBytes += bytes;
@@ -125,7 +125,7 @@ final class LocalStore {
 
           @Override
           public void failed(BlipException reason) {
-            // The next entry finds out what is wrong.
+            // The next append reports the failure.
           }
         });
   }
@@ -134,12 +134,13 @@ final class LocalStore {
     return position.isEmpty();
   }
 
-  /** The last entry that is synced. */
   LogPosition synced() {
     return synced;
   }
 
-  /** The records with an {@link LogRecord.Applied} before them and behind a checkpoint's begin. */
+  /**
+   * Adds an {@link LogRecord.Applied} before the records, and after each checkpoint's beginning.
+   */
   private static List<LogRecord> withPositions(LogPosition at, List<LogRecord> records) {
     List<LogRecord> all = new ArrayList<>(records.size() + 2);
     int left = records.size();
@@ -154,7 +155,7 @@ final class LocalStore {
     return all;
   }
 
-  /** Waits a little; false if there is no use in it. */
+  /** Pauses before a retry. Returns false if retrying cannot help. */
   private boolean mayTryAgain(LogPosition at, BlipException refusal) {
     if (!(refusal instanceof BlipException.StorageFull)) {
       return false;
@@ -172,13 +173,13 @@ final class LocalStore {
     journal.close();
   }
 
-  /** The journal's answers to what was appended together. */
+  /** Collects the journal's answers for one group of records. */
   private final class Answers implements AppendListener {
     private final List<LogRecord> records;
     private final Runnable listener;
     private int answered;
 
-    /** Why some were refused, if they were. */
+    /** The first refusal, if there was one. */
     private Optional<BlipException> refusal = Optional.empty();
 
     /** Guarded by the monitor. */

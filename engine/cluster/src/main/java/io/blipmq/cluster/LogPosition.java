@@ -1,9 +1,9 @@
 package io.blipmq.cluster;
 
 /**
- * The place of an entry in the log on which the nodes agree.
+ * The position of an entry in the Raft log.
  *
- * @param term of the leader that proposed it, from 1
+ * @param term the term of the leader that proposed it, from 1
  * @param index its number, from 1
  */
 public record LogPosition(long term, long index) {

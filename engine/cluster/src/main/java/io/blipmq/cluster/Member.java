@@ -8,8 +8,8 @@ import java.net.UnknownHostException;
 /**
  * A node of the cluster.
  *
- * @param node its name, which it keeps
- * @param address where the other nodes reach it: host:port
+ * @param node its permanent name
+ * @param address where the other nodes reach it, as host:port
  */
 public record Member(String node, String address) {
   /** Returns the host of the address; an IPv6 address is in brackets. */
@@ -23,7 +23,8 @@ public record Member(String node, String address) {
   }
 
   /**
-   * Looks up the host. A name that is not known yet may be that of a node which has not started.
+   * Returns whether the host has a public address. An unknown name counts as private, because its
+   * node may not have started yet.
    */
   public boolean isPublic() {
     try {

@@ -5,36 +5,35 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * A lock, and where threads wait for what others do under it. Whoever waits does not hold it, nor
- * another one.
+ * A lock with a condition to wait on. A waiting thread releases this lock, and must hold no other.
  */
 interface Monitor {
-  /** Does something under the lock. */
+  /** Runs an action under the lock. */
   <T> T locked(Supplier<T> action);
 
-  /** Has those who wait try again. */
+  /** Makes all waiting threads check their conditions again. */
   void wake();
 
-  /** Tries under the lock until there is something. */
+  /** Repeats an attempt under the lock, after each wake-up, until it returns a value. */
   default <T> T await(Supplier<Optional<T>> attempt) {
     return await(attempt, Long.MAX_VALUE).orElseThrow();
   }
 
-  /** The same, but empty after that time. */
+  /** Like {@link #await(Supplier)}, but returns empty after the timeout. */
   <T> Optional<T> await(Supplier<Optional<T>> attempt, long nanos);
 
-  /** Waits until that is so. */
+  /** Waits until a condition is true. */
   default void until(BooleanSupplier condition) {
     until(condition, Long.MAX_VALUE);
   }
 
-  /** The same, but no longer than that; whether it is so. */
+  /** Waits until a condition is true or the time is up; returns the condition. */
   default boolean until(BooleanSupplier condition, long nanos) {
     return await(() -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty(), nanos)
         .isPresent();
   }
 
-  /** Changes something, and has those who wait try again. */
+  /** Makes a change under the lock, and wakes the waiting threads. */
   default void change(Runnable change) {
     locked(() -> {
       change.run();

@@ -12,10 +12,11 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * The other nodes, as they answered last, and how far the cluster's log has recently come.
+ * Tracks the other nodes' latest answers, and the leader's recent commits.
  *
  * <p>A node is <i>caught up</i> if it has applied everything that the leader had committed at some
- * time in the last five seconds. A count of entries would not do: one has 50 bytes, another 20 MB.
+ * time in the last five seconds. Counting entries would mislead, because their sizes range from 50
+ * bytes to 20 MB.
  *
  * <p>One thread asks. Answers come on any thread, and any thread may read.
  */
@@ -25,7 +26,7 @@ final class Neighbours {
   private static final long ALLOWED_SKEW_MILLIS = 1_000;
   private static final long MAX_LAG_NANOS = 5_000_000_000L;
 
-  /** An answer counts for this long. */
+  /** A node counts as silent once its last answer is this old. */
   private static final long SILENCE_NANOS = 4_000_000_000L;
 
   private final NodeThreads threads;
@@ -39,11 +40,11 @@ final class Neighbours {
 
   private final ArrayDeque<Commit> recent = new ArrayDeque<>();
 
-  /** An answer, what follows from it, and when the question was sent and the answer came. */
+  /** An answer, the figures derived from it, and the times of the question and the answer. */
   private record Seen(
       Introduction introduction, NodeStats.OtherNode stats, long askedNanos, long answeredNanos) {}
 
-  /** The leader had committed that entry by then. */
+  /** An index that the leader had committed by that time. */
   private record Commit(long nanos, long index) {}
 
   Neighbours(NodeThreads threads) {
@@ -119,7 +120,7 @@ final class Neighbours {
         .map(Commit::index);
   }
 
-  /** The last entry that all these nodes have applied; 0 if one of them does not answer. */
+  /** Returns the last entry that all these nodes have applied; 0 if one of them is silent. */
   synchronized long appliedBy(List<String> nodes) {
     return nodes.stream()
         .mapToLong(node -> seen.containsKey(node) ? seen.get(node).introduction().applied() : 0)
@@ -134,7 +135,7 @@ final class Neighbours {
     return values;
   }
 
-  /** Where clients reach that node. */
+  /** Returns where clients reach a node. */
   synchronized Optional<String> address(String node) {
     return Optional.ofNullable(seen.get(node))
         .map(one -> one.introduction().advertise())

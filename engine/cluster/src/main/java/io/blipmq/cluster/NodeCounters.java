@@ -3,7 +3,7 @@ package io.blipmq.cluster;
 import io.blipmq.journal.SyncHistogram;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What a node counts. Any thread. */
+/** The counters of a node. Any thread. */
 final class NodeCounters {
   final SyncHistogram commits = new SyncHistogram();
   final AtomicLong batches = new AtomicLong();
@@ -14,7 +14,7 @@ final class NodeCounters {
   /** Grows while an engine reads the journal or committed entries. */
   final AtomicLong replayed = new AtomicLong();
 
-  /** An entry of this node's is in its journal, so long after it was proposed. */
+  /** Counts an entry that this node proposed, with its records and its commit latency. */
   void committed(int count, long nanos) {
     batches.incrementAndGet();
     records.addAndGet(count);

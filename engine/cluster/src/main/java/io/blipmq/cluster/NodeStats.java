@@ -7,18 +7,18 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node has done since it started, and what it knows of the others.
+ * A node's counters since its start, and its view of the other nodes.
  *
- * @param elections how often somebody else began to lead, or this node did
- * @param batches entries that this node proposed and that were committed
- * @param records what was in them
- * @param commits how long each took, from the proposal until this node had it in its journal
- * @param logBytes what the log on which the nodes agree takes on this node's disk
- * @param copiedBytes what this node has copied of other nodes' journals
- * @param others the other nodes by name, as they answered last; who has not answered is missing
+ * @param elections how many changes of leader it has seen
+ * @param batches the committed entries that this node proposed
+ * @param records the records in those entries
+ * @param commits the latency of each, from its proposal until it was in this node's journal
+ * @param logBytes the size of the Raft log on this node's disk
+ * @param copiedBytes the bytes copied from other nodes' journals
+ * @param others the other nodes by name; silent ones are missing
  * @param caughtUp whether this node hears a leader, and has applied what the leader had committed a
  *     few seconds ago
- * @param problem what is wrong and what to do; empty if nothing is
+ * @param problem the current problem and its remedy; empty if there is none
  */
 public record NodeStats(
     long elections,
@@ -30,7 +30,7 @@ public record NodeStats(
     Map<String, OtherNode> others,
     boolean caughtUp,
     Optional<String> problem) {
-  /** With a copy of the other nodes. */
+  /** Copies the map of other nodes. */
   public NodeStats {
     others = Map.copyOf(others);
   }
@@ -45,7 +45,7 @@ public record NodeStats(
    */
   public record OtherNode(long lagEntries, Duration clockSkew, long freeBytes, boolean caughtUp) {}
 
-  /** How another member is doing. */
+  /** The health of another member. */
   public enum State {
     OK,
     /** It answers, but hears no leader or lacks entries that are several seconds old. */

@@ -3,14 +3,14 @@ package io.blipmq.cluster;
 import java.time.InstantSource;
 
 /**
- * What a node runs on. A simulation has its own, in which one thread runs at a time.
+ * The threads and clocks of a node. A simulation replaces them, and runs one thread at a time.
  *
- * <p>The simulation runs the real nodes and models only the consensus, so a seed repeats a failure,
- * which tests with Ratis and free threads cannot. A state machine without threads would not do,
- * because a follower's replay has to wait somewhere.
+ * <p>The simulation runs the real nodes and models only the consensus, so a seed reproduces a
+ * failure, which tests with Ratis and real threads cannot. A state machine without threads would
+ * not work, because a follower's replay has to block.
  */
 interface NodeThreads {
-  /** Runs something in a thread of its own. */
+  /** Starts a named thread. */
   void start(String name, Runnable body);
 
   Monitor monitor();

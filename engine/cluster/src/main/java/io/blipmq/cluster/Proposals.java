@@ -11,18 +11,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the engine of the leader appends, until it is committed and in this node's journal: records
- * wait, are proposed in batches, and are answered in their order.
+ * Holds the leader's appends until they are committed and in this node's journal. Records are
+ * proposed in batches and confirmed in order.
  *
- * <p>Any thread appends. A thread of its own, {@code blipmq-proposals}, proposes; the one that
- * applies takes the batches back, and the journal's answers. While some batches are under way, the
- * next one gathers: alone, a record goes at once, and under load batches grow by themselves.
+ * <p>Any thread appends. The thread {@code blipmq-proposals} proposes, and the applying thread
+ * completes the batches. The next batch grows while earlier ones are in flight, so a lone record
+ * goes at once and batches get larger under load.
  *
- * <p>Once the lead is lost, nobody is answered before {@link #close}: the next leader may have a
- * record or not, and an engine that lives must not hear either.
+ * <p>Once the lead is lost, no append is answered before {@link #close}. The next leader may or may
+ * not have a record, so a running engine must hear neither success nor failure.
  */
 final class Proposals {
-  /** Each entry costs all nodes time, whatever its size: with few under way, they are larger. */
+  /** Each entry has a fixed cost on every node, so fewer and larger ones are faster. */
   private static final int MOST_UNDER_WAY = 2;
 
   private static final int BATCH_BYTES = 1 << 20;
@@ -45,14 +45,14 @@ final class Proposals {
   /** A record that is not proposed yet. */
   private record Waiting(LogRecord record, int bytes, AppendListener listener) {}
 
-  /** A batch that is not in the journal yet, or not answered. */
+  /** A proposed batch whose records have not all been confirmed. */
   static final class Proposed {
     private final Batch batch;
     private final int bytes;
     private final List<AppendListener> listeners;
     private final long nanos;
 
-    /** How many are answered. By the journal's thread, then whoever closes. */
+    /** How many records have been answered. The journal's thread, then the closing one. */
     private int answered;
 
     Proposed(Batch batch, int bytes, List<AppendListener> listeners, long nanos) {
@@ -71,7 +71,7 @@ final class Proposals {
       return nanos;
     }
 
-    /** The journal has the next record. */
+    /** Confirms the next record, which the journal has stored. */
     void answer() {
       listeners.get(answered++).appended(Durability.REPLICATED);
     }
@@ -129,9 +129,9 @@ final class Proposals {
   }
 
   /**
-   * Proposes from now on.
+   * Starts the proposing thread.
    *
-   * @param lost run when that has ended, for whatever reason; by another thread
+   * @param lost run by that thread when it ends, for whatever reason
    */
   void begin(long term, Replicator replicator, Runnable lost) {
     threads.start("blipmq-proposals", () -> propose(term, replicator, lost));
@@ -152,7 +152,7 @@ final class Proposals {
     return replicator.propose(next.batch.term(), codec.encode(next.batch, next.bytes));
   }
 
-  /** Nothing yet, or no batch because it is over. */
+  /** Returns empty to keep waiting, and a present but empty value once the lead is lost. */
   private Optional<Optional<Proposed>> next(long term) {
     if (ended) {
       return Optional.of(Optional.empty());
@@ -176,28 +176,28 @@ final class Proposals {
     return Optional.of(Optional.of(proposed));
   }
 
-  /** The batch that is committed next, if this engine has one under way and may still answer. */
+  /** Returns the oldest batch in flight; empty if there is none, or the lead is lost. */
   Optional<Proposed> first() {
     return monitor.locked(() -> ended ? Optional.empty() : Optional.ofNullable(underWay.peek()));
   }
 
-  /** That batch is in the journal, and answered. */
+  /** Removes a batch that has been stored and confirmed. */
   void done(Proposed batch) {
     monitor.change(() -> bytes -= underWay.remove(batch) ? batch.bytes : 0);
   }
 
-  /** The lead is lost: proposes nothing more, answers nobody. Any thread. */
+  /** Stops proposing and answering, because the lead is lost. Any thread. */
   void end() {
     monitor.change(() -> ended = true);
   }
 
-  /** Takes nothing more, and waits a while until all is answered, or the lead is lost. */
+  /** Refuses new appends, and waits until all are answered, the lead is lost, or time is up. */
   void drain(long nanos) {
     monitor.change(() -> closed = true);
     monitor.until(() -> ended || bytes == 0, nanos);
   }
 
-  /** Tells all that still wait that it has ended. The journal is closed, and answers no more. */
+  /** Fails all unanswered appends. The journal must be closed, so that it confirms no more. */
   void close() {
     List<Proposed> proposed = new ArrayList<>();
     List<Waiting> rest = new ArrayList<>();

@@ -3,8 +3,8 @@ package io.blipmq.cluster;
 import java.nio.ByteBuffer;
 
 /**
- * What one node asks another. Of a copy of a journal, {@link Begin} comes first; its answer is
- * {@link RemoteSnapshot}'s to read.
+ * A request from one node to another. A journal copy starts with {@link Begin}, whose answer {@link
+ * RemoteSnapshot} decodes.
  *
  * <pre>
  *   0      1           9           13           21
@@ -15,25 +15,24 @@ import java.nio.ByteBuffer;
  */
 sealed interface Question {
   /**
-   * Who are you, and how are you? Answered by an {@link Introduction}.
+   * Asks for the node's {@link Introduction}.
    *
-   * @param detailed sent as one more byte, which older nodes neither send nor read
+   * @param detailed sent as one more byte, which the oldest release neither sends nor reads
    */
   record Introduce(boolean detailed) implements Question {}
 
-  /** Your journal, as it is now. */
+  /** Asks for a snapshot of the journal. */
   record Begin() implements Question {}
 
-  /** What a file has from there on. */
+  /** Asks for a piece of a file, from a position on. */
   record Read(long snapshot, int file, long position) implements Question {}
 
-  /** The SHA-256 of a file. */
+  /** Asks for the SHA-256 of a file. */
   record Digest(long snapshot, int file) implements Question {}
 
-  /** That is all. */
+  /** Releases a snapshot. */
   record End(long snapshot) implements Question {}
 
-  /** Its bytes. */
   default ByteBuffer encode() {
     ByteBuffer bytes = ByteBuffer.allocate(1 + 2 * Long.BYTES + Integer.BYTES);
     switch (this) {
@@ -49,10 +48,10 @@ sealed interface Question {
   }
 
   /**
-   * Reads one.
+   * Decodes a question.
    *
-   * @throws IllegalArgumentException if it is none, or that of a newer BlipMQ
-   * @throws java.nio.BufferUnderflowException if it is not complete
+   * @throws IllegalArgumentException if its kind is unknown
+   * @throws java.nio.BufferUnderflowException if it is incomplete
    */
   static Question decode(ByteBuffer question) {
     ByteBuffer bytes = question.duplicate();

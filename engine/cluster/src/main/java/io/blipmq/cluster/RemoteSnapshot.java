@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** The journal of another node as it was at one moment. One thread, which waits for the answers. */
+/** A snapshot of another node's journal. One thread, which blocks for each answer. */
 final class RemoteSnapshot implements LogSnapshot {
   private final Function<Question, ByteBuffer> node;
   private final long number;
@@ -23,9 +23,9 @@ final class RemoteSnapshot implements LogSnapshot {
   }
 
   /**
-   * Has a node take one.
+   * Asks a node to take a snapshot.
    *
-   * @param node asks it, and fails with a {@link BlipException} if it does not answer
+   * @param node sends it a question, and throws a {@link BlipException} if it does not answer
    */
   static RemoteSnapshot take(Function<Question, ByteBuffer> node) {
     ByteBuffer answer = node.apply(new Question.Begin());
@@ -79,7 +79,7 @@ final class RemoteSnapshot implements LogSnapshot {
       try {
         var unused = node.apply(new Question.End(number));
       } catch (BlipException e) {
-        // It forgets a copy that nobody reads.
+        // The other node expires a snapshot that nobody reads.
       }
     }
   }

@@ -3,9 +3,9 @@ package io.blipmq.cluster;
 /** Makes a {@link Replicator}; found with {@link java.util.ServiceLoader}. */
 public interface ReplicatorProvider {
   /**
-   * One that does not take part yet.
+   * Returns a replicator that has not been started.
    *
-   * @throws io.blipmq.api.BlipException.StorageFailed if its folder can't be used
+   * @throws io.blipmq.api.BlipException.StorageFailed if its folder cannot be used
    */
   Replicator open(ClusterConfig config);
 }

@@ -13,7 +13,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/** Gives other nodes copies of this one's journal. Threads that may wait for a disk. */
+/**
+ * Serves snapshots of this node's journal to other nodes. Any thread that may block on the disk.
+ */
 final class SnapshotServer {
   static final int PIECE_BYTES = 4 << 20;
 
@@ -22,14 +24,16 @@ final class SnapshotServer {
   private final Map<Long, LogSnapshot> open = new ConcurrentHashMap<>();
 
   /**
-   * @param first any number that another run of this node will not have again soon
+   * Creates a server without snapshots.
+   *
+   * @param first the base for snapshot numbers, which must not repeat those of a recent run
    */
   SnapshotServer(Supplier<LogSnapshot> journal, long first) {
     this.journal = journal;
     last = new AtomicLong(first);
   }
 
-  /** The number of a new snapshot, and its files. */
+  /** Takes a snapshot; returns its number and the list of its files. */
   ByteBuffer begin() {
     LogSnapshot snapshot = journal.get();
     long number = last.incrementAndGet();
@@ -75,7 +79,7 @@ final class SnapshotServer {
     return found;
   }
 
-  /** Whether somebody copies, and will need what the cluster's log has from then on. */
+  /** Returns whether a snapshot is open. Its reader will need the later Raft entries. */
   boolean isBusy() {
     open.values().removeIf(snapshot -> !snapshot.isOpen());
     return !open.isEmpty();

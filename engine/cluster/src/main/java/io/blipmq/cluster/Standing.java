@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a node knows of its cluster.
+ * A node's view of its cluster.
  *
- * @param leader the node that leads, if one does and this one knows it
+ * @param leader the leader's name, if this node knows one
  * @param committed the last entry that a majority has
- * @param applied the last one that this node has applied
- * @param members all nodes, this one included
+ * @param applied the last entry that this node has applied
+ * @param members all nodes, including this one
  */
 public record Standing(
     Role role,
@@ -19,19 +19,19 @@ public record Standing(
     LogPosition applied,
     List<Member> members) {
 
-  /** That of a node which is not in the cluster yet. */
+  /** Returns the view of a node that has not joined yet. */
   public static Standing outside(List<Member> members) {
     return new Standing(
         Role.CANDIDATE, 0, Optional.empty(), LogPosition.NONE, LogPosition.NONE, members);
   }
 
-  /** What a node does. */
+  /** A node's Raft role. */
   public enum Role {
     LEADER,
     FOLLOWER,
     /** It asks for votes, or waits for a leader. */
     CANDIDATE,
-    /** It takes no part: see the log; whoever has it closes it and opens it again. */
+    /** The replicator has stopped and logged why. Its owner must close and reopen it. */
     CLOSED
   }
 }

@@ -16,9 +16,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Looks after a node once a second: asks the others how they are, deletes what of the cluster's log
- * nobody needs, refuses messages before a disk is full, and sees when the node has to begin anew.
- * One thread, {@code blipmq-cluster}; what it has found, any may read.
+ * Checks a node once a second: polls the other nodes, purges the Raft log, refuses messages before
+ * a disk is full, and detects a stopped replicator. Runs on the thread {@code blipmq-cluster}; any
+ * thread may read its results.
  *
  * <p>A leader that is short of disk space hands over the lead. If it only refused messages, one
  * full disk would stop the cluster.
@@ -32,7 +32,9 @@ final class Supervision {
   /** Opening the journal and the listeners shows no progress, and may take this many checks. */
   private static final int OPENING_CHECKS = 60;
 
-  /** A node that has copied the journal has still to read it, and to fetch what came since. */
+  /**
+   * Purging pauses for this many checks after a copy, while the other node reads it and catches up.
+   */
   private static final int LOOKS_AFTER_COPY = 60;
 
   private final ClusterConfig config;
@@ -51,7 +53,9 @@ final class Supervision {
   private volatile String shortage = "";
 
   /**
-   * @param freeBytes what the journal's disk has left
+   * Creates the supervision of a node.
+   *
+   * @param freeBytes the free space on the journal's disk
    */
   Supervision(
       ClusterConfig config, NodeThreads threads, NodeCounters counters, LongSupplier freeBytes) {
@@ -64,9 +68,9 @@ final class Supervision {
   /**
    * Runs one health check.
    *
-   * @param serves whether an engine of this node leads, and lets clients in
-   * @param copied whether a node copies this one's journal, and needs what comes behind it
-   * @return whether the node's part in the cluster has ended by itself
+   * @param serves whether an engine of this node leads and accepts clients
+   * @param copied whether another node is copying this journal, and so needs the later entries
+   * @return whether the replicator has stopped by itself
    */
   boolean look(Replicator replicator, ClusterLog log, boolean serves, boolean copied) {
     Standing now = replicator.standing();
@@ -102,12 +106,15 @@ final class Supervision {
     try (Stream<Path> files = Files.walk(folder)) {
       return files.mapToLong(file -> file.toFile().length()).sum();
     } catch (IOException | UncheckedIOException e) {
-      // A file was deleted meanwhile; the next round has another look.
+      // A file was deleted meanwhile; the next check measures again.
       return 0;
     }
   }
 
-  /** Why messages are refused: a log that once found its disk full is not written any more. */
+  /**
+   * Returns why messages must be refused, or empty. Ratis stops for good once a write finds the
+   * disk full.
+   */
   private String shortage(Standing now) {
     String own = ownShortage();
     if (!own.isEmpty()) {
@@ -123,7 +130,7 @@ final class Supervision {
         : "";
   }
 
-  /** The same, if it is this node's disk. */
+  /** Returns a reason if this node's own disk is nearly full, or empty. */
   String ownShortage() {
     long free = freeBytes.getAsLong();
     return free < config.minFreeBytes()
@@ -142,8 +149,9 @@ final class Supervision {
   }
 
   /**
-   * A leader has work while it lets no clients in yet, and while a proposal is not committed. The
-   * latter stalls if the follower's replies were lost: Ratis does not send such entries again.
+   * Steps down if the leader has work but makes no progress. It has work until it accepts clients,
+   * and while a proposal is uncommitted. A proposal stalls if the followers' replies were lost,
+   * because Ratis does not resend such entries.
    */
   private void stepDownIfStalled(
       Replicator replicator, Standing now, ClusterLog log, boolean serves) {
@@ -168,7 +176,7 @@ final class Supervision {
         .findAny();
   }
 
-  /** Where clients reach a node. */
+  /** Returns where clients reach a node. */
   Optional<String> address(String node) {
     return node.equals(config.node())
         ? Optional.of(config.advertise()).filter(address -> !address.isEmpty())
@@ -187,12 +195,14 @@ final class Supervision {
     return format;
   }
 
-  /** How the other nodes are. */
+  /** Returns the state of the other nodes that answer. */
   Map<String, NodeStats.OtherNode> others() {
     return neighbours.stats();
   }
 
-  /** Returns whether this node is a member, hears a leader, and has what that had a moment ago. */
+  /**
+   * Returns whether this node is a member, hears a leader, and has that leader's recent commits.
+   */
   boolean isCaughtUp(Standing now, boolean serves) {
     return now.members().stream().anyMatch(member -> member.node().equals(config.node()))
         && !isAlone(now)
@@ -223,12 +233,12 @@ final class Supervision {
     return config.lacksSecondNode(now.members().size());
   }
 
-  /** What the cluster's log takes on this node's disk. */
+  /** Returns the size of the Raft log on disk. */
   long logBytes() {
     return logBytes;
   }
 
-  /** What is wrong, if anything is. */
+  /** Returns the node's most serious problem, if it has one. */
   Optional<String> problem(Standing now) {
     if (now.leader().isEmpty()) {
       return Optional.of(

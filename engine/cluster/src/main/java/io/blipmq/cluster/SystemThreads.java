@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** The threads of the Java virtual machine. */
+/** Real threads and the system's clocks. */
 final class SystemThreads implements NodeThreads {
   @Override
   public void start(String name, Runnable body) {
@@ -27,7 +27,7 @@ final class SystemThreads implements NodeThreads {
     return InstantSource.system();
   }
 
-  /** Is its own lock. */
+  /** Uses its own intrinsic lock. */
   private static final class SystemMonitor implements Monitor {
     /** How many threads wait. Guarded by this. */
     private int waiting;
@@ -59,7 +59,7 @@ final class SystemThreads implements NodeThreads {
           try {
             TimeUnit.NANOSECONDS.timedWait(this, Math.max(left, 1_000_000));
           } catch (InterruptedException e) {
-            // Nobody ends a node's threads that way.
+            // Interrupts do not stop a node's threads; the flag is restored below.
             interrupted = true;
           }
         }

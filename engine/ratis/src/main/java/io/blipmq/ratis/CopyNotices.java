@@ -9,9 +9,9 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Delays the answer when the leader tells this node to copy the journal. Until the copy is done,
- * Ratis repeats that as fast as it is answered, which keeps both nodes from copying. Runs on gRPC's
- * executor, whose threads may wait.
+ * Delays the reply to the leader's request to copy the journal. Ratis repeats that request as fast
+ * as it is answered, which would starve the copy on both nodes. Runs on gRPC's executor, whose
+ * threads may block.
  */
 record CopyNotices(Duration delay) implements ServerInterceptor {
   private static final String NOTICE =

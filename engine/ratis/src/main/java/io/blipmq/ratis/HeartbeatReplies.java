@@ -12,10 +12,9 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Has a follower say, in its reply to a heartbeat, which committed entries it has. Ratis learns
- * that only from replies to new entries. If a first attempt to join has brought a node all entries,
- * the second has none to send, and would wait for ever: a founder takes no new entries while it is
- * alone.
+ * Adds the follower's match index to its heartbeat replies. Ratis learns that index only from
+ * replies to new entries. If a first attempt to join has delivered all entries, a second would wait
+ * for ever, because a founder accepts no new entries while it is alone.
  */
 record HeartbeatReplies() implements ServerInterceptor {
   @Override

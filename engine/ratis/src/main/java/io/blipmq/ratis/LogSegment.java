@@ -15,17 +15,17 @@ import java.util.stream.Stream;
  * A file of Ratis' log: log_START-END, or log_inprogress_START.
  *
  * @param start the index of its first entry
- * @param end that of its last one; empty while it is written to
+ * @param end the index of its last entry; empty while it is being written
  */
 record LogSegment(Path file, long start, OptionalLong end, long bytes) {
   private static final Pattern NAME = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-(\\d+))?");
 
-  /** Ratis has an index of all entries of its log on the heap, however small they are. */
+  /** Limits the entries that are kept, because Ratis indexes every entry on the heap. */
   private static final long MOST_ENTRIES = 200_000;
 
   /**
-   * The last index before the newest segments that have so many bytes together, or too many
-   * entries.
+   * Returns the last index to purge so that the newest segments keep about {@code bytes} bytes, or
+   * fewer if they have too many entries.
    */
   static long before(Path folder, long bytes) throws IOException {
     List<LogSegment> segments = newestFirst(folder);

@@ -18,20 +18,20 @@ import org.apache.ratis.protocol.SetConfigurationRequest.Arguments;
 import org.apache.ratis.server.RaftServer.Division;
 
 /**
- * Makes a node without data a member. If any other node is in a group, it joins that one; if all
- * answer that they are in none, the first by name founds one, and the others join it; if some are
- * silent, it waits for them. Thus there are never two groups.
+ * Makes a node without data a member. If another node is in a group, this node joins it. If all
+ * answer that they are in none, the first by name founds one. If some are silent, it waits for
+ * them, so there are never two groups.
  *
- * <p>A member that has lost its data is removed first, and added as a new one: it has forgotten for
- * whom it voted and what it acknowledged, and as the old one it could let committed entries be
+ * <p>A member that has lost its data is removed, and then added as a new one. It has forgotten its
+ * vote and its acknowledgements, so under its old membership it could let committed entries be
  * lost.
  *
- * <p>Runs in a thread of its own, because it may have to wait for long.
+ * <p>Runs on its own thread, because it may wait for a long time.
  *
- * <p>A file {@code raft/member-of-…} says in which cluster the node has been. It speaks for the
- * whole data folder, so it does not protect segments that somebody puts beside an old {@code raft}.
- * The node checks it before it asks to be added, because Ratis allows no other change while a node
- * is joining.
+ * <p>The file {@code raft/member-of-…} records the node's cluster. It vouches for the whole data
+ * folder, so it does not protect segments that somebody copies beside an old {@code raft}. The node
+ * checks it before it asks to be added, because Ratis allows no other change while a node is
+ * joining.
  */
 final class Membership implements Runnable {
   private static final Logger LOG = Logger.of(Membership.class);
@@ -48,8 +48,10 @@ final class Membership implements Runnable {
   private String waitsFor = "";
 
   /**
-   * @param questions the connections by which the journal is copied
-   * @param joining a file that is there from when this node enters a group until it is a member
+   * Prepares to join or found a cluster.
+   *
+   * @param questions the connections over which the journal is copied
+   * @param joining a marker file that exists from entering a group until becoming a member
    */
   Membership(
       RaftPeer self,
@@ -120,8 +122,8 @@ final class Membership implements Runnable {
   }
 
   /**
-   * A node that has entered a group and is not in it yet knows no members, or only the founder. Its
-   * word does not count: the founder may have lost its disk since.
+   * Returns the group of another node. Ignores a node that is still joining, which knows no members
+   * or only the founder: the founder may have lost its disk since.
    */
   private Optional<RaftGroup> groupOf(RaftPeer other) throws IOException {
     for (RaftGroupId id : peers.groups(other)) {
@@ -164,7 +166,7 @@ final class Membership implements Runnable {
       LOG.info("{} has joined the cluster", self.getId());
       return true;
     } catch (IOException | RuntimeException e) {
-      // Another node is joining, or this one has much to copy, or nobody leads.
+      // Another node is joining, the copy is still running, or there is no leader.
       LOG.debug("not a member yet", e);
       waitFor("the leader of the cluster");
       return false;
@@ -199,7 +201,7 @@ final class Membership implements Runnable {
         .build();
   }
 
-  /** Returns when the nodes have agreed on it. */
+  /** Changes the membership, and returns when the change is committed. */
   static void configure(Peers peers, RaftGroup group, Arguments wanted) throws IOException {
     peers.tellLeader(
         group.getPeers(),

@@ -57,13 +57,13 @@ final class NodeCertificates {
             .setKeyManager(keys)
             .setTrustManager(trust)
             .setMutualTls(true)
-            // That of the JDK; Ratis would unpack a native library.
+            // Use the JDK's TLS; Ratis would otherwise unpack a native library.
             .setSslProvider(SslProvider.JDK)
             .build());
     return parameters;
   }
 
-  /** Takes over renewed files for new connections; keeps the old ones if those are unusable. */
+  /** Loads renewed files for new connections; keeps the old ones if the new ones are unusable. */
   void renew() {
     try {
       if (loadIfChanged()) {

@@ -20,8 +20,8 @@ import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioSocketChannel;
 
 /**
  * Shares the port between nodes with relayed clients. The first byte of a connection decides: gRPC
- * begins with HTTP/2's {@code P} or with a TLS record, and a relay with {@code B}. Whoever gets the
- * connection gets the socket itself, so no bytes are copied. Any thread.
+ * begins with HTTP/2's {@code P} or with a TLS record, and a relay with {@code B}. The socket
+ * itself is handed over, so no bytes are copied. Any thread.
  */
 final class NodePort {
   private static final Logger LOG = Logger.of(NodePort.class);
@@ -53,7 +53,7 @@ final class NodePort {
     }
   }
 
-  /** Has Ratis serve the JDK's sockets: only those can be handed to another Netty. */
+  /** Makes Ratis use the JDK's sockets, because only those can be handed to another Netty. */
   static RaftProperties withJdkSockets(RaftProperties settings) {
     GrpcConfigKeys.setUseEpoll(settings, false);
     GrpcConfigKeys.Server.setBossGroupSize(settings, 1);

@@ -24,7 +24,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
 
-/** This node's Ratis server, and its part in the one group. */
+/** This node's Ratis server, and its membership in the cluster's single Raft group. */
 final class OwnServer implements AutoCloseable {
   private static final Logger LOG = Logger.of(OwnServer.class);
   private static final long KEEP_ALIVE_SECONDS = 30;
@@ -71,7 +71,7 @@ final class OwnServer implements AutoCloseable {
             .build();
   }
 
-  /** Goes on in the group whose data are there, if any. */
+  /** Starts the server, and resumes the group that is on disk, if there is one. */
   static OwnServer start(
       ClusterConfig config,
       RaftPeer self,
@@ -114,7 +114,7 @@ final class OwnServer implements AutoCloseable {
     remember(found.getMemberId().getGroupId());
     RaftLog log = found.getRaftLog();
     if (found.getGroup().getPeers().isEmpty()) {
-      // Ended before it was a member, or before its first entry.
+      // The node stopped before it became a member, or before its first entry.
       forget(found);
     } else if (log.getStartIndex() > stored.index() + 1) {
       LOG.warn(
@@ -123,15 +123,15 @@ final class OwnServer implements AutoCloseable {
           log.getStartIndex());
       forget(found);
     } else if (isOther(log.getTermIndex(stored.index())) || isShort(log.getLastEntryTermIndex())) {
-      // It ended when it had copied a journal, and before its log knew; or the log has lost its
-      // end.
+      // The node stopped after copying a journal and before Ratis noted that, or the log has lost
+      // its end.
       forget(found);
     } else {
       division = found;
     }
   }
 
-  /** Whether the log has another entry in the place of the journal's last one. */
+  /** Returns whether the Raft log has a different entry at the journal's last index. */
   private boolean isOther(@Nullable TermIndex entry) {
     return stored.index() > 0 && entry != null && entry.getTerm() != stored.term();
   }
@@ -158,18 +158,18 @@ final class OwnServer implements AutoCloseable {
     forget(group);
   }
 
-  /** Makes a new group of this node alone. */
+  /** Founds a group whose only member is this node. */
   void found() throws IOException {
     joins = false;
     add(RaftGroup.valueOf(RaftGroupId.randomId(), self));
   }
 
-  /** Whether the journal can be given up for a copy of that group's. */
+  /** Returns whether this node's journal may be replaced by a copy from that group. */
   boolean mayEnter(RaftGroupId group) {
     return Files.exists(markOf(group)) || applier.mayJoinAnotherCluster();
   }
 
-  /** An empty file that says which group the journal is from, also when the Raft log is gone. */
+  /** Returns the marker file that names the journal's group, even if the Raft log is lost. */
   private Path markOf(RaftGroupId group) {
     return config.folder().resolve("member-of-" + group.getUuid());
   }
@@ -178,7 +178,7 @@ final class OwnServer implements AutoCloseable {
     Files.writeString(markOf(group), "");
   }
 
-  /** Takes entries of that group from now on; its leader adds this node. */
+  /** Starts accepting a group's entries, so that its leader can add this node. */
   void enter(RaftGroupId group) throws IOException {
     joins = true;
     add(RaftGroup.valueOf(group));
@@ -203,7 +203,7 @@ final class OwnServer implements AutoCloseable {
     return Optional.ofNullable(division);
   }
 
-  /** Whether this node is one of its group. */
+  /** Returns whether this node is in its group's configuration. */
   boolean isMember() {
     return division().filter(group -> group.getGroup().getPeer(self.getId()) != null).isPresent();
   }

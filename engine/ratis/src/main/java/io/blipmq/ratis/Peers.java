@@ -37,9 +37,7 @@ import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.rpc.SupportedRpcType;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/**
- * Requests to the other nodes, each sent once: Ratis' own client tries again for ever. Any thread.
- */
+/** Sends requests to other nodes, once each; Ratis' own client would retry for ever. Any thread. */
 final class Peers implements AutoCloseable {
   private final ClientId self = ClientId.randomId();
   private final RaftClientRpc connections;
@@ -61,13 +59,13 @@ final class Peers implements AutoCloseable {
     return new Member(peer.getId().toString(), peer.getAddress());
   }
 
-  /** The groups that a node has on its disk. */
+  /** Returns the groups that a node has on its disk. */
   List<RaftGroupId> groups(RaftPeer node) throws IOException {
     var request = new GroupListRequest(self, node.getId(), RaftGroupId.emptyGroupId(), call());
     return ((GroupListReply) send(node, request)).getGroupIds();
   }
 
-  /** A group as a node knows it. */
+  /** Returns a node's view of a group. */
   RaftGroup group(RaftPeer node, RaftGroupId group) throws IOException {
     var request = new GroupInfoRequest(self, node.getId(), group, call());
     return ((GroupInfoReply) send(node, request)).getGroup();
@@ -109,7 +107,7 @@ final class Peers implements AutoCloseable {
     } catch (RaftException refused) {
       throw refused;
     } catch (IOException | RuntimeException e) {
-      // Otherwise the next request fails at once, too, until a pause that grows is over.
+      // Reset the connection, or requests fail at once until gRPC's growing backoff ends.
       connections.handleException(node.getId(), e, true);
       var silent =
           new ConnectException(node.getId() + " at " + node.getAddress() + " is not responding");
@@ -139,8 +137,8 @@ final class Peers implements AutoCloseable {
     return connections
         .sendRequestAsyncUnordered(request)
         .whenComplete((answered, failure) -> {
-          // Otherwise no later request gets through either, though the node may be back. Only the
-          // first failure on a connection counts, or the others would end its successor.
+          // Reset the connection, or later requests fail even after the node returns. Only the
+          // first failure on a connection does so; the others would close its replacement.
           if (failure != null && connection.compareAndSet(used, used + 1)) {
             Thread.ofVirtual()
                 .name("blipmq-reconnect")

@@ -52,9 +52,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
-/** Agrees with the other nodes by Apache Ratis. */
+/** A {@link Replicator} built on Apache Ratis. */
 final class RatisReplicator implements Replicator {
-  /** The leader takes no entries while it hands over the lead. */
+  /** The time limit for a leadership transfer, during which the leader accepts no entries. */
   private static final long MOVE_MILLIS = 1000;
 
   private static final Logger LOG = Logger.of(RatisReplicator.class);
@@ -63,7 +63,7 @@ final class RatisReplicator implements Replicator {
   private final RaftPeer self;
   private final Peers peers;
 
-  /** Connections of their own: a request to join that times out must not end a copy. */
+  /** Separate connections for questions, so that a join request's timeout cannot abort a copy. */
   private final Peers questions;
 
   private final NodePort port = new NodePort();
@@ -163,14 +163,14 @@ final class RatisReplicator implements Replicator {
     }
     Optional<Boolean> taken = submit(group.get(), proposal);
     while (taken.isEmpty()) {
-      // Ratis takes nothing while it hands over the lead, which may fail after all.
+      // Ratis refuses entries during a leadership transfer, which may yet fail.
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
       taken = submit(group.get(), proposal);
     }
     return taken.get();
   }
 
-  /** Empty if it has to be tried again. */
+  /** Returns whether Ratis has accepted the entry; empty if it must be submitted again. */
   private Optional<Boolean> submit(Division group, ReplicatedMachine.Proposal proposal) {
     var request =
         RaftClientRequest.newBuilder()
@@ -205,7 +205,7 @@ final class RatisReplicator implements Replicator {
   private void purge(Division group, LogPosition kept, long appliedByAll) {
     try {
       Path folder = group.getRaftStorage().getStorageDir().getCurrentDir().toPath();
-      // What is kept for others must not be the reason why messages are refused.
+      // Entries that are kept for other nodes must not fill the disk.
       long spareBytes = folder.toFile().getUsableSpace() - config.minFreeBytes();
       long unneeded = LogSegment.before(folder, Math.min(config.catchUpBytes(), spareBytes));
       ((ReplicatedMachine) group.getStateMachine()).keep(kept);
@@ -299,7 +299,7 @@ final class RatisReplicator implements Replicator {
   }
 
   private void lead(RaftGroup group, RaftPeerId next) throws IOException {
-    // This node first: it usually leads, and a silent one would take seconds.
+    // Ask this node first: it is usually the leader, and a silent node would cost seconds.
     peers.tellLeader(
         group.getPeers().stream().sorted(Comparator.comparing(node -> !node.equals(self))).toList(),
         leader ->
@@ -314,7 +314,7 @@ final class RatisReplicator implements Replicator {
   private void stepDown(Division group) throws IOException {
     List<RaftPeer> ring = new ArrayList<>(group.getGroup().getPeers());
     ring.sort(Comparator.comparing(node -> node.getId().toString()));
-    // The next by name first, or two nodes that are stuck could pass the lead back and forth.
+    // Try the next node by name first, or two stalled nodes could pass the lead back and forth.
     Collections.rotate(ring, -ring.indexOf(self));
     for (RaftPeer next : ring) {
       if (!next.equals(self) && startsElection(group, next)) {
@@ -344,7 +344,7 @@ final class RatisReplicator implements Replicator {
     }
   }
 
-  /** The follower that has most of the log, among those that answer. */
+  /** Returns the responsive follower with the highest commit index. */
   private RaftPeerId mostAdvanced(RaftGroup group) throws IOException {
     Division division = division().orElseThrow();
     RaftPeerId leader = division.getInfo().getLeaderId();

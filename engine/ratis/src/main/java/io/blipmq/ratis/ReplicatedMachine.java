@@ -34,12 +34,11 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Ratis calls a state machine: it passes on to the {@link Applier} what is committed. The
- * state is the node's journal, so a snapshot is a position without files: up to there the journal
- * has kept everything.
+ * The Ratis state machine, which passes committed entries to the {@link Applier}. The state is the
+ * node's journal, so a snapshot has no files: it is only the position that the journal has synced.
  *
- * <p>Ratis applies from one thread. A copy of the journal begins on another one; {@link #turn} is
- * held by whichever is at work.
+ * <p>Ratis applies from one thread, and a journal copy runs on another. Each holds {@link #turn}
+ * while it works.
  */
 final class ReplicatedMachine extends BaseStateMachine {
   private static final Logger LOG = Logger.of(ReplicatedMachine.class);
@@ -64,14 +63,16 @@ final class ReplicatedMachine extends BaseStateMachine {
   /** The term of the last configuration in the log; a leader's first entry is one. */
   private long configured;
 
-  /** Whether that configuration has too few nodes to serve. */
+  /** Whether that configuration has too few nodes to serve clients. */
   private boolean alone;
 
-  /** The term in which this node leads and has not told the applier yet; else 0. */
+  /** A term in which this node leads, until the applier has been told; otherwise 0. */
   private long untold;
 
   /**
-   * @param kept the last entry that the journal has
+   * Creates the state machine of a group.
+   *
+   * @param kept the last entry in the journal
    */
   ReplicatedMachine(Applier applier, LogPosition kept, ClusterConfig config) {
     this.config = config;
@@ -87,7 +88,7 @@ final class ReplicatedMachine extends BaseStateMachine {
   public void initialize(RaftServer server, RaftGroupId group, RaftStorage storage)
       throws IOException {
     super.initialize(server, group, storage);
-    // A backup of an earlier cluster founds this one, and terms must never go back.
+    // If a backup of an earlier cluster founds this one, its term must not go backwards.
     if (storage.getMetadataFile().getMetadata().getTerm() < kept.term()) {
       storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(kept.term(), null));
     }
@@ -100,7 +101,7 @@ final class ReplicatedMachine extends BaseStateMachine {
     getLifeCycle().transition(LifeCycle.State.PAUSED);
   }
 
-  /** After a copy: goes on behind it, whatever was before. */
+  /** Resumes after the last entry of a copied journal. */
   @Override
   public void reinitialize() {
     setLastAppliedTermIndex(termIndex(kept));
@@ -136,7 +137,7 @@ final class ReplicatedMachine extends BaseStateMachine {
         .build();
   }
 
-  /** Under Ratis' lock, so the term is the one that the entry will have. */
+  /** Rejects proposals from earlier terms. Runs under Ratis' lock, so the term cannot change. */
   @Override
   public TransactionContext preAppendTransaction(TransactionContext transaction)
       throws IOException {
@@ -153,7 +154,7 @@ final class ReplicatedMachine extends BaseStateMachine {
     var at = new LogPosition(entry.getTerm(), entry.getIndex());
     turn.acquireUninterruptibly();
     try {
-      // What a copy of the journal has brought is not applied once more.
+      // Skip entries that a copied journal already has.
       if (at.index() > passedOn.index()) {
         passedOn = at;
         applier.committed(at, entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
@@ -175,7 +176,7 @@ final class ReplicatedMachine extends BaseStateMachine {
     tellLeading();
   }
 
-  /** The thread that applies, directly after {@link #notifyConfigurationChanged}. */
+  /** Called by the applying thread, directly after {@link #notifyConfigurationChanged}. */
   @Override
   public void notifyLeaderReady() {
     untold = configured;
@@ -190,7 +191,7 @@ final class ReplicatedMachine extends BaseStateMachine {
     applier.leading(configured);
     DivisionInfo now = division().getInfo();
     if (!now.isLeader() || now.getCurrentTerm() != configured) {
-      // Lost in between: Ratis' own word may have come before ours.
+      // The lead was lost meanwhile, and Ratis may have reported that before the call above.
       applier.deposed();
     }
   }
@@ -200,7 +201,7 @@ final class ReplicatedMachine extends BaseStateMachine {
     applier.deposed();
   }
 
-  /** Ratis never writes to its log again after that. Takes no part, so that another node leads. */
+  /** Stops replicating, so that another node leads. Ratis never writes to a failed log again. */
   @Override
   public void notifyLogFailed(Throwable cause, LogEntryProto entry) {
     LOG.error("cannot write the Raft log; this node has stopped replicating", cause);
@@ -217,7 +218,7 @@ final class ReplicatedMachine extends BaseStateMachine {
 
   // --- positions --------------------------------------------------------------------------------
 
-  /** The journal has everything up to there. */
+  /** Notes that the journal has synced everything up to this entry. */
   void keep(LogPosition position) {
     if (position.index() > kept.index()) {
       kept = position;
@@ -232,8 +233,9 @@ final class ReplicatedMachine extends BaseStateMachine {
   }
 
   /**
-   * Ratis asks this of every new node, even if the leader has all entries from the first. The
-   * journal is copied then too: that of the founder may be older than the cluster.
+   * Copies the leader's journal. Ratis asks this of every new node, even if the leader has all
+   * entries; the copy is needed then too, because the founder's journal may be older than the
+   * cluster.
    */
   @Override
   public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(

@@ -35,7 +35,7 @@ final class SilentConnections {
   private final Set<RaftPeerId> back = ConcurrentHashMap.newKeySet();
   private int leaderlessChecks;
 
-  /** What the leader knows of a follower. */
+  /** The leader's observations of one follower. */
   private final class Follower {
     long match;
     int silentChecks;
@@ -68,7 +68,7 @@ final class SilentConnections {
     patience = (int) Math.max(3, electionTimeout.multipliedBy(4).toSeconds());
   }
 
-  /** Notes whether a node has answered a question, which goes by a connection of its own. */
+  /** Notes whether a node has answered a question; questions use a separate connection. */
   void asked(String node, boolean answered) {
     RaftPeerId id = RaftPeerId.valueOf(node);
     if (!answered) {
@@ -81,7 +81,7 @@ final class SilentConnections {
   void check(Division group) {
     DivisionInfo info = group.getInfo();
     leaderlessChecks = info.getLeaderId() == null ? leaderlessChecks + 1 : 0;
-    // Rarely: on a busy machine, new TLS handshakes would prolong the election.
+    // Reconnect only rarely: on a busy machine, new TLS handshakes would prolong the election.
     boolean leaderless = leaderlessChecks > 0 && leaderlessChecks % (4 * patience) == 0;
     boolean leads = info.isLeader();
     for (RaftPeer peer : group.getGroup().getPeers()) {

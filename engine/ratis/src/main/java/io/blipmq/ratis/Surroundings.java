@@ -7,21 +7,21 @@ import org.apache.ratis.thirdparty.io.grpc.NameResolverRegistry;
 import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.ReflectionUtils;
 
-/** What Ratis takes from the process when it is loaded, and does to it. */
+/** Shields the process from the global side effects of loading Ratis. */
 final class Surroundings {
   /**
-   * The gRPC inside Ratis writes to the JDK's log, which would be standard error. Held, or it is
-   * forgotten.
+   * The logger of the gRPC inside Ratis, which would write to standard error. The JDK forgets a
+   * logger's level unless it is referenced.
    */
   private static final Logger GRPC = Logger.getLogger("org.apache.ratis.thirdparty.io.grpc");
 
   static {
     GRPC.setLevel(Level.OFF);
-    // It looks for its own classes with the class loader of the thread that comes first.
+    // Ratis loads its classes with the context class loader of the first thread that uses it.
     Thread thread = Thread.currentThread();
     ClassLoader loader = thread.getContextClassLoader();
     thread.setContextClassLoader(Surroundings.class.getClassLoader());
-    // It ends the process when any thread fails, also one that has nothing to do with it.
+    // Ratis installs a handler that ends the process when any thread fails, even an unrelated one.
     UncaughtExceptionHandler handler = Thread.getDefaultUncaughtExceptionHandler();
     try {
       ReflectionUtils.getClassByName(ExitUtils.class.getName());
@@ -37,6 +37,6 @@ final class Surroundings {
 
   private Surroundings() {}
 
-  /** Comes before anything else of Ratis. */
+  /** Runs the static initializer. Call it before any other use of Ratis. */
   static void prepare() {}
 }

@@ -24,7 +24,7 @@ final class TermNote {
 
   private TermNote() {}
 
-  /** Notes the term in which Ratis has closed. Needs no free space. */
+  /** Records the term in which Ratis closed. Needs no free space. */
   static void write(Path folder, long term) throws IOException {
     overwrite(folder.resolve(NOTE), PADDED.formatted(term));
   }

@@ -40,12 +40,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who listens to which channel, and the one reader that serves them all. Any thread. Names have one
- * character for each byte.
+ * The pub/sub subscriptions of a gateway, and the one consumer that serves them all. Any thread.
+ * Names have one character for each byte.
  *
- * <p>Whoever holds the lock is the reader. A Redis publisher hands on its own message, so it cannot
- * outrun the reader; messages of other protocols start a thread. The reader catches up before each
- * change of a subscription, so a subscriber gets exactly what was published while it listened.
+ * <p>The thread that holds the lock polls that consumer. A Redis publisher forwards its own
+ * message, so it cannot outrun the consumer; messages of other protocols start a thread. The
+ * consumer catches up before each change of a subscription, so a subscriber gets exactly what was
+ * published while it listened.
  */
 public final class Channels {
   /** The topic of all channels. */
@@ -56,7 +57,7 @@ public final class Channels {
   private static final int SUBSCRIPTION_BYTES = 320;
   private static final int POLL = 256;
 
-  /** So many polls cover the reader's default capacity. */
+  /** This many polls cover the consumer's default capacity. */
   private static final int MAX_POLLS = 256;
 
   private static final SubscribeOptions OPTIONS =
@@ -89,7 +90,7 @@ public final class Channels {
         Command.of("pubsub", -2, (client, args) -> locked(() -> describe(client, args))));
   }
 
-  /** An argument that is a channel or a pattern. */
+  /** Returns an argument as a channel or a pattern, after checking its length. */
   static String name(Arguments args, int index) {
     int bytes = args.bytes(index).length;
     if (bytes > Glob.MAX_BYTES) {
@@ -183,7 +184,7 @@ public final class Channels {
     });
   }
 
-  /** A set of filters creates no topic, and outlives the topic's deletion. */
+  /** Subscribes with a set of filters, which creates no topic and outlives the topic's deletion. */
   private ConsumerState openReader() {
     ConsumerState opened = broker.subscribeToFilters(Optional.empty(), OPTIONS, this::signalled);
     try {
@@ -269,7 +270,7 @@ public final class Channels {
     }
   }
 
-  /** Shows each subscriber of a channel, with the pattern that matches; returns how many. */
+  /** Visits each subscriber of a channel with its matching pattern; returns how many there are. */
   private int forEachReceiver(
       String channel, boolean shard, BiConsumer<Subscriber, @Nullable String> action) {
     Set<Subscriber> exact = of(shard ? Kind.SHARD : Kind.CHANNEL).getOrDefault(channel, Set.of());

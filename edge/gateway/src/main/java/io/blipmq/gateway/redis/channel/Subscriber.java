@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The subscriptions of one connection, and the messages that wait for its socket. On its event
- * loop, but {@link #offer} and {@link #count}.
+ * loop, except for {@link #offer} and {@link #count}.
  */
 public final class Subscriber {
   /** Redis's default limit for a subscriber's output buffer. */
@@ -30,7 +30,7 @@ public final class Subscriber {
 
   private static final int PUSH_BYTES = 64;
 
-  /** What clients listen to on a Sentinel. Every node accepts these, without a permission. */
+  /** Sentinel's event channels. Every node accepts subscriptions to them without a permission. */
   private static final Pattern SENTINEL =
       Pattern.compile(
           "(\\[-\\+]|[+-])?(switch-master|[so]down|slave|slave-reconf-done|sentinel"
@@ -53,7 +53,7 @@ public final class Subscriber {
   private volatile boolean overflowed;
   private volatile int count;
 
-  /** Null until it listens to more than Sentinel's channels. */
+  /** Null until the client subscribes on the leader with permission to read channels. */
   private @Nullable Channels channels;
 
   /** Any thread runs {@code wake} when there is something to {@link #deliver}. */
@@ -116,7 +116,7 @@ public final class Subscriber {
     recount();
     long before = waitingBytes.get();
     return out -> {
-      // No message of a channel may follow its confirmation.
+      // No message of a channel may follow the confirmation of its unsubscription.
       long written = 0;
       while (written < before && !waiting.isEmpty()) {
         written += writeNext(out);
@@ -188,7 +188,7 @@ public final class Subscriber {
     return push.bytes();
   }
 
-  /** The connection has ended. */
+  /** Ends all subscriptions, because the connection has closed. */
   public void close() {
     Channels all = channels;
     if (all != null) {

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class Consumers {
   private static final int CONSUMER_BYTES = 160;
 
-  /** The names of all groups may take one part in this many of the memory limit. */
+  /** The names of all groups may take 1/{@value} of the memory limit. */
   private static final int SHARE = 64;
 
-  /** A group keeps this much, however many names the other groups have. */
+  /** A group may always keep this many bytes of names. */
   private static final int MIN_GROUP_BYTES = 16 << 10;
 
   private static final int MAX_EVICTION_LOOKS = 16;
@@ -46,7 +46,7 @@ final class Consumers {
   private final AtomicLong allBytes;
   private final Predicate<String> hasEntries;
 
-  /** The longest unused first. */
+  /** Ordered from the least to the most recently seen. */
   private final SequencedMap<String, Consumer> byName = new LinkedHashMap<>();
 
   private long bytes;

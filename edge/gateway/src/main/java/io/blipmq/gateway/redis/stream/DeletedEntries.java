@@ -14,12 +14,13 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The offsets that XDEL has hidden in one stream, as ranges in a table. Any thread may ask; changes
- * and counts need the stream's lock.
+ * The offsets that XDEL has hidden in one stream, as ranges in a table. Any thread may query them;
+ * changes and counts need the stream's lock.
  *
  * <p>The row {@code <topic number>/} has the topic's name and the greatest deleted ID. Each range
- * is a row {@code <topic number>/<first offset in hexadecimal>} with the offset behind it. When two
- * ranges join, the joined one is written first, so a reader or a crash in between loses nothing.
+ * is a row {@code <topic number>/<first offset in hexadecimal>} that holds its exclusive end. When
+ * two ranges merge, the merged one is written first, so neither a reader nor a crash loses
+ * anything.
  */
 final class DeletedEntries {
   static final String TABLE = "redis/deleted";
@@ -80,7 +81,7 @@ final class DeletedEntries {
     return rows.entrySet().stream().map(this::range).toList();
   }
 
-  /** The range that has an offset; null if it is not deleted. */
+  /** Returns the range that contains an offset; null if the offset is not deleted. */
   @Nullable Range around(long offset) {
     Range range = atOrBefore(offset);
     return range != null && offset < range.to() ? range : null;
@@ -93,7 +94,9 @@ final class DeletedEntries {
     return row == null ? null : range(row);
   }
 
-  /** How many offsets are deleted from one on. Takes time by the number of ranges before it. */
+  /**
+   * Counts the deleted offsets from this one on. Takes time in proportion to the ranges before it.
+   */
   long countFrom(long offset) {
     long count = offsets;
     for (Range range = atOrBefore(offset); range != null; range = atOrBefore(range.from() - 1)) {
@@ -129,7 +132,7 @@ final class DeletedEntries {
     }
   }
 
-  /** Notes a deleted ID; the listener learns when the journal has it, and all changes before it. */
+  /** Records a deleted ID. The listener runs when the journal has it and all earlier changes. */
   void record(StreamId id, MessageLog.AppendListener recorded) {
     StreamId max = id.isAfter(maxId) ? id : maxId;
     table.put(prefix, Message.builder(topic).header(MAX_ID, max.toString()).build(), recorded);

@@ -60,7 +60,7 @@ final class DeliveredMark {
       table.put(
           key, GroupNames.row(group).header(END, Long.toString(offset)).build(), Table.NOBODY);
     } catch (BlipException.QueueFull e) {
-      // Reading frees memory, so it goes on. The next read tries again.
+      // Reading frees memory, so the read must succeed. The next one stores the mark.
     }
   }
 }

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry as replies have it.
+ * A stream entry in a reply.
  *
  * @param message null for a pending entry that has been deleted or trimmed
  */

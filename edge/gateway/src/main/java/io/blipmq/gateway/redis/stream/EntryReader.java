@@ -36,7 +36,8 @@ record EntryReader(TopicLog log, DeletedEntries deleted) {
   }
 
   /**
-   * The ID of the last message before an offset, even if it is gone; 0-0 if there never was one.
+   * Returns the ID of the last message before an offset, even if it is gone; 0-0 if there never was
+   * one.
    */
   StreamId lastIdBefore(long end) {
     if (end <= log.topic().created().firstOffset()) {
@@ -58,12 +59,12 @@ record EntryReader(TopicLog log, DeletedEntries deleted) {
     return offset >= 0 && offset < end() && id.equals(firstId(offset, offset + 1));
   }
 
-  /** The offset behind all entries with an ID up to that one. */
+  /** Returns the first offset whose ID is greater than this one. */
   long after(StreamId id) {
     return atOrAfter(id.next());
   }
 
-  /** The offset behind all entries with a smaller ID. */
+  /** Returns the first offset whose ID is at least this one. */
   long atOrAfter(StreamId id) {
     long high = end();
     long low = Math.min(first(), high);
@@ -77,7 +78,7 @@ record EntryReader(TopicLog log, DeletedEntries deleted) {
     if (id.isAfter(new StreamId(log.lastStampMillis(), Math.max(0, high - 1)))) {
       return high;
     }
-    // Nearly every ID is that of an entry, or one more.
+    // Most IDs name an entry or its successor, so try those before searching.
     for (int back = 1; back >= 0; back--) {
       long offset = id.sequence() - back;
       if (offset >= stamped && offset < high && has(new StreamId(id.millis(), offset))) {
@@ -155,7 +156,7 @@ record EntryReader(TopicLog log, DeletedEntries deleted) {
               budget.add(message.memoryBytes());
               budget.add(last.size() > wanted ? -last.removeLast().memoryBytes() : 0);
             }
-            // A single entry is always within bounds, so the search for it goes on.
+            // A single entry always fits in the reply, so keep searching for it.
             return count == 1 || !budget.isFull();
           });
       entries.addAll(last);

@@ -30,8 +30,8 @@ import tools.jackson.core.json.JsonFactory;
  * Maps the fields of an entry to a message and back. Stateless.
  *
  * <p>A single field's value is the payload. Several fields become a JSON object, or a RESP array if
- * JSON cannot hold them. Any publisher can set the headers that say which, so a payload that is not
- * what they claim is shown like any other message.
+ * JSON cannot hold them. Any publisher can set the headers that name the encoding, so a payload
+ * that does not match them is shown like any other message.
  */
 final class Fields {
   private static final String NAME_HEADER = "redis-field";
@@ -59,7 +59,7 @@ final class Fields {
 
   private Fields() {}
 
-  /** The message for the names and values that begin at an argument. */
+  /** Returns the message for the field names and values that start at argument {@code first}. */
   static Message message(Arguments args, int first) {
     byte[] name = args.bytes(first);
     if (args.size() - first == 2 && isUtf8(name)) {
@@ -143,7 +143,7 @@ final class Fields {
     }
   }
 
-  /** Null unless it is an object of strings. */
+  /** Decodes a JSON object of strings; returns null for any other payload. */
   private static @Nullable List<byte[]> fromJson(byte[] payload) {
     List<byte[]> fields = new ArrayList<>();
     try (JsonParser json =
@@ -164,7 +164,7 @@ final class Fields {
     }
   }
 
-  /** Null unless it is an array of an even number of strings. */
+  /** Decodes a RESP array of an even number of strings; returns null for any other payload. */
   private static @Nullable List<byte[]> fromResp(ByteBuffer payload) {
     int count = length(payload, '*');
     List<byte[]> fields = new ArrayList<>();
@@ -182,7 +182,9 @@ final class Fields {
     return count > 0 && count % 2 == 0 && !payload.hasRemaining() ? fields : null;
   }
 
-  /** Reads a line with a length; negative if there is none, or fewer bytes follow it. */
+  /**
+   * Reads a length line. Returns a negative number if it is invalid or exceeds the remaining bytes.
+   */
   private static int length(ByteBuffer payload, char type) {
     if (!skip(payload, type)) {
       return -1;

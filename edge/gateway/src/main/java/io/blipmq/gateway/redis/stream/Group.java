@@ -30,23 +30,23 @@ import org.jspecify.annotations.Nullable;
  * key order, deadlines and the memory limit, and wakes blocked reads.
  */
 final class Group {
-  /** What a group takes of the memory limit beside its subscription, in bytes. */
+  /** The memory charged for a group in addition to its subscription, in bytes. */
   private static final int BYTES = 512;
 
   private static final long SWEEP_MILLIS = Duration.ofMinutes(1).toMillis();
   private static final long CONSUMER_EXPIRY_MILLIS = Duration.ofDays(1).toMillis();
 
   /**
-   * How entries change hands.
+   * The options of XCLAIM and XAUTOCLAIM.
    *
-   * @param idleMillis how long ago the new delivery counts as made
-   * @param deliveries the new count; negative to keep it
+   * @param idleMillis the idle time that a claimed entry starts with
+   * @param deliveries the new delivery count; negative to keep it
    * @param counts whether a count that is kept rises by one
    */
   record Claim(
       String consumer, long minIdleMillis, long idleMillis, long deliveries, boolean counts) {}
 
-  /** What XAUTOCLAIM has done, and where the next call begins. */
+  /** The result of XAUTOCLAIM, with the cursor for the next call. */
   record Claimed(List<Entry> entries, List<StreamId> deleted, StreamId next) {}
 
   /** A row of XINFO CONSUMERS; {@code inactiveMillis} is negative if it never got an entry. */
@@ -65,7 +65,7 @@ final class Group {
   private long sweptMillis;
   private boolean closed;
 
-  /** Null until it has delivered something or was moved. */
+  /** The last delivered ID; null until the group has delivered an entry or been moved. */
   private volatile @Nullable StreamId lastDelivered;
 
   Group(Streams streams, EntryReader reader, GroupAccess engine) {
@@ -98,8 +98,8 @@ final class Group {
   }
 
   /**
-   * If the group keeps its leases, holds a reply back until the journal has their owners. The
-   * client has the entries even if that fails, so it gets them in either case.
+   * If the group keeps its leases, holds a reply back until the journal has their owners. The reply
+   * is sent even if recording fails, because the entries are already leased.
    */
   Reply afterLeasesRecorded(Client client, Reply reply) {
     if (!leases.areKept()) {
@@ -188,7 +188,7 @@ final class Group {
     return true;
   }
 
-  /** Delivers a consumer's own pending entries again, from behind an ID. */
+  /** Returns a consumer's own pending entries after an ID, and counts them as delivered again. */
   synchronized List<Entry> history(String name, StreamId after, long count, ReplyBudget budget) {
     long now = see(name).seenMillis;
     List<Entry> entries = new ArrayList<>();
@@ -261,7 +261,7 @@ final class Group {
     return entries;
   }
 
-  /** Claims up to so many entries from an ID on, and looks at ten times as many at the most. */
+  /** Claims up to {@code count} entries from an ID on, and examines at most ten times as many. */
   synchronized Claimed claimFrom(Claim claim, StreamId start, long count, ReplyBudget budget) {
     Consumer consumer = see(claim.consumer());
     List<Entry> entries = new ArrayList<>();
@@ -308,7 +308,7 @@ final class Group {
 
   // ---- consumers and position
 
-  /** In the order of their names. */
+  /** Returns the consumers in the order of their names. */
   synchronized List<ConsumerInfo> consumers() {
     long now = pending.nowMillis();
     SortedMap<String, Integer> counts = pending.counts();
@@ -324,7 +324,7 @@ final class Group {
         .toList();
   }
 
-  /** Returns false if it exists. */
+  /** Creates a consumer; returns false if it already exists. */
   synchronized boolean createConsumer(String name) {
     if (consumers.find(name) != null) {
       return false;
@@ -352,7 +352,7 @@ final class Group {
     delivered.reset();
   }
 
-  /** May read from the journal. */
+  /** Returns the last delivered ID. May read from the journal. */
   StreamId lastDelivered() {
     StreamId known = lastDelivered;
     return known != null ? known : reader.lastIdBefore(engine.position());
@@ -375,7 +375,7 @@ final class Group {
     }
   }
 
-  /** Gives back its entries and its memory. Idempotent. */
+  /** Returns its pending entries to the engine, and releases its memory. Idempotent. */
   synchronized void close() {
     if (!closed) {
       closed = true;

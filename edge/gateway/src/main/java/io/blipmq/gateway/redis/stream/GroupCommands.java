@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** XGROUP. On event loops. */
 record GroupCommands(Streams streams) {
-  /** A place in a stream: the first offset behind an ID. */
+  /** A position in a stream: an ID, and the first offset after it. */
   private record Start(StreamId after, long offset) {}
 
   Reply run(Client client, Arguments args) {
@@ -67,7 +67,8 @@ record GroupCommands(Streams streams) {
       } else if (!args.is(i, "entriesread") || i + 1 == args.size()) {
         throw wrongOptions(args);
       } else if (args.integer(++i) < -1) {
-        // Otherwise it has no effect: it helps Redis to estimate a lag that the engine counts.
+        // ENTRIESREAD is only validated. Redis needs it to estimate the lag, which the engine
+        // counts.
         throw new RedisError("ERR value for ENTRIESREAD must be positive or -1");
       }
     }
@@ -85,14 +86,14 @@ record GroupCommands(Streams streams) {
             .formatted(args.shown(1), args.is(0, "xinfo") ? "XINFO" : "XGROUP"));
   }
 
-  /** For a subcommand that the key and the group's name follow. */
+  /** Returns the error for a missing group, for a subcommand followed by the key and the group. */
   static RedisError noGroup(Arguments args) {
     return new RedisError(
         "NOGROUP No such consumer group '%s' for key name '%s'"
             .formatted(args.shown(3), args.shown(2)));
   }
 
-  /** Null for the end of the stream. */
+  /** Parses the ID argument; returns null for {@code $}, the end of the stream. */
   private static @Nullable StreamId id(Arguments args, boolean bounds) {
     if (args.is(4, "$")) {
       return null;
@@ -100,7 +101,7 @@ record GroupCommands(Streams streams) {
     return bounds && args.is(4, "-") ? StreamId.MIN : StreamId.parse(args, 4);
   }
 
-  /** A group has a place among the entries that exist, so it cannot wait for a later ID. */
+  /** Refuses a future ID, because a group's position is an offset that already exists. */
   private void refuseFuture(@Nullable StreamId id, @Nullable Stream stream) {
     long now = streams.keys().broker().environment().wall().millis();
     long latest = stream == null ? now : Math.max(now, stream.reader().log().lastStampMillis());

@@ -12,14 +12,18 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /**
- * The names of groups in the engine, and a table of the groups that Redis clients have created.
+ * Maps Redis group names to the engine's, and records the groups that Redis clients have created.
  * Stateless.
  *
- * <p>A name that the engine does not take, or that begins with {@code %}, becomes {@code %} and its
- * bytes, each as {@code %} and two hexadecimal digits unless it is plain ASCII.
+ * <p>A name that the engine would refuse, or that begins with {@code %}, is escaped: {@code %},
+ * then its bytes, with each one that is not plain ASCII written as {@code %} and two hexadecimal
+ * digits.
  */
 final class GroupNames {
-  /** Keyed by the group's number; the payload is its topic, and the key of the value its name. */
+  /**
+   * Keyed by the group's number. Each row's payload is the topic, and its message key the group's
+   * name.
+   */
   static final String TABLE = "redis/groups";
 
   private static final char ESCAPE = '%';

@@ -23,7 +23,7 @@ final class GroupRead extends Wait {
   private static final int MAX_LATE_ATTEMPTS = 3;
 
   /**
-   * A key and what is read from it.
+   * A key and the position to read from.
    *
    * @param after where the consumer's own pending entries begin; null for new entries
    */

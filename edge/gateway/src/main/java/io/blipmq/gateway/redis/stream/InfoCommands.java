@@ -105,7 +105,7 @@ record InfoCommands(Streams streams) {
     };
   }
 
-  /** The messages of a former list were purged before the key became a stream, and do not count. */
+  /** Returns the first offset that counts as added. A former list's purged values do not count. */
   private static long origin(Stream stream) {
     TopicLog log = stream.reader().log();
     return log.purged() >= log.stampedFrom()

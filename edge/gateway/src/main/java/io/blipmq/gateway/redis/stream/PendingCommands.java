@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 record PendingCommands(Streams streams) {
   private static final long MAX_AUTOCLAIM_COUNT = Long.MAX_VALUE / 16;
 
-  /** What a row of XPENDING takes beside the consumer's name, in bytes. */
+  /** The size of an XPENDING row without the consumer's name, in bytes. */
   private static final long ROW_BYTES = 120;
 
   /** The extended form of XPENDING. */

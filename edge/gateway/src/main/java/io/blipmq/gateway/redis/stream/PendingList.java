@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * the entries that were deleted while they were pending.
  */
 final class PendingList {
-  /** What a deleted pending entry takes, in bytes. */
+  /** The memory charged for a deleted pending entry, in bytes. */
   private static final int DELETED_BYTES = 160;
 
   /** How many pending entries are fetched from the engine at a time. */
@@ -177,7 +177,7 @@ final class PendingList {
     }
   }
 
-  /** Settles an offset for XDEL. If it is pending it stays so, without its message. */
+  /** Settles an offset for XDEL. A pending entry stays listed, without its message. */
   void delete(long offset) {
     Lease lease = leases.find(offset);
     if (lease != null) {

@@ -7,9 +7,9 @@ import io.blipmq.gateway.redis.resp.RedisError;
 /**
  * The options of XREAD and XREADGROUP.
  *
- * @param count the most entries of each key
- * @param group the index of the group's name, which the consumer's follows; 0 if there is none
- * @param firstKey the index of the first key; as many IDs follow the keys
+ * @param count the maximum number of entries for each key
+ * @param group the index of the group's name, followed by the consumer's; 0 if there is none
+ * @param firstKey the index of the first key; one ID for each key follows the keys
  */
 record ReadOptions(long blockMillis, long count, boolean noAck, int group, int firstKey, int keys) {
   static ReadOptions parse(Arguments args, boolean forGroup) {

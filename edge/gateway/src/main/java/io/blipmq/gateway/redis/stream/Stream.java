@@ -16,11 +16,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the gateway keeps for one topic that Redis clients use as a stream, until the topic is
- * deleted. Any thread; its lock orders deletions, trimming, and the creation of groups.
+ * The gateway's state for one topic that is used as a stream, kept until the topic is deleted. Any
+ * thread; its lock orders deletions, trimming, and the creation of groups.
  */
 final class Stream {
-  /** What a stream takes of the memory limit beside its topic, in bytes. */
+  /** The memory charged for a stream in addition to its topic, in bytes. */
   static final int BYTES = 512;
 
   private static final long APPROXIMATE_TRIM_NANOS = 1_000_000_000;
@@ -59,7 +59,9 @@ final class Stream {
     return Math.max(0, reader.end() - first - deleted.countFrom(first));
   }
 
-  /** The offset from which on there are so many entries before another offset. */
+  /**
+   * Returns the offset of the last {@code count} entries before {@code end}, skipping deleted ones.
+   */
   synchronized long offsetOfLast(long count, long end) {
     long at = end;
     long left = count;
@@ -99,10 +101,10 @@ final class Stream {
   }
 
   /**
-   * Hides entries that were found, and settles them in all groups.
+   * Hides existing entries, and settles them in all groups.
    *
-   * @param recorded told when the journal has it, unless the result is 0
-   * @return how many were not deleted before
+   * @param recorded told when the journal has the change, unless the result is 0
+   * @return how many were not already deleted
    */
   synchronized int delete(List<StreamId> ids, MessageLog.AppendListener recorded) {
     StreamId max = StreamId.MIN;
@@ -151,7 +153,7 @@ final class Stream {
     return known != null && known.engine().equals(found) ? known : refresh(name);
   }
 
-  /** Replaces what is kept for a name, if the engine has another group or none under it. */
+  /** Replaces the cached group of a name if the engine has deleted or recreated it. */
   private synchronized @Nullable Group refresh(String name) {
     Group known = groups.get(name);
     GroupAccess found =
@@ -166,14 +168,14 @@ final class Stream {
         : groups.computeIfAbsent(name, ignored -> new Group(streams, reader, found));
   }
 
-  /** The groups of exactly this topic, whoever made them. */
+  /** Returns the groups of exactly this topic, from every protocol. */
   List<Group> groups() {
     return engine.groups(topic().name()).stream()
         .flatMap(one -> java.util.stream.Stream.ofNullable(group(one.name())))
         .toList();
   }
 
-  /** Creates a group that goes on at an offset, which is the first one behind an ID. */
+  /** Creates a group at an offset, which is the first one after the given ID. */
   synchronized void createGroup(
       String name, StreamId after, long offset, ConsumerState.RecordedListener recorded) {
     if (broker.hasGroup(topic().name(), name)) {
@@ -188,7 +190,7 @@ final class Stream {
     created.afterRecorded(recorded);
   }
 
-  /** Returns false if there is no such group. */
+  /** Deletes a group; returns false if it does not exist. */
   synchronized boolean deleteGroup(String name) {
     Group group = groups.remove(name);
     if (group != null) {
@@ -211,7 +213,7 @@ final class Stream {
 
   // ---- upkeep
 
-  /** Lets go of what has ended or has not been used for long. */
+  /** Releases deleted groups, unused consumer names, and ranges that are no longer needed. */
   synchronized void sweep() {
     for (String name : groups.keySet()) {
       Group group = refresh(name);
@@ -226,7 +228,7 @@ final class Stream {
     }
   }
 
-  /** Gives back what its groups have in flight; the gateway is closing. */
+  /** Returns its groups' pending entries to the engine, because the gateway is closing. */
   void close() {
     groups.values().forEach(Group::close);
   }

@@ -12,7 +12,7 @@ record StreamId(long millis, long sequence) implements Comparable<StreamId> {
   static final StreamId MIN = new StreamId(0, 0);
   static final StreamId MAX = new StreamId(-1, -1);
 
-  /** An argument that must be an ID; a missing sequence is 0. */
+  /** Parses an argument that must be an ID; a missing sequence is 0. */
   static StreamId parse(Arguments args, int index) {
     return orInvalid(parseOrNull(args.shown(index), 0));
   }

@@ -46,7 +46,7 @@ public final class Streams implements DataType {
   private final Sweep sweep = new Sweep();
   private volatile boolean closed;
 
-  /** Takes over what the broker's tables have of earlier runs. */
+  /** Loads the state of earlier runs from the broker's tables, and removes obsolete rows. */
   public Streams(Keyspace keys) {
     this.keys = keys;
     this.broker = keys.broker();
@@ -180,14 +180,14 @@ public final class Streams implements DataType {
     }
   }
 
-  /** A key that the client may read. */
+  /** Returns the key of a name, after checking that the client may read it. */
   static Key readable(Client client, byte[] name) {
     Key key = client.key(name);
     client.access().subscribe(key.topic());
     return key;
   }
 
-  /** The stream of a key, which may be any topic that is no list; null if there is none. */
+  /** Returns the stream of a key, or null. Any topic that is not a list can be read as a stream. */
   @Nullable Stream find(Key key) {
     BrokerTopic topic = keys.find(key);
     if (topic == null || !isStream(topic)) {

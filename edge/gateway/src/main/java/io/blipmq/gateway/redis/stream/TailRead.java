@@ -25,12 +25,12 @@ final class TailRead extends Wait {
   private final List<Runnable> watches = new ArrayList<>();
   private boolean loading;
 
-  /** What the virtual thread has found; null until it has ended. */
+  /** The virtual thread's result; null until it has finished. */
   private volatile @Nullable Loaded loaded;
 
   private record Loaded(Optional<Reply> reply) {}
 
-  /** A key and where its reading begins. */
+  /** A key and the position to read from. */
   private static final class Source {
     final Key key;
 
@@ -39,7 +39,7 @@ final class TailRead extends Wait {
 
     @Nullable Stream stream;
 
-    /** Where the stream ended when it was last found to have nothing. */
+    /** The end of the stream at the last read that found nothing. */
     long end;
 
     Source(Key key, @Nullable Stream stream) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** The options of XADD and XTRIM. One thread at a time. */
 final class Trim {
   /**
-   * With {@code MAXLEN ~}, XADD trims when a stream has so many entries too many, as Redis does.
+   * With {@code MAXLEN ~}, XADD trims once a stream has this many surplus entries, as Redis does.
    */
   private static final int SLACK = 100;
 
@@ -20,7 +20,7 @@ final class Trim {
 
   private Trim() {}
 
-  /** Reads the options behind the key; for XADD, up to the ID. */
+  /** Parses the options after the key; for XADD, up to the ID. */
   static Trim parse(Arguments args, boolean add) {
     Trim trim = new Trim();
     while (trim.end < args.size() && !(add && isStar(args.bytes(trim.end)))) {
@@ -45,7 +45,7 @@ final class Trim {
     return argument.length == 1 && argument[0] == '*';
   }
 
-  /** Returns false at the ID of XADD. */
+  /** Parses one option; returns false on reaching XADD's ID. */
   private boolean option(Arguments args, boolean add) {
     boolean more = end + 1 < args.size();
     if (more && (args.is(end, "maxlen") || args.is(end, "minid"))) {
@@ -88,7 +88,7 @@ final class Trim {
     }
   }
 
-  /** The index of the first argument behind the options. */
+  /** Returns the index of the first argument after the options. */
   int end() {
     return end;
   }
@@ -97,7 +97,7 @@ final class Trim {
     return maxLength >= 0 || minId != null;
   }
 
-  /** False with NOMKSTREAM. */
+  /** Returns whether XADD may create the stream: false with NOMKSTREAM. */
   boolean creates() {
     return creates;
   }
@@ -110,7 +110,7 @@ final class Trim {
     return minId == null ? stream.length() - SLACK >= maxLength : stream.isTrimDue();
   }
 
-  /** The offset to trim up to, for a stream that ends at another. May read from the journal. */
+  /** Returns the offset to trim up to, given the stream's end. May read from the journal. */
   long offset(Stream stream, long streamEnd) {
     EntryReader reader = stream.reader();
     long offset =

@@ -41,7 +41,7 @@ record WriteCommands(Streams streams) {
       streams.keys().services().refuseIfGoingDown();
       streams.create(key);
     }
-    // Somebody may have deleted the topic since, and this makes it again.
+    // If the topic was deleted meanwhile, this creates it again.
     BrokerTopic topic = Streams.stamped(client.published(key));
     List<Message> message = List.of(Fields.message(args, trim.end() + 1));
     if (!trim.isSet()) {
@@ -58,7 +58,9 @@ record WriteCommands(Streams streams) {
     return out -> out.bulk(millis + "-" + offset);
   }
 
-  /** Trims behind an entry that is stored, so nothing that goes wrong here fails the XADD. */
+  /**
+   * Trims after an XADD. The entry is already stored, so a failure here does not fail the command.
+   */
   private Reply trimmed(Client client, Key key, Stream stream, Trim trim, StreamId added) {
     Reply id = id(added.sequence(), added.millis());
     if (!trim.isDue(stream)) {
@@ -74,7 +76,7 @@ record WriteCommands(Streams streams) {
               stream.trim(before);
             }
           } catch (BlipException e) {
-            // The next XADD trims what this one could not.
+            // The next XADD trims instead.
           }
           return id;
         });
