@@ -34,7 +34,7 @@ final class ClusterLog implements MessageLog {
   private static final Logger LOG = Logger.of(ClusterLog.class);
 
   /** How far a follower's engine may lag behind its journal, in bytes. */
-  private static final long MOST_BYTES = 32L << 20;
+  private static final long MAX_BYTES = 32L << 20;
 
   /** How often a follower's engine releases memory and journal space. */
   private static final long PAUSE_NANOS = 1_000_000_000;
@@ -340,7 +340,7 @@ final class ClusterLog implements MessageLog {
     if (state == State.ENDED) {
       return Optional.of(true);
     }
-    if (shownBytes > 0 && shownBytes + next.bytes() > MOST_BYTES) {
+    if (shownBytes > 0 && shownBytes + next.bytes() > MAX_BYTES) {
       return Optional.empty();
     }
     shownBytes += next.bytes();

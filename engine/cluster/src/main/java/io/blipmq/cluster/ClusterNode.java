@@ -46,7 +46,7 @@ public final class ClusterNode implements AutoCloseable {
 
   private static final long ROUND_NANOS = 1_000_000_000;
   private static final long SOON_NANOS = 60_000_000_000L;
-  private static final int MOST_FAILURES = 5;
+  private static final int MAX_FAILURES = 5;
 
   private static final long HANDOVER_NANOS = 3_000_000_000L;
 
@@ -306,7 +306,7 @@ public final class ClusterNode implements AutoCloseable {
       if (now == null || !now.applying().passTo(next, stored, led)) {
         leave();
         if (now != null && now.applying().hasFailed()) {
-          awaitUse();
+          awaitRejoin();
         }
         join(next, stored);
       }
@@ -345,17 +345,17 @@ public final class ClusterNode implements AutoCloseable {
    * Waits for disk space before rejoining, since a full disk is the likely cause of the failure.
    * After too many failures, waits until the node is stopped.
    */
-  private void awaitUse() {
+  private void awaitRejoin() {
     boolean soon = threads.nanos() - startedNanos < SOON_NANOS;
     failures = soon ? failures + 1 : 0;
     problem = supervision.ownShortage();
-    if (failures > MOST_FAILURES) {
+    if (failures > MAX_FAILURES) {
       problem =
           "this node's replication has stopped %d times; check its log, fix the cause, and restart it"
               .formatted(failures);
       LOG.error("event=cluster_node_stopped node={} reason=\"{}\"", config.node(), problem);
     }
-    while (failures > MOST_FAILURES || !supervision.ownShortage().isEmpty()) {
+    while (failures > MAX_FAILURES || !supervision.ownShortage().isEmpty()) {
       if (monitor.until(() -> closing, ROUND_NANOS)) {
         throw new BlipException.ShuttingDown("this node is shutting down");
       }

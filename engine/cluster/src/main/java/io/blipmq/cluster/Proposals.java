@@ -23,10 +23,10 @@ import java.util.Optional;
  */
 final class Proposals {
   /** Each entry has a fixed cost on every node, so fewer and larger ones are faster. */
-  private static final int MOST_UNDER_WAY = 2;
+  private static final int MAX_IN_FLIGHT = 2;
 
   private static final int BATCH_BYTES = 1 << 20;
-  private static final long MOST_BYTES = 128L << 20;
+  private static final long MAX_BYTES = 128L << 20;
   private static final int LARGEST_RECORD = Replicator.MAX_ENTRY_BYTES - BatchCodec.HEADER_BYTES;
 
   private final NodeThreads threads;
@@ -36,7 +36,7 @@ final class Proposals {
   // All guarded by the monitor.
 
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
-  private final ArrayDeque<Proposed> underWay = new ArrayDeque<>();
+  private final ArrayDeque<Proposed> inFlight = new ArrayDeque<>();
   private long bytes;
   private long lastNumber;
   private boolean ended;
@@ -104,15 +104,15 @@ final class Proposals {
     if (closed) {
       return Optional.of(notLeading());
     }
-    if (carriesMessages(next.record) && bytes > 0 && bytes + next.bytes > MOST_BYTES) {
+    if (carriesMessages(next.record) && bytes > 0 && bytes + next.bytes > MAX_BYTES) {
       return Optional.of(
           new BlipException.QueueFull(
               "%d bytes are waiting to be replicated, and the limit is %d; slow down"
-                  .formatted(bytes, MOST_BYTES)));
+                  .formatted(bytes, MAX_BYTES)));
     }
     bytes += next.bytes;
     waiting.add(next);
-    if (waiting.size() == 1 && underWay.size() < MOST_UNDER_WAY) {
+    if (waiting.size() == 1 && inFlight.size() < MAX_IN_FLIGHT) {
       monitor.wake();
     }
     return Optional.empty();
@@ -157,7 +157,7 @@ final class Proposals {
     if (ended) {
       return Optional.of(Optional.empty());
     }
-    if (waiting.isEmpty() || underWay.size() >= MOST_UNDER_WAY) {
+    if (waiting.isEmpty() || inFlight.size() >= MAX_IN_FLIGHT) {
       return Optional.empty();
     }
     List<LogRecord> records = new ArrayList<>();
@@ -172,18 +172,18 @@ final class Proposals {
     lastNumber++;
     var proposed =
         new Proposed(new Batch(term, lastNumber, records), size, listeners, threads.nanos());
-    underWay.add(proposed);
+    inFlight.add(proposed);
     return Optional.of(Optional.of(proposed));
   }
 
   /** Returns the oldest batch in flight; empty if there is none, or the lead is lost. */
   Optional<Proposed> first() {
-    return monitor.locked(() -> ended ? Optional.empty() : Optional.ofNullable(underWay.peek()));
+    return monitor.locked(() -> ended ? Optional.empty() : Optional.ofNullable(inFlight.peek()));
   }
 
   /** Removes a batch that has been stored and confirmed. */
   void done(Proposed batch) {
-    monitor.change(() -> bytes -= underWay.remove(batch) ? batch.bytes : 0);
+    monitor.change(() -> bytes -= inFlight.remove(batch) ? batch.bytes : 0);
   }
 
   /** Stops proposing and answering, because the lead is lost. Any thread. */
@@ -204,9 +204,9 @@ final class Proposals {
     monitor.change(() -> {
       closed = true;
       ended = true;
-      proposed.addAll(underWay);
+      proposed.addAll(inFlight);
       rest.addAll(waiting);
-      underWay.clear();
+      inFlight.clear();
       waiting.clear();
       bytes = 0;
     });

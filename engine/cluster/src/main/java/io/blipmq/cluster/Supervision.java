@@ -35,7 +35,7 @@ final class Supervision {
   /**
    * Purging pauses for this many checks after a copy, while the other node reads it and catches up.
    */
-  private static final int LOOKS_AFTER_COPY = 60;
+  private static final int CHECKS_AFTER_COPY = 60;
 
   private final ClusterConfig config;
   private final HealthLog healthLog = new HealthLog();
@@ -45,7 +45,7 @@ final class Supervision {
   private final Neighbours neighbours;
 
   private Optional<String> leader = Optional.empty();
-  private int looksUntilPurge;
+  private int checksUntilPurge;
   private long lastProgress;
   private int stalledChecks;
   private volatile String keys = "";
@@ -89,9 +89,9 @@ final class Supervision {
     healthLog.check(
         others.stream().collect(toMap(node -> node, node -> NodeStats.State.of(answers.get(node)))),
         neighbours.mismatch(keys));
-    looksUntilPurge = copied ? LOOKS_AFTER_COPY : Math.max(0, looksUntilPurge - 1);
+    checksUntilPurge = copied ? CHECKS_AFTER_COPY : Math.max(0, checksUntilPurge - 1);
     LogPosition synced = log.synced();
-    if (looksUntilPurge == 0 && !synced.equals(LogPosition.NONE)) {
+    if (checksUntilPurge == 0 && !synced.equals(LogPosition.NONE)) {
       replicator.purge(synced, neighbours.appliedBy(others));
     }
     logBytes = bytesIn(config.folder());

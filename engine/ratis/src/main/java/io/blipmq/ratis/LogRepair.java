@@ -65,7 +65,7 @@ final class LogRepair {
         continue;
       }
       for (LogSegment segment : LogSegment.newestFirst(group.resolve("current"))) {
-        if (!mend(segment, applied)) {
+        if (!repairSegment(segment, applied)) {
           setAside(folder, group, segment.file());
           break;
         }
@@ -86,7 +86,7 @@ final class LogRepair {
   }
 
   /** Returns false if the segment is damaged. */
-  private static boolean mend(LogSegment segment, long applied) throws IOException {
+  private static boolean repairSegment(LogSegment segment, long applied) throws IOException {
     byte[] bytes = Files.readAllBytes(segment.file());
     long index = segment.start();
     int at = 0;

@@ -21,7 +21,7 @@ record LogSegment(Path file, long start, OptionalLong end, long bytes) {
   private static final Pattern NAME = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-(\\d+))?");
 
   /** Limits the entries that are kept, because Ratis indexes every entry on the heap. */
-  private static final long MOST_ENTRIES = 200_000;
+  private static final long MAX_ENTRIES = 200_000;
 
   /**
    * Returns the last index to purge so that the newest segments keep about {@code bytes} bytes, or
@@ -32,7 +32,7 @@ record LogSegment(Path file, long start, OptionalLong end, long bytes) {
     long missing = bytes;
     long index = Long.MAX_VALUE;
     for (LogSegment segment : segments) {
-      if (missing <= 0 || segments.getFirst().start - segment.start > MOST_ENTRIES) {
+      if (missing <= 0 || segments.getFirst().start - segment.start > MAX_ENTRIES) {
         break;
       }
       missing -= segment.bytes;

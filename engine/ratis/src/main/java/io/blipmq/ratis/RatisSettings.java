@@ -28,9 +28,9 @@ final class RatisSettings {
   private static final int FRAME_BYTES = 8;
 
   /** The maximum number of entries in one request to a follower. */
-  private static final int MOST_AT_ONCE = 32;
+  private static final int MAX_ENTRIES_PER_REQUEST = 32;
 
-  private static final SizeInBytes MOST_WAITING = SizeInBytes.valueOf("512MB");
+  private static final SizeInBytes MAX_QUEUED_BYTES = SizeInBytes.valueOf("512MB");
 
   private RatisSettings() {}
 
@@ -77,11 +77,11 @@ final class RatisSettings {
     SizeInBytes largest = SizeInBytes.valueOf(Replicator.MAX_ENTRY_BYTES + ENVELOPE_BYTES);
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(settings, largest);
     // A follower answers no heartbeat while it stores a request, so keep requests small.
-    RaftServerConfigKeys.Log.Appender.setBufferElementLimit(settings, MOST_AT_ONCE);
+    RaftServerConfigKeys.Log.Appender.setBufferElementLimit(settings, MAX_ENTRIES_PER_REQUEST);
     RaftServerConfigKeys.Log.setWriteBufferSize(
         settings, SizeInBytes.valueOf(largest.getSize() + FRAME_BYTES));
-    RaftServerConfigKeys.Write.setByteLimit(settings, MOST_WAITING);
-    RaftServerConfigKeys.Log.setQueueByteLimit(settings, MOST_WAITING);
+    RaftServerConfigKeys.Write.setByteLimit(settings, MAX_QUEUED_BYTES);
+    RaftServerConfigKeys.Log.setQueueByteLimit(settings, MAX_QUEUED_BYTES);
     // Skip the extra entry after each commit: a starting node learns the commit index from the
     // leader.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);
