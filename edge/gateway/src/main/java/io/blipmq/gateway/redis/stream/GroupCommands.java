@@ -1,16 +1,12 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.Broker;
-import io.blipmq.core.admin.AuditEvent;
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** XGROUP. On event loops. */
@@ -148,14 +144,16 @@ record GroupCommands(Streams streams) {
   }
 
   private Reply destroy(Client client, Key key, Stream stream, Group group) {
-    streams.keys().checkDestroy(client.access(), key);
-    Broker broker = streams.keys().broker();
-    String name = group.engine().name();
-    boolean deleted = stream.deleteGroup(name);
     PendingReply reply = client.pending();
-    RecordedListener answer = reply.whenRecorded(Reply.integer(deleted ? 1 : 0));
-    var event = new AuditEvent("group.deleted", key.topic(), Map.of("group", name));
-    broker.afterRecorded(key.topic(), name, deleted ? client.audited(event, answer) : answer);
-    return reply;
+    boolean deleted =
+        client
+            .broker()
+            .deleteGroup(
+                key.topic(),
+                group.engine().name(),
+                streams.keys().ownGroups(key),
+                reply.whenRecorded(Reply.integer(1)));
+    stream.refresh(group.engine().name());
+    return deleted ? reply : Reply.integer(0);
   }
 }

@@ -154,7 +154,7 @@ final class Stream {
   }
 
   /** Replaces the cached group of a name if the engine has deleted or recreated it. */
-  private synchronized @Nullable Group refresh(String name) {
+  synchronized @Nullable Group refresh(String name) {
     Group known = groups.get(name);
     GroupAccess found =
         topic().deleted() ? null : engine.findGroup(topic().name(), name).orElse(null);
@@ -188,16 +188,6 @@ final class Stream {
       moved(group, after);
     }
     created.afterRecorded(recorded);
-  }
-
-  /** Deletes a group; returns false if it does not exist. */
-  synchronized boolean deleteGroup(String name) {
-    Group group = groups.remove(name);
-    if (group != null) {
-      group.close();
-      GroupNames.forget(broker, group.engine());
-    }
-    return broker.deleteGroup(topic().name(), name);
   }
 
   /** Moves a group; it forgets its pending entries. */

@@ -3,11 +3,11 @@ package io.blipmq.gateway.redis.stream;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
@@ -66,13 +66,20 @@ record WriteCommands(Streams streams) {
     if (!trim.isDue(stream)) {
       return id;
     }
-    Access access = client.access();
+    BrokerAccess access;
+    try {
+      access = client.broker();
+    } catch (BlipException.NotPermitted e) {
+      // An XADD that is redone after a crash has no client, and so only adds.
+      return id;
+    }
     return streams.answer(
         client,
         () -> {
           try {
             long before = trim.offset(stream, added.sequence() + 1);
-            if (before > stream.reader().first() && streams.keys().mayDestroy(access, key)) {
+            if (before > stream.reader().first()
+                && access.mayDestroy(key.topic(), streams.keys().ownGroups(key))) {
               stream.trim(before);
             }
           } catch (BlipException e) {
@@ -85,7 +92,7 @@ record WriteCommands(Streams streams) {
   Reply trim(Client client, Arguments args) {
     Trim trim = Trim.parse(args, false);
     Key key = client.key(args.bytes(1));
-    streams.keys().checkDestroy(client.access(), key);
+    client.broker().checkDestroy(key.topic(), streams.keys().ownGroups(key));
     Stream stream = streams.find(key);
     if (stream == null) {
       return Reply.integer(0);
@@ -103,7 +110,7 @@ record WriteCommands(Streams streams) {
 
   Reply delete(Client client, Arguments args) {
     Key key = client.key(args.bytes(1));
-    streams.keys().checkDestroy(client.access(), key);
+    client.broker().checkDestroy(key.topic(), streams.keys().ownGroups(key));
     if (streams.find(key) == null) {
       return Reply.integer(0);
     }
