@@ -34,6 +34,7 @@ final class CommandTable {
     } else {
       missing = new MissingCommands(channels.broker().environment().nanos());
       channels.broker().explainer().add(missing);
+      add(new KnownScripts(this, missing).commands());
     }
     add(ConnectionCommands.all());
     add(ServerCommands.all());
@@ -67,7 +68,7 @@ final class CommandTable {
   Command find(Arguments args) {
     String name = args.word(0);
     Command command = commands.get(name);
-    if (command != null) {
+    if (command != null && !KnownScripts.isUnknown(args)) {
       return command;
     }
     throw missing == null ? RedisError.readOnly() : missing.refuse(args);

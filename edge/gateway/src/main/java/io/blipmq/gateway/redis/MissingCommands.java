@@ -53,7 +53,7 @@ final class MissingCommands implements Check {
                   + " sets."
                   + FRAMEWORKS),
           new Family(
-              "ltrim|lset|linsert|lpos|[lr]pushx|b?lmpop|sort",
+              "lset|linsert|sort",
               true,
               "BlipMQ stores a list as a log: push, pop or move its values"),
           new Family("flush.*|keys", false, "list keys with SCAN, and delete them with DEL"),
