@@ -50,7 +50,7 @@ export function path(names: string[], query: Record<string, string | number | un
 }
 
 function parseNode(address: string, tls: boolean): URL {
-  const [, scheme = '', rest = ''] = /^(?:(\w+):\/\/)?(.*)$/.exec(address.trim()) ?? [];
+  const [, scheme = '', rest = ''] = /^(?:(\w+):(?=\/\/))?(?:\/\/)?(.*)$/.exec(address.trim()) ?? [];
   const port = scheme.startsWith('http') || /:\d+(\/|$)/.test(rest) ? '' : ':7878';
   const text = `${tls || scheme.endsWith('s') ? 'https' : 'http'}://${rest}${port}`;
   if (!['', 'http', 'https', 'blip', 'blips'].includes(scheme) || !URL.canParse(text)) {

@@ -156,6 +156,16 @@ queueTest('topics and schedules', async ({ queue }) => {
   assert.deepEqual(seen, [['k', { n: 1 }], [undefined, 'report']]);
 });
 
+queueTest('a redirect leads to the leader', async ({ queue: { name } }) => {
+  // A follower's Location has no scheme.
+  const follower = createServer((socket) =>
+    socket.resume().end(`HTTP/1.1 307 Redirect\r\nLocation: //${broker.address}/api/v1/\r\nConnection: close\r\n\r\n`),
+  );
+  await once(follower.listen(0, '127.0.0.1').unref(), 'listening');
+  const queue = new Queue(name, { address: `127.0.0.1:${follower.address().port}`, apiKey: 'secret' });
+  assert.equal(await (await queue.enqueue(1)).status(), 'waiting');
+});
+
 queueTest('a node that is down is skipped, and errors say what to do', async ({ queue: { name } }) => {
   const closing = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   await once(closing.unref(), 'listening');

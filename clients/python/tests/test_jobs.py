@@ -6,6 +6,7 @@ import signal
 import socket
 import threading
 from datetime import datetime, timedelta, timezone
+from http.server import BaseHTTPRequestHandler, HTTPServer
 
 from blipmq import Client, JobFailed, Queue, Refused, Reject, Topic, Unavailable
 from blipmq._client import path
@@ -175,6 +176,22 @@ class JobsTest(BrokerTest):
         self.assertEqual(
             [(each.key, each.data) for each in (next(messages), next(messages))], [("k", {"n": 1}), (None, "report")]
         )
+
+    def test_a_redirect_leads_to_the_leader(self):
+        leader = self.broker.address
+
+        class Follower(BaseHTTPRequestHandler):
+            def do_GET(self):
+                # A follower's Location has no scheme.
+                self.send_response_only(307)
+                self.send_header("Location", f"//{leader}{self.path}")
+                self.end_headers()
+
+        with HTTPServer(("127.0.0.1", 0), Follower) as follower:
+            threading.Thread(target=follower.handle_request, daemon=True).start()
+            client = Client(f"127.0.0.1:{follower.server_port}", api_key="secret")
+            self.addCleanup(client.close)
+            self.assertEqual(Queue(self.name, client).enqueue(1).status(), "waiting")
 
     def test_a_node_that_is_down_is_skipped_and_errors_say_what_to_do(self):
         with socket.socket() as unused:

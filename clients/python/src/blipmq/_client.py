@@ -43,7 +43,7 @@ class Node(NamedTuple):
 
     @classmethod
     def parse(cls, address: str, tls: bool) -> Node:
-        url = urlsplit(address if "://" in address else "//" + address)
+        url = urlsplit(address if "//" in address else "//" + address)
         try:
             port = url.port or {"http": 80, "https": 443}.get(url.scheme, DEFAULT_PORT)
         except ValueError:
