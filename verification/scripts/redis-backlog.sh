@@ -2,13 +2,15 @@
 # Pushes values of 1 KB to one Redis list of a broker with a heap of 128 MB, kills the broker with
 # SIGKILL, starts it again, and checks that all of them come out in order.
 #
-#   verification/scripts/redis-backlog.sh [megabytes]        5120 unless told otherwise
+#   verification/scripts/redis-backlog.sh [megabytes] [queue|stack]     default: 5120 queue
 #
 # Needs valkey-cli, and that much free space in TMPDIR.
 set -euo pipefail
 
 megabytes=${1:-5120}
 values=$((megabytes * 1024))
+pop=rpop
+[[ ${2:-queue} == queue ]] || pop=lpop
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 work=$(mktemp -d)
 broker=''
@@ -50,8 +52,9 @@ length=$(redis llen q)
 [[ $length == "$values" ]] || fail "the list has $length of $values values after the kill"
 echo "redis-backlog: serves again after $SECONDS s"
 
-redis --raw -r $((values / 512)) rpop q 512 |
-  awk -v n="$values" 'substr($0, 1, 10) + 0 != NR || length($0) != 1024 { bad = 1; exit }
+redis --raw -r $((values / 512)) "$pop" q 512 |
+  awk -v n="$values" -v pop="$pop" '
+    substr($0, 1, 10) + 0 != (pop == "rpop" ? NR : n + 1 - NR) || length($0) != 1024 { bad = 1; exit }
     END { exit bad || NR != n }' || fail "the values did not come out whole and in order"
 [[ $(redis llen q) == 0 ]] || fail "the list is not empty at the end"
 echo "redis-backlog: passed: $megabytes MB through a SIGKILL, in order, after $SECONDS s"

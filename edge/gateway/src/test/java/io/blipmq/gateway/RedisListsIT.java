@@ -2,6 +2,7 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.table.Table;
@@ -119,6 +120,18 @@ final class RedisListsIT extends RedisFixture {
     kill();
     redis.is("LRANGE done 0 -1", "[a]").is("LRANGE busy 0 -1", "[x, b]");
     redis.is("LRANGE other 0 -1", "[c]").is("XLEN q", ":1");
+  }
+
+  @Test
+  void aViewSurvivesAKillIfItsGroupKeepsLeases() {
+    redis.is("RPUSH q a b c", ":3");
+    gateway.broker().admin().alterGroup("q", "redis", GroupSettings.unchanged().withKeepLeases(true));
+    redis.is("LMOVE q busy LEFT RIGHT", "a").is("LMOVE q busy LEFT RIGHT", "b");
+    kill();
+    redis.is("LRANGE busy 0 -1", "[a, b]").is("LRANGE q 0 -1", "[c]").is("LREM busy 1 a", ":1");
+    gateway.advance(Duration.ofMinutes(61));
+    gateway.advance(Duration.ofMinutes(1));
+    redis.is("LRANGE q 0 -1", "[b, c]").is("LLEN busy", ":0");
   }
 
   @Test

@@ -146,7 +146,11 @@ final class ValkeyCommands {
   /** Deletes a key, or asks about keys or the connection. */
   List<String> general() {
     String key = pick(words(stages, streams));
-    return switch (random.nextInt(10)) {
+    return switch (random.nextInt(15)) {
+      // No key expires within a conversation.
+      case 10, 11 -> words("EXPIRE", key, 1_000_000, rarely(pick("NX", "XX")));
+      case 12 -> words("PERSIST", key);
+      case 13, 14 -> words("TTL", key);
       case 0 -> words(pick("DEL", "UNLINK"), key, prefix + "none");
       case 1, 2 -> words("EXISTS", key, maybe(key, pick(lists)));
       case 3, 4, 5 -> words("TYPE", key);

@@ -84,6 +84,7 @@ final class ValkeySide implements AutoCloseable {
         command.stream().skip(1).forEach(ids::remove);
         yield reply;
       }
+      case "TTL" -> reply.text().startsWith("-") ? reply : MASK;
       case "XREAD", "XREADGROUP" -> byKey(reply);
       case "XINFO" -> named(command.get(2), masked(reply));
       case "XPENDING" -> named(command.get(1), command.size() == 3 ? reply : withoutIdle(reply));

@@ -1,8 +1,5 @@
 package io.blipmq.gateway.redis;
 
-import io.blipmq.api.BlipException;
-import io.blipmq.api.Durability;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
 import io.blipmq.gateway.redis.resp.Arguments;
@@ -52,19 +49,7 @@ final class Execution {
       return head;
     }
     PendingReply reply = connection.pending();
-    var stored =
-        new MessageLog.AppendListener() {
-          @Override
-          public void appended(Durability durability) {
-            reply.complete(head);
-          }
-
-          @Override
-          public void failed(BlipException reason) {
-            reply.complete(RedisError.of(reason));
-          }
-        };
-    entry = connection.pendingPushes().store(pushes, stored);
+    entry = connection.pendingPushes().store(pushes, reply.whenAppended(head));
     return reply;
   }
 

@@ -58,7 +58,7 @@ final class KeyCommands {
     return out -> out.status(type);
   }
 
-  private boolean exists(Key key) {
+  boolean exists(Key key) {
     return !type(key).equals(NONE);
   }
 
@@ -77,12 +77,20 @@ final class KeyCommands {
 
   private Reply delete(Client client, Arguments args) {
     List<Key> existing = visible(client, args).stream().filter(this::exists).toList();
-    for (Key key : existing) {
-      if (keys.typeOf(key) == null && keys.broker().hasTopic(key.topic())) {
-        client.access().manage();
-      }
-      client.broker().checkDestroy(key.topic(), keys.ownGroups(key));
+    existing.forEach(key -> checkDelete(client, key));
+    return delete(client, existing);
+  }
+
+  /** Throws NOPERM unless the client may delete a key that exists. */
+  void checkDelete(Client client, Key key) {
+    if (keys.typeOf(key) == null && keys.broker().hasTopic(key.topic())) {
+      client.access().manage();
     }
+    client.broker().checkDestroy(key.topic(), keys.ownGroups(key));
+  }
+
+  /** Deletes keys that have passed {@link #checkDelete}, and answers how many there were. */
+  Reply delete(Client client, List<Key> existing) {
     existing.forEach(lists::beforeDeleting);
     Recording recording = new Recording(client);
     int deleted = 0;

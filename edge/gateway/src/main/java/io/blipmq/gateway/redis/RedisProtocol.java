@@ -84,7 +84,10 @@ public final class RedisProtocol implements Protocol {
     CommandTable commands = new CommandTable(channels, sentinel);
     keys.types().forEach(type -> commands.add(type.commands()));
     commands.add(channels.commands());
-    commands.add(new KeyCommands(keys, lists).all());
+    KeyCommands general = new KeyCommands(keys, lists);
+    commands.add(general.all());
+    commands.add(new ExpiryCommands(keys, lists, general).all());
+    keys.expirations().recover();
     PendingPushes pushes = new PendingPushes(services, commands::find);
     pushes.recover();
     pendingPushes = pushes;

@@ -18,6 +18,13 @@ public interface DataType {
   /** Another type is about to create the key, which this one does not hold. */
   default void vacate(Key key) {}
 
+  /**
+   * Called before the key's topic is deleted, for keys of every type.
+   *
+   * @throws Postponed if the deletion has to wait
+   */
+  default void beforeDeleting(Key key) {}
+
   /** DEL has deleted the key's topic, if it had one. Called for keys of every type. */
   void deleted(Key key);
 

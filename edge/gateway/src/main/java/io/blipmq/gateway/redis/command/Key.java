@@ -52,6 +52,11 @@ public final class Key {
     return key.topic.equals(topic) ? Optional.of(key) : Optional.empty();
   }
 
+  /** Returns a key that stands for a topic, for the broker's own use. Its name is empty. */
+  static Key ofTopic(String topic) {
+    return new Key(new byte[0], topic);
+  }
+
   /** Any bytes as a text, without loss. */
   public static String text(byte[] bytes) {
     String plain = new String(bytes, StandardCharsets.UTF_8);

@@ -33,6 +33,7 @@ public final class Keyspace {
   private final GatewayServices services;
   private final Duration ackDeadline;
   private final Watches watches;
+  private final Expirations expirations;
   private final Table declared;
   private final List<DataType> types = new CopyOnWriteArrayList<>();
   private final Semaphore slowCommands = new Semaphore(MAX_SLOW_COMMANDS, true);
@@ -42,6 +43,7 @@ public final class Keyspace {
     this.ackDeadline = ackDeadline;
     this.waitMemory = new WaitMemory(services);
     this.watches = new Watches(services.broker());
+    this.expirations = new Expirations(this, services.broker());
     this.declared = services.broker().table(BrokerAccess.DECLARED_STREAMS);
     declared.entries().keySet().stream()
         .filter(name -> !services.broker().hasTopic(name))
@@ -55,6 +57,10 @@ public final class Keyspace {
 
   public List<DataType> types() {
     return types;
+  }
+
+  public Expirations expirations() {
+    return expirations;
   }
 
   public GatewayServices services() {
@@ -120,6 +126,9 @@ public final class Keyspace {
   public void claim(Key key, DataType wanted) {
     check(key, wanted);
     types.stream().filter(type -> !type.equals(wanted)).forEach(type -> type.vacate(key));
+    if (expirations.has(key) && !wanted.holds(key)) {
+      expirations.clear(key, Table.NOBODY);
+    }
     BrokerTopic topic = find(key);
     if (topic != null && wanted.name().equals("stream") && isDeclared(topic)) {
       declared.put(topic.name(), Message.of(Integer.toString(topic.id())), Table.NOBODY);
@@ -194,6 +203,7 @@ public final class Keyspace {
 
   /** The gateway has closed its connections. */
   public void close() {
+    expirations.close();
     types.forEach(DataType::close);
     watches.close();
   }

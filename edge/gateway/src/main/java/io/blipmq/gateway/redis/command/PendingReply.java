@@ -1,6 +1,8 @@
 package io.blipmq.gateway.redis.command;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
@@ -34,6 +36,21 @@ public final class PendingReply implements Reply {
     return new ConsumerState.RecordedListener() {
       @Override
       public void recorded() {
+        complete(reply);
+      }
+
+      @Override
+      public void failed(BlipException reason) {
+        complete(RedisError.of(reason));
+      }
+    };
+  }
+
+  /** Like {@link #whenRecorded}, for a change of a table. */
+  public MessageLog.AppendListener whenAppended(Reply reply) {
+    return new MessageLog.AppendListener() {
+      @Override
+      public void appended(Durability durability) {
         complete(reply);
       }
 

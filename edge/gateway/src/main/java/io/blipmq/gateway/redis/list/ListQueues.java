@@ -17,6 +17,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.redis.command.Keyspace;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -66,7 +67,7 @@ final class ListQueues extends Timeout {
   }
 
   /** Opens the stored lists now, so that later messages of other protocols get no side. */
-  void recover() {
+  List<ListQueue> recover() {
     Set<Integer> groups = new HashSet<>();
     for (String name : table.entries().keySet()) {
       ListQueue queue = find(name);
@@ -77,6 +78,7 @@ final class ListQueues extends Timeout {
       }
     }
     TopicList.keepSides(sides, groups);
+    return List.copyOf(queues.values());
   }
 
   /** Returns the list if it is open. Takes no lock. */

@@ -2,6 +2,8 @@ package io.blipmq.gateway.redis.list;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.ListSlice;
+import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Command;
@@ -32,6 +34,9 @@ public final class Lists implements DataType {
   private final Map<String, CompletableFuture<Optional<RedisError>>> storing =
       new ConcurrentHashMap<>();
 
+  /** Completes when the views of groups that keep their leases are back after the start. */
+  private volatile CompletableFuture<?> restored = CompletableFuture.completedFuture(true);
+
   private Lists(Keyspace keys, boolean exact) {
     this.keys = keys;
     this.exact = exact;
@@ -42,8 +47,25 @@ public final class Lists implements DataType {
   /** Opens the stored lists. */
   public static Lists open(Keyspace keys, boolean exact) {
     Lists lists = new Lists(keys, exact);
-    lists.queues.recover();
+    lists.restored =
+        CompletableFuture.allOf(
+            lists.queues.recover().stream()
+                .filter(queue -> queue.leases.areKept())
+                .map(queue -> queue.leases.restored().thenRun(() -> lists.restoreViews(queue)))
+                .toArray(CompletableFuture<?>[]::new));
     return lists;
+  }
+
+  /** A lease's owner is the key that its value was moved to, or empty for a pop. */
+  private void restoreViews(ListQueue queue) {
+    for (Lease lease : queue.leases.list(null, 0, Integer.MAX_VALUE)) {
+      Element element = new Element(queue, lease);
+      if (exact || lease.owner().isEmpty() || keys.broker().hasTopic(lease.owner())) {
+        element.giveBack();
+      } else {
+        views.add(lease.owner(), element, false);
+      }
+    }
   }
 
   @Override
@@ -97,6 +119,7 @@ public final class Lists implements DataType {
    *
    * @throws Postponed until they are stored
    */
+  @Override
   public void beforeDeleting(Key key) {
     awaitStored(key);
     ListQueue queue = queues.known(key.topic());
@@ -190,8 +213,11 @@ public final class Lists implements DataType {
     return stored;
   }
 
-  /** Postpones a command while its key is between a view and a list. */
+  /** Postpones a command while views are being restored, or its key is becoming a list. */
   void awaitStored(Key key) {
+    if (!restored.isDone()) {
+      throw new Postponed(restored.handle((done, failure) -> Optional.empty()));
+    }
     var stored = storing.isEmpty() ? null : storing.get(key.topic());
     if (stored != null) {
       throw new Postponed(stored.thenApply(failure -> Optional.empty()));
@@ -199,7 +225,7 @@ public final class Lists implements DataType {
   }
 
   /** Makes a key a list if it is a view, and postpones the command until then. */
-  void storeIfView(Client client, Key key) {
+  public void storeIfView(Client client, Key key) {
     awaitStored(key);
     if (views.has(key.topic())) {
       client.access().publish(key.topic());
@@ -218,6 +244,10 @@ public final class Lists implements DataType {
     queue = used(queue == null || !queue.topic.equals(topic) ? queues.open(topic) : queue);
     queue.list.checkPush();
     queues.pushing(queue, left);
+    // An empty list does not exist in Redis, so its time to live has ended with it.
+    if (keys.expirations().has(key) && queue.group.waiting() == 0) {
+      keys.expirations().clear(key, Table.NOBODY);
+    }
     return queue;
   }
 

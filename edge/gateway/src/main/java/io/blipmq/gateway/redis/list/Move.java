@@ -1,6 +1,7 @@
 package io.blipmq.gateway.redis.list;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
@@ -45,8 +46,7 @@ final class Move extends ListWait {
     boolean isNew = !lists.keys.broker().hasTopic(target);
     if (lists.views.has(target)
         || (isNew && !lists.exact && (!fromView || target.equals(key.topic())))) {
-      lists.show(target, element, to.left());
-      return value;
+      return show(element, value);
     }
     if (fromView && element.lease.needsSettling() && element.queue.topic.name().equals(target)) {
       element.queue.leases.retry(element.lease, 0, "moved back to its list");
@@ -58,12 +58,38 @@ final class Move extends ListWait {
       if (lists.exact) {
         throw notCreated;
       }
-      lists.show(target, element, to.left());
-      return value;
+      return show(element, value);
     } catch (BlipException e) {
       putBack(element);
       return RedisError.of(e);
     }
+  }
+
+  /** If the group keeps its leases, the journal must know the view before the client does. */
+  private Reply show(Element element, Reply value) {
+    boolean kept = element.queue.leases.areKept();
+    if (kept && fromView) {
+      element.queue.leases.transfer(element.lease, to.key().topic());
+    }
+    lists.show(to.key().topic(), element, to.left());
+    if (!kept) {
+      return value;
+    }
+    PendingReply reply = client.pending();
+    element.lease.afterRecorded(
+        new RecordedListener() {
+          @Override
+          public void recorded() {
+            reply.complete(value);
+          }
+
+          @Override
+          public void failed(BlipException reason) {
+            // Workers must be able to empty a full disk.
+            reply.complete(value);
+          }
+        });
+    return reply;
   }
 
   private Reply push(Element element, Reply value) {

@@ -113,9 +113,12 @@ final class Views {
     views.keySet().forEach(name -> take(name, true, Long.MAX_VALUE, old));
   }
 
-  /** Returns all values to their lists. */
+  /** Returns all values to their lists, unless their groups keep leases. */
   void close() {
-    views.keySet().forEach(name -> take(name, true, Long.MAX_VALUE).forEach(Element::giveBack));
+    views.keySet().stream()
+        .flatMap(name -> take(name, true, Long.MAX_VALUE).stream())
+        .filter(element -> !element.queue.leases.areKept())
+        .forEach(Element::giveBack);
   }
 
   private void remove(Element element) {

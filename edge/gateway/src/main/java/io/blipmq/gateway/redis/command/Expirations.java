@@ -1,0 +1,156 @@
+package io.blipmq.gateway.redis.command;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.core.Broker;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.topic.BrokerTopic;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Deletes keys when their time is up. One for each gateway; any thread.
+ *
+ * <p>The table has a row for each such topic, with three words: the topic's ID, the time in
+ * milliseconds since 1970, and whether the client that set it may manage.
+ */
+public final class Expirations {
+  /** The result of {@link #dueMillis} for a key that does not expire. */
+  public static final long NEVER = -1;
+
+  /** Timers run on the monotonic clock, so they look at the wall clock at least this often. */
+  private static final long MAX_WAIT_MILLIS = 60_000;
+
+  private static final Duration RETRY = Duration.ofMillis(100);
+
+  private final Keyspace keys;
+  private final Broker broker;
+  private final Table table;
+  private final Map<String, Expiry> byTopic = new ConcurrentHashMap<>();
+
+  Expirations(Keyspace keys, Broker broker) {
+    this.keys = keys;
+    this.broker = broker;
+    this.table = broker.table("redis/expirations");
+  }
+
+  /** Starts the timers of the stored rows. Call it once all types have been added. */
+  public void recover() {
+    table
+        .entries()
+        .forEach((topic, row) -> {
+          String[] words = row.text().split(" ", -1);
+          int id = Integer.parseInt(words[0]);
+          start(new Expiry(topic, id, Long.parseLong(words[1]), Boolean.parseBoolean(words[2])));
+        });
+  }
+
+  /** Returns when a key expires, in milliseconds since 1970, or {@link #NEVER}. */
+  public long dueMillis(Key key) {
+    Expiry expiry = byTopic.get(key.topic());
+    return expiry == null || !expiry.isCurrent() ? NEVER : expiry.dueMillis;
+  }
+
+  /** Returns whether the key may have a time. Cheap enough for each push. */
+  public boolean has(Key key) {
+    return byTopic.containsKey(key.topic());
+  }
+
+  /**
+   * Sets when a topic's key expires.
+   *
+   * @param byManager if false, the key stays should another protocol's group read it by then
+   */
+  public synchronized void set(
+      BrokerTopic topic, long dueMillis, boolean byManager, MessageLog.AppendListener stored) {
+    table.put(topic.name(), Message.of(topic.id() + " " + dueMillis + " " + byManager), stored);
+    start(new Expiry(topic.name(), topic.id(), dueMillis, byManager));
+  }
+
+  private void start(Expiry expiry) {
+    Expiry before = byTopic.put(expiry.topic, expiry);
+    if (before != null) {
+      broker.cancel(before);
+    }
+    expiry.schedule();
+  }
+
+  /** Removes the time of a key. */
+  public synchronized void clear(Key key, MessageLog.AppendListener stored) {
+    Expiry before = byTopic.remove(key.topic());
+    if (before != null) {
+      broker.cancel(before);
+    }
+    table.remove(key.topic(), stored);
+  }
+
+  void close() {
+    byTopic.values().forEach(broker::cancel);
+    byTopic.clear();
+  }
+
+  private final class Expiry extends Timeout {
+    final String topic;
+    final long dueMillis;
+    private final int topicId;
+    private final boolean byManager;
+
+    Expiry(String topic, int topicId, long dueMillis, boolean byManager) {
+      this.topic = topic;
+      this.topicId = topicId;
+      this.dueMillis = dueMillis;
+      this.byManager = byManager;
+    }
+
+    boolean isCurrent() {
+      return broker.findTopic(topic).filter(found -> found.id() == topicId).isPresent();
+    }
+
+    private long millisLeft() {
+      return dueMillis - broker.environment().wall().millis();
+    }
+
+    void schedule() {
+      broker.schedule(this, Duration.ofMillis(Math.clamp(millisLeft(), 0, MAX_WAIT_MILLIS)));
+    }
+
+    @Override
+    protected void fire() {
+      synchronized (Expirations.this) {
+        if (!equals(byTopic.get(topic))) {
+          return;
+        }
+        Key key = Key.ofTopic(topic);
+        boolean exists = isCurrent() && keys.typeOf(key) != null;
+        if (exists && millisLeft() > 0) {
+          schedule();
+          return;
+        }
+        try {
+          if (exists && (byManager || hasOnlyRedisGroups(key))) {
+            delete(key);
+          }
+          clear(key, Table.NOBODY);
+        } catch (Postponed | BlipException later) {
+          broker.schedule(this, RETRY);
+        }
+      }
+    }
+
+    private boolean hasOnlyRedisGroups(Key key) {
+      return broker.readers(topic).stream()
+          .filter(Subscription::named)
+          .allMatch(one -> one.pattern().equals(topic) && keys.ownGroups(key).test(one.name()));
+    }
+
+    private void delete(Key key) {
+      keys.types().forEach(type -> type.beforeDeleting(key));
+      broker.admin().delete(topic);
+      keys.types().forEach(type -> type.deleted(key));
+    }
+  }
+}
