@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adjacent appends of a connection to one topic, which go to the journal as one record. Filled on
- * the event loop; then the engine's listener, and then a letter that completes the replies.
+ * Adjacent appends of a connection to one topic, which go to the journal as one record. The event
+ * loop fills the batch. The engine's answer posts it back there, where it completes the replies.
  */
 final class AppendBatch extends Mailbox.Letter implements PublishListener {
   private static final int MAX_MESSAGES = 256;
@@ -40,7 +40,7 @@ final class AppendBatch extends Mailbox.Letter implements PublishListener {
   /**
    * Creates an empty batch.
    *
-   * @param post has the batch read once the engine has answered
+   * @param post schedules {@link #read} once the engine has answered
    * @param answered runs after the replies are complete
    */
   AppendBatch(BrokerTopic topic, Consumer<AppendBatch> post, Runnable answered) {
@@ -49,7 +49,7 @@ final class AppendBatch extends Mailbox.Letter implements PublishListener {
     this.answered = answered;
   }
 
-  /** A topic with a limit might refuse a whole batch although it has room for a part. */
+  /** Returns whether a push may join. A limited topic might refuse a batch but accept a part of it. */
   boolean takes(BrokerTopic next, boolean withinExec) {
     return topic.equals(next)
         && (withinExec

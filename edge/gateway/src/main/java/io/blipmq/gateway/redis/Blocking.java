@@ -30,7 +30,7 @@ final class Blocking extends Mailbox.Letter {
     this.waker = () -> connection.mailbox().postOnce(this);
   }
 
-  /** Whether it waits for a message to be published, which may take for ever. */
+  /** Returns whether the command waits for a new message, which may never come. */
   boolean isBlocked() {
     return wait != null && !expired;
   }

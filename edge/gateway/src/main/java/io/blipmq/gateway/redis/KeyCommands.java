@@ -43,7 +43,7 @@ final class KeyCommands {
         ConnectionCommands.command("scan", -2, this::scan));
   }
 
-  /** A topic of another protocol is a stream, since reading it so changes nothing. */
+  /** Reports a topic of another protocol as a stream, because stream reads do not change it. */
   private String type(Key key) {
     DataType type = keys.typeOf(key);
     if (type != null) {

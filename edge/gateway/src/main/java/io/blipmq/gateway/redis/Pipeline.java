@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Pipeline {
   private static final int MAX_UNANSWERED = 16_384;
 
-  /** How much is read behind a blocked command, so that the client's departure is noticed. */
+  /** The bytes read ahead behind a blocked command, so that a disconnect is noticed. */
   private static final int READ_AHEAD_BYTES = 256 << 10;
 
   private static final Set<String> BEFORE_LOGIN = Set.of("auth", "hello", "quit");
@@ -36,7 +36,7 @@ final class Pipeline {
   private long waitingBytes;
   private long unansweredBytes;
 
-  /** Whether the unanswered command is not a pipelined one. */
+  /** Whether the last unanswered command holds back all later ones. */
   private boolean exclusive;
 
   private boolean forStreams;
@@ -60,7 +60,7 @@ final class Pipeline {
     waitingBytes += request.memoryBytes();
   }
 
-  /** Whether another request should be decoded. */
+  /** Returns whether another request should be decoded. */
   boolean hasRoom(boolean blocked) {
     return blocked
         ? waitingBytes < READ_AHEAD_BYTES
@@ -94,7 +94,7 @@ final class Pipeline {
         + (execution == null ? 0 : execution.heldBytes());
   }
 
-  /** Writes the replies that are due and starts the commands that may, as far as it can. */
+  /** Writes the replies that are ready, and starts as many commands as possible. */
   void advance() {
     writeReplies();
     for (Request request = next();
@@ -233,7 +233,7 @@ final class Pipeline {
     }
   }
 
-  /** An error before a command runs also aborts the transaction. */
+  /** Returns an error for a command that has not run, and aborts the open transaction. */
   private Reply refuse(RedisError error) {
     if (queued != null) {
       queued.abort();

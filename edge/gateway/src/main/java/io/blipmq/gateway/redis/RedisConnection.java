@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A connection that speaks RESP. On its event loop. */
 final class RedisConnection extends StreamConnection implements Client {
-  /** What an argument may have before the login, as in Redis, and at least after it. */
+  /** The size limit of an argument before the login, as in Redis. It is never lower afterwards. */
   private static final int SMALL_BYTES = 16 << 10;
 
   /** The largest command that fits into one entry of a cluster's log. */
@@ -60,7 +60,7 @@ final class RedisConnection extends StreamConnection implements Client {
         }
       };
 
-  /** Those who wait for a reply to be written; the replies of the first few are in the buffer. */
+  /** Listeners for unwritten replies. The first {@code buffered} have their reply in the buffer. */
   private final List<Written> unwritten = new ArrayList<>();
 
   private int buffered;
@@ -133,7 +133,7 @@ final class RedisConnection extends StreamConnection implements Client {
     return command;
   }
 
-  /** The client has begun to speak, has logged in, or has a new name. */
+  /** Updates the client's name and limits after its first bytes, a login, or CLIENT SETNAME. */
   void identify(String name) {
     introduced(name);
     if (isAuthorized()) {
@@ -145,14 +145,14 @@ final class RedisConnection extends StreamConnection implements Client {
     }
   }
 
-  /** The most memory for one request, and for one transaction. */
+  /** Returns the memory limit for one request, and for one transaction. */
   long maxRequestBytes() {
     var limits = services().limits();
     return Math.max(
         Math.min(LARGE_REQUEST_BYTES, limits.bufferBytes() / 4 * 3), maxUnansweredBytes());
   }
 
-  /** The most memory for all unconfirmed requests. */
+  /** Returns the memory limit for all unanswered requests together. */
   long maxUnansweredBytes() {
     var limits = services().limits();
     return Math.max(limits.maxUnconfirmedBytes(), limits.maxMessageBytes() + 4L * SMALL_BYTES);
@@ -166,12 +166,12 @@ final class RedisConnection extends StreamConnection implements Client {
 
   // ---- replies
 
-  /** Makes it go on soon. Any thread. */
+  /** Schedules the pipeline to resume. Any thread. */
   private void wake() {
     mailbox().postOnce(progress);
   }
 
-  /** Something that it waited for has happened. */
+  /** Resumes the pipeline after a reply has become ready. */
   void goOn() {
     stalled = false;
     advance();
@@ -181,7 +181,7 @@ final class RedisConnection extends StreamConnection implements Client {
     resume();
   }
 
-  /** A flush can call back, in the middle of a command. */
+  /** Advances the pipeline, unless a flush has called back from within a command. */
   private void advance() {
     if (!advancing) {
       advancing = true;
@@ -193,7 +193,7 @@ final class RedisConnection extends StreamConnection implements Client {
     }
   }
 
-  /** Whether another command may start, as far as the socket is concerned. */
+  /** Returns whether another command may start: the client reads, or a transaction must end. */
   boolean mayRun() {
     return isClosing() ? pipeline.isWithinExec() : !outbound().overfull();
   }
@@ -266,7 +266,7 @@ final class RedisConnection extends StreamConnection implements Client {
     return outbound().writable() && !isClosing();
   }
 
-  /** Flushes, and tells those who wait for that once the socket has taken everything. */
+  /** Flushes, and notifies the replies' listeners once the socket has accepted all bytes. */
   private void flushReplies() {
     if (buffered == 0) {
       return;
@@ -452,7 +452,7 @@ final class RedisConnection extends StreamConnection implements Client {
     return subscriber;
   }
 
-  /** In RESP2, a client with subscriptions cannot tell replies from messages. */
+  /** Returns whether only pub/sub commands are allowed, as for a subscriber in RESP2. */
   boolean onlyListens() {
     return subscriber != null && subscriber.count() > 0 && !out.isResp3();
   }

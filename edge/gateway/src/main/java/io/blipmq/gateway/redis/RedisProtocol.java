@@ -22,7 +22,7 @@ public final class RedisProtocol implements Protocol {
   private volatile @Nullable Keyspace keyspace;
 
   /**
-   * For a gateway with a broker.
+   * Creates the protocol for a gateway with a broker.
    *
    * @param ackDeadline for the groups that Redis clients create
    * @param exact whether every move stores its value in a list, so that none is retried
@@ -33,12 +33,12 @@ public final class RedisProtocol implements Protocol {
     this.ackDeadline = ackDeadline;
   }
 
-  /** The same, with retries for moved values. */
+  /** Creates the protocol with retries for moved values. */
   public RedisProtocol(Duration ackDeadline, Sentinel sentinel) {
     this(ackDeadline, false, sentinel);
   }
 
-  /** For a node that does not lead, and redirects: it answers as a replica and as a Sentinel. */
+  /** Creates the protocol for a follower, which answers as a replica and as a Sentinel. */
   public RedisProtocol(Sentinel sentinel) {
     this(Duration.ZERO, sentinel);
     this.table = new CommandTable(null, sentinel);
@@ -49,7 +49,7 @@ public final class RedisProtocol implements Protocol {
     return "redis";
   }
 
-  /** An asterisk, digits and CR LF, with which no web page can make a browser begin. */
+  /** Matches an asterisk, digits and CR LF. No web page can make a browser start with these. */
   @Override
   public Match match(ByteBuf first) {
     int start = first.readerIndex();

@@ -5,9 +5,9 @@ import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 
-/** What a client has sent, after the look into the command table. */
+/** A decoded request, after its command has been looked up. */
 sealed interface Request {
-  /** What it holds while it waits. */
+  /** Returns the memory that the request holds while it waits. */
   long memoryBytes();
 
   /** A command with a valid number of arguments. */

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 /** The connection that a command runs for. On its event loop. */
 // style: the one view that commands have of their connection
 public interface Client {
-  /** The key of that name in the selected database. */
+  /** Returns the key of that name in the selected database. */
   Key key(byte[] name);
 
-  /** What it may do. */
+  /** Returns the client's permissions. */
   Access access();
 
-  /** The broker as this client may use it. Any thread may use the result. */
+  /** Returns the broker with this client's permissions. Any thread may use the result. */
   BrokerAccess broker();
 
   /**
@@ -36,7 +36,7 @@ public interface Client {
    */
   Reply append(BrokerTopic topic, List<Message> messages, Appended appended);
 
-  /** A reply that any thread completes later. */
+  /** Returns a reply that any thread can complete later. */
   PendingReply pending();
 
   /**
@@ -73,20 +73,20 @@ public interface Client {
   /** Makes the reply to an append that was confirmed. On the event loop. */
   @FunctionalInterface
   interface Appended {
-    /** The stamp is 0 unless the topic stamps its messages. */
+    /** Returns the reply. The timestamp is 0 unless the topic stamps its messages. */
     Reply reply(long firstOffset, long stampMillis);
 
     /** The messages have their offsets, and no reader has seen them. Under the engine's lock. */
     default void placed(long firstOffset) {}
   }
 
-  /** Called once, on the event loop. */
+  /** Learns whether a reply was written. Called once, on the event loop. */
   @FunctionalInterface
   interface Written {
-    /** If not written, the connection has ended. */
+    /** Reports the outcome; false means that the connection ended first. */
     void done(boolean written);
 
-    /** Takes over the next listener's work, if both can be done as one; returns whether it has. */
+    /** Merges the next listener into this one if possible, and returns whether it did. */
     default boolean absorb(Written next) {
       return false;
     }

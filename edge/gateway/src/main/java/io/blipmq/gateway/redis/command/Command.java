@@ -18,17 +18,17 @@ public record Command(String name, int arity, boolean pipelined, Handler handler
     Reply run(Client client, Arguments args);
   }
 
-  /** A command that sees the effects of all earlier ones, and holds back the later ones. */
+  /** Creates a command that sees the effects of all earlier ones, and holds back later ones. */
   public static Command of(String name, int arity, Handler handler) {
     return new Command(name, arity, false, handler);
   }
 
-  /** A write that does not depend on the outcome of earlier writes. */
+  /** Creates a write command that does not depend on the outcome of earlier writes. */
   public static Command pipelined(String name, int arity, Handler handler) {
     return new Command(name, arity, true, handler);
   }
 
-  /** Whether it takes that many arguments, with the name. */
+  /** Returns whether the command accepts that many arguments, counting its name. */
   public boolean takes(int arguments) {
     return arity < 0 ? arguments >= -arity : arguments == arity;
   }

@@ -4,18 +4,18 @@ import java.util.List;
 
 /** A kind of key: lists, or streams. One for all connections of a gateway; any thread. */
 public interface DataType {
-  /** What TYPE answers. */
+  /** Returns the name that TYPE reports. */
   String name();
 
   List<Command> commands();
 
-  /** Whether the key exists, as Redis sees it, and is of this type. Called for every push. */
+  /** Returns whether the key exists for Redis clients and has this type. Must be cheap. */
   boolean holds(Key key);
 
-  /** Whether a group of the key's topic is one that Redis clients made. */
+  /** Returns whether Redis clients have created this group of the key's topic. */
   boolean ownsGroup(Key key, String group);
 
-  /** Another type is about to create the key, which this one does not hold. */
+  /** Removes what this type has left of an empty key, before another type creates the key. */
   default void vacate(Key key) {}
 
   /**
@@ -25,7 +25,7 @@ public interface DataType {
    */
   default void beforeDeleting(Key key) {}
 
-  /** DEL has deleted the key's topic, if it had one. Called for keys of every type. */
+  /** Called after the key's topic has been deleted, for keys of every type. */
   void deleted(Key key);
 
   /** The gateway has closed its connections: detaches consumers and stops timers. */

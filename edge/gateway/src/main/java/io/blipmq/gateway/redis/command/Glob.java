@@ -36,7 +36,7 @@ public final class Glob {
     return at == pattern.length();
   }
 
-  /** Where the pattern goes on if its next element matches a character; negative if it does not. */
+  /** Returns the index after the next pattern element if it matches the character, or else -1. */
   private static int step(String pattern, int at, char c) {
     char first = pattern.charAt(at);
     if (first == '[') {

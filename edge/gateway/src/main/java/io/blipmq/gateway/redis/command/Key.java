@@ -20,7 +20,7 @@ public final class Key {
   /** The databases are numbered from 0. */
   public static final int DATABASES = 16;
 
-  /** A name up to this length is worth keeping. */
+  /** The longest name whose key a connection caches. */
   public static final int SHORT_BYTES = 1_024;
 
   private static final Pattern DATABASE = Pattern.compile("db([1-9]|1[0-5])/");
@@ -44,7 +44,7 @@ public final class Key {
     return new Key(name, LiteralTopic.name(text));
   }
 
-  /** The key of a topic; empty if it has none in that database, or is named by a hash. */
+  /** Returns a topic's key; empty if it is in another database or its name is a hash. */
   public static Optional<Key> ofTopic(int database, String topic) {
     String text = LiteralTopic.text(topic);
     Matcher prefix = DATABASE.matcher(text);
@@ -57,7 +57,7 @@ public final class Key {
     return new Key(new byte[0], topic);
   }
 
-  /** Any bytes as a text, without loss. */
+  /** Converts arbitrary bytes to a string without loss. */
   public static String text(byte[] bytes) {
     String plain = new String(bytes, StandardCharsets.UTF_8);
     if (plain.indexOf('\uFFFD') < 0) {
@@ -93,7 +93,7 @@ public final class Key {
     return bytes.toByteArray();
   }
 
-  /** As the client wrote it; not a copy. */
+  /** Returns the name as the client sent it, without a copy. */
   public byte[] name() {
     return name;
   }

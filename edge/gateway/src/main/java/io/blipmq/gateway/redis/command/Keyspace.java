@@ -71,22 +71,22 @@ public final class Keyspace {
     return services.broker();
   }
 
-  /** The ack deadline of the groups that Redis clients create. */
+  /** Returns the ack deadline for Redis clients in groups that have none of their own. */
   public Duration ackDeadline() {
     return ackDeadline;
   }
 
-  /** The most memory that the messages of one reply may take. */
+  /** Returns the memory limit for the messages of one reply. */
   public long maxReplyBytes() {
     return Math.min(MAX_REPLY_BYTES, services.limits().bufferBytes() / 4);
   }
 
-  /** The key's topic; null if there is none. */
+  /** Returns the key's topic, or null. */
   public @Nullable BrokerTopic find(Key key) {
     return broker().findTopic(key.topic()).orElse(null);
   }
 
-  /** The type that holds the key; null if none does. */
+  /** Returns the type that holds the key, or null. */
   public @Nullable DataType typeOf(Key key) {
     for (DataType type : types) {
       if (type.holds(key)) {
@@ -105,12 +105,12 @@ public final class Keyspace {
     }
   }
 
-  /** Whether a topic has messages for a group that starts now. */
+  /** Returns whether a topic has messages that a new group could read. */
   public static boolean hasHistory(BrokerTopic topic) {
     return topic.partitions().stream().anyMatch(one -> one.firstKept() < one.visible());
   }
 
-  /** Throws NOPERM unless somebody may publish to a key or read it: either may know its size. */
+  /** Throws NOPERM unless the client may publish to a key or read it. */
   public static void checkVisible(Access access, Key key) {
     if (!access.principal().permissions().mayPublish(key.topic())) {
       access.subscribe(key.topic());
@@ -118,7 +118,7 @@ public final class Keyspace {
   }
 
   /**
-   * Like {@link #check}, before a type creates the key: the others clear what they have left. The
+   * Like {@link #check}, before a type creates the key. The other types remove their remains. The
    * caller has checked the permission to publish.
    *
    * @throws Postponed if the command must run again later
@@ -135,7 +135,7 @@ public final class Keyspace {
     }
   }
 
-  /** Becoming a stream declares a topic too, so a table has those that were declared before. */
+  /** Every stream counts as declared, so a table lists those that were declared beforehand. */
   private boolean isDeclared(BrokerTopic topic) {
     if (topic.partitions().getFirst().stampedFrom() == Long.MAX_VALUE) {
       return topic.origin() == TopicOrigin.DECLARED;
@@ -201,7 +201,7 @@ public final class Keyspace {
     watches.announce(topic);
   }
 
-  /** The gateway has closed its connections. */
+  /** Stops all timers and consumers, after the gateway has closed its connections. */
   public void close() {
     expirations.close();
     types.forEach(DataType::close);

@@ -31,7 +31,7 @@ public final class PendingReply implements Reply {
     completed.run();
   }
 
-  /** A listener that completes it with a reply once the journal has a change, or with the error. */
+  /** Returns a listener that sets this reply, or the error, once the journal has answered. */
   public ConsumerState.RecordedListener whenRecorded(Reply reply) {
     return new ConsumerState.RecordedListener() {
       @Override
@@ -61,7 +61,7 @@ public final class PendingReply implements Reply {
     };
   }
 
-  /** What a reply has come to; null while it is pending. */
+  /** Returns the final value of a reply, or null while it is pending. */
   public static @Nullable Reply outcome(Reply reply) {
     if (!(reply instanceof PendingReply pending)) {
       return reply;

@@ -18,13 +18,13 @@ public final class Recording implements ConsumerState.RecordedListener {
     this.pending = client.pending();
   }
 
-  /** The listener for one more change. */
+  /** Returns the listener for one more change. */
   public ConsumerState.RecordedListener next() {
     open.incrementAndGet();
     return this;
   }
 
-  /** There are no more changes: returns what answers once they are recorded. */
+  /** Ends the changes, and returns a reply that is ready once all are in the journal. */
   public Reply then(Reply success) {
     reply = success;
     recorded();

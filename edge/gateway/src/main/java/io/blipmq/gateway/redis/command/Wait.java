@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command that may have to wait for messages, or for the journal to read them. On the
- * connection's event loop, but {@link #wake}. It is not attempted for a client that has gone,
+ * connection's event loop, except for {@link #wake}. It is not attempted for a client that has gone,
  * except to finish a transaction.
  */
 public abstract class Wait {
@@ -26,7 +26,7 @@ public abstract class Wait {
    */
   public abstract @Nullable Reply attempt(boolean expired);
 
-  /** Called once: it has its reply, has failed, or the connection has ended. */
+  /** Releases what the wait holds. Called once: after its reply, a failure or a disconnect. */
   public abstract void ended();
 
   /**
@@ -51,7 +51,7 @@ public abstract class Wait {
     ended();
   }
 
-  /** Has it attempted again soon, unless it has ended. Any thread, under any lock. */
+  /** Schedules another attempt, unless the wait has ended. Any thread, under any lock. */
   public final void wake() {
     Runnable current = waker;
     if (current != null) {
@@ -59,7 +59,7 @@ public abstract class Wait {
     }
   }
 
-  /** For the connection, before the first attempt. */
+  /** Sets the action for {@link #wake}. The connection calls it before the first attempt. */
   public final void wakeWith(Runnable action) {
     waker = action;
   }

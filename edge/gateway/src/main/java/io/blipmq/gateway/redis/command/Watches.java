@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells blocked clients of the next message of topics that need not exist. One subscription has a
+ * Notifies blocked clients of the next message on topics that may not exist yet. One subscription has a
  * filter for each topic. It refuses every message, so that all stay unread. Any thread.
  */
 final class Watches {
@@ -70,7 +70,7 @@ final class Watches {
     return waiting == null ? Set.of() : waiting;
   }
 
-  /** The caller may hold the engine's locks, which come after this one's. */
+  /** Notifies on another thread, because the caller may hold the engine's locks. */
   private void signalled() {
     if (scheduled.compareAndSet(false, true)) {
       Thread.startVirtualThread(this::tell);

@@ -97,7 +97,7 @@ final class ListCommands {
         new Pop(lists, client, keys, left, 1, Pop.Shape.KEY_AND_VALUE), timeoutMillis);
   }
 
-  /** The number of keys is at that index; BLMPOP has its timeout before it. */
+  /** Runs LMPOP or BLMPOP. {@code index} is the position of the number of keys. */
   private Reply multiPop(Client client, Arguments args, int index) {
     long keyCount = args.atLeast(index, 1, "ERR numkeys should be greater than 0");
     if (keyCount >= args.size() - index - 1) {
@@ -119,7 +119,7 @@ final class ListCommands {
         new Pop(lists, client, keys, left, most, Pop.Shape.KEY_AND_VALUES), timeoutMillis);
   }
 
-  /** The timeout is at that index, or 0 if the command does not block. */
+  /** Runs a move. {@code timeout} is the position of the timeout, or 0 if it does not block. */
   private Reply move(Client client, Arguments args, boolean fromLeft, boolean toLeft, int timeout) {
     long timeoutMillis = timeout == 0 ? Wait.NO_BLOCKING : timeoutMillis(args, timeout);
     var from = new Move.End(readable(lists, client, args.bytes(1)), fromLeft);

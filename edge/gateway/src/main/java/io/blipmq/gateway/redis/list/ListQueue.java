@@ -24,7 +24,7 @@ final class ListQueue {
   /** Whether the views with its values could not be stored, so that DEL does not try again. */
   volatile boolean viewsUnstorable;
 
-  /** Sweeps since it was last used; the sweep's own. */
+  /** The number of sweeps since it was last used. Only the sweep accesses it. */
   int idleSweeps;
 
   ListQueue(BrokerTopic topic, GroupAccess group, Leases leases, TopicList list) {

@@ -71,12 +71,12 @@ final class Views {
     budget.take(bytes(name, element));
   }
 
-  /** Removes up to so many elements from one side. */
+  /** Removes and returns up to {@code count} elements from one side. */
   List<Element> take(String name, boolean left, long count) {
     return take(name, left, count, element -> true);
   }
 
-  /** The same for those that match. */
+  /** Removes and returns up to {@code count} matching elements from one side. */
   synchronized List<Element> take(
       String name, boolean left, long count, Predicate<Element> wanted) {
     SequencedSet<Element> view = views.get(name);
@@ -96,7 +96,7 @@ final class Views {
     return taken;
   }
 
-  /** The engine has taken a lease back. */
+  /** Removes the element of a lease that the engine has taken back. */
   synchronized void revoke(Lease lease) {
     if (lease.attachment() instanceof Element element) {
       remove(element);
@@ -131,7 +131,7 @@ final class Views {
     }
   }
 
-  /** The engine counts the messages that are in flight. */
+  /** Returns an element's memory. The engine already counts a message that is in flight. */
   private static long bytes(String name, Element element) {
     return ELEMENT_BYTES
         + MemoryBudget.textBytes(name)

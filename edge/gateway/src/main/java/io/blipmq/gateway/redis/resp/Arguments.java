@@ -8,7 +8,7 @@ import java.util.Locale;
  * payloads without a copy.
  */
 public final class Arguments {
-  /** What an argument takes of memory beside its bytes. */
+  /** The memory that an argument takes in addition to its bytes. */
   static final int OVERHEAD_BYTES = 24;
 
   private static final int MAX_SHOWN_BYTES = 128;
@@ -26,7 +26,7 @@ public final class Arguments {
     return new Arguments(values, 0);
   }
 
-  /** How many there are, with the name. */
+  /** Returns the number of arguments, counting the command's name. */
   public int size() {
     return values.length;
   }
@@ -47,28 +47,28 @@ public final class Arguments {
     return values[index];
   }
 
-  /** Decoded as UTF-8, which loses bytes that are not. */
+  /** Decodes an argument as UTF-8, replacing invalid bytes. */
   public String text(int index) {
     return new String(bytes(index), StandardCharsets.UTF_8);
   }
 
-  /** With one character for each byte, so that nothing is lost. */
+  /** Decodes an argument with one character for each byte, so that nothing is lost. */
   public String latin1(int index) {
     return new String(bytes(index), StandardCharsets.ISO_8859_1);
   }
 
-  /** The beginning of an argument, for an error. */
+  /** Returns the beginning of an argument, for an error message. */
   public String shown(int index) {
     byte[] bytes = bytes(index);
     return new String(bytes, 0, Math.min(bytes.length, MAX_SHOWN_BYTES), StandardCharsets.UTF_8);
   }
 
-  /** A command, subcommand or option, in lower case. */
+  /** Returns a command, subcommand or option in lower case. */
   public String word(int index) {
     return shown(index).toLowerCase(Locale.ROOT);
   }
 
-  /** Whether an argument is that word in any case; false if there are too few. */
+  /** Returns whether an argument equals a word, ignoring case; false if it is missing. */
   public boolean is(int index, String word) {
     return index < values.length
         && values[index].length == word.length()
@@ -84,7 +84,7 @@ public final class Arguments {
     return integer(index, RedisError.NOT_INTEGER);
   }
 
-  /** The same with another error text. */
+  /** Like {@link #integer(int)}, with a custom error text. */
   public long integer(int index, String error) {
     if (!isInteger(index)) {
       throw new RedisError(error);
@@ -92,7 +92,7 @@ public final class Arguments {
     return Long.parseLong(shown(index));
   }
 
-  /** The same for an integer with a lower bound. */
+  /** Like {@link #integer(int, String)}, and also refuses values below {@code least}. */
   public long atLeast(int index, long least, String error) {
     long value = integer(index, error);
     if (value < least) {

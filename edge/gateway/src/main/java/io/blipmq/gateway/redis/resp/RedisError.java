@@ -62,12 +62,12 @@ public final class RedisError extends RuntimeException implements Reply {
     return of(ErrorCode.NOT_LEADER, "You can't write against a read only replica.");
   }
 
-  /** For a command in lower case, such as {@code lpush} or {@code xgroup|create}. */
+  /** Returns the error for a wrong number of arguments, given a name like {@code xgroup|create}. */
   public static RedisError arity(String command) {
     return new RedisError("ERR wrong number of arguments for '" + command + "' command");
   }
 
-  /** For a request whose second word is not known. */
+  /** Returns the error for an unknown subcommand. */
   public static RedisError subcommand(Arguments args, String supported) {
     return new RedisError(
         "ERR unknown subcommand '" + args.shown(1) + "'. BlipMQ supports " + supported + ".");

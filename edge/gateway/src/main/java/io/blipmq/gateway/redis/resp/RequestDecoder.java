@@ -7,7 +7,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes requests, however their bytes are cut. A request is a flat array of bulk strings, so
+ * Decodes requests, however their bytes are split. A request is a flat array of bulk strings, so
  * nothing nests. Inline commands are refused, because a web page could send them. One thread.
  *
  * <p>Memory grows with the bytes that have arrived, never with a length that was only announced.
@@ -61,7 +61,7 @@ public final class RequestDecoder {
     maxRequestBytes = totalBytes;
   }
 
-  /** What it holds of a request that is not complete. */
+  /** Returns the memory held for an incomplete request. */
   public long heldBytes() {
     return skipping ? 0 : requestBytes + value.length;
   }

@@ -11,7 +11,7 @@ public final class RespWriter {
 
   private final Supplier<ByteBuf> buffer;
 
-  /** A type, the digits of a long with their sign, and CR LF. */
+  /** Room for a type byte, the digits and sign of a long, and CR LF. */
   private final byte[] line = new byte[23];
 
   private boolean resp3;
@@ -37,7 +37,7 @@ public final class RespWriter {
     return line('-', text);
   }
 
-  /** Errors quote what clients have sent, which must not end the line. */
+  /** Writes one line. Line breaks become spaces, because errors quote what clients have sent. */
   private RespWriter line(char type, String text) {
     ByteBuf out = buffer.get().writeByte(type);
     out.writeCharSequence(text.replace('\r', ' ').replace('\n', ' '), StandardCharsets.UTF_8);
@@ -59,23 +59,23 @@ public final class RespWriter {
     return this;
   }
 
-  /** A text in UTF-8. */
+  /** Writes a string as UTF-8. */
   public RespWriter bulk(String text) {
     return bulk(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** A text that has one character for each byte. */
+  /** Writes a string that has one character for each byte. */
   public RespWriter latin1(String text) {
     return bulk(text.getBytes(StandardCharsets.ISO_8859_1));
   }
 
-  /** A message's payload. */
+  /** Writes a message's payload. */
   public RespWriter bulk(Message message) {
     message.readPayload(this::bulk);
     return this;
   }
 
-  /** A text for people, as INFO answers it. */
+  /** Writes a text for people, such as the reply to INFO. */
   public RespWriter verbatim(String text) {
     if (!resp3) {
       return bulk(text);
