@@ -123,7 +123,7 @@ public final class Lists implements DataType {
   public void beforeDeleting(Key key) {
     awaitStored(key);
     ListQueue queue = queues.known(key.topic());
-    if (queue != null && !queue.viewsUnstorable) {
+    if (queue != null && queue.leases.count() > 0 && !queue.viewsUnstorable) {
       for (String view : views.showing(queue)) {
         throw new Postponed(
             store(view)
