@@ -125,7 +125,10 @@ final class RedisListsIT extends RedisFixture {
   @Test
   void aViewSurvivesAKillIfItsGroupKeepsLeases() {
     redis.is("RPUSH q a b c", ":3");
-    gateway.broker().admin().alterGroup("q", "redis", GroupSettings.unchanged().withKeepLeases(true));
+    gateway
+        .broker()
+        .admin()
+        .alterGroup("q", "redis", GroupSettings.unchanged().withKeepLeases(true));
     redis.is("LMOVE q busy LEFT RIGHT", "a").is("LMOVE q busy LEFT RIGHT", "b");
     kill();
     redis.is("LRANGE busy 0 -1", "[a, b]").is("LRANGE q 0 -1", "[c]").is("LREM busy 1 a", ":1");

@@ -2,12 +2,15 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.table.Table;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -81,6 +84,56 @@ final class RedisTransactionsIT extends RedisFixture {
     kill();
     until(() -> pendingPushes().entries().isEmpty());
     redis.is("SELECT 3", "+OK").is("LRANGE q 0 -1", "[a]");
+  }
+
+  @Test
+  void aPushThatIsRefusedAfterItsRemovalIsKeptUntilThereIsRoom() {
+    AtomicBoolean full = new AtomicBoolean();
+    replace(
+        RunningGateway.withLog(
+            new ScriptedLog() {
+              @Override
+              void published(AppendListener listener) {
+                if (full.get()) {
+                  listener.failed(new BlipException.StorageFull("full"));
+                } else {
+                  super.published(listener);
+                }
+              }
+            }));
+    redis.is("RPUSH work a b", ":2");
+    full.set(true);
+    assertThat(handOn("a")).startsWith("[a, -OOM").contains("retries it");
+    assertThat(handOn("b")).startsWith("-EXECABORT");
+    full.set(false);
+    until(() -> pendingPushes().entries().isEmpty());
+    assertThat(handOn("b")).isEqualTo("[b, :2]");
+    redis.is("LRANGE next 0 -1", "[a, b]");
+  }
+
+  @Test
+  void aTransactionIsRefusedWholeIfItsPushWouldBe() {
+    AtomicBoolean full = new AtomicBoolean();
+    var keys = new KeyRing().with("app", List.of("work", "next"), List.of("work"));
+    var log =
+        new ScriptedLog() {
+          @Override
+          public Health health() {
+            return new Health(!full.get(), "");
+          }
+        };
+    replace(RunningGateway.withLog(log, keys.with("other", List.of(), List.of("work"))));
+    redis.is("AUTH app", "+OK").is("RPUSH work a", ":1").is("AUTH other", "+OK");
+    assertThat(handOn("a")).startsWith("-EXECABORT").contains("NOPERM");
+    redis.is("AUTH app", "+OK");
+    full.set(true);
+    assertThat(handOn("a")).startsWith("-EXECABORT").contains("OOM");
+    redis.is("LLEN work", ":1");
+  }
+
+  private String handOn(String job) {
+    redis.send("MULTI", "LPOP work", "RPUSH next " + job, "EXEC");
+    return redis.expect("+OK", "+QUEUED", "+QUEUED").next();
   }
 
   @Test

@@ -49,7 +49,9 @@ final class AppendBatch extends Mailbox.Letter implements PublishListener {
     this.answered = answered;
   }
 
-  /** Returns whether a push may join. A limited topic might refuse a batch but accept a part of it. */
+  /**
+   * Returns whether a push may join. A limited topic might refuse a batch but accept a part of it.
+   */
   boolean takes(BrokerTopic next, boolean withinExec) {
     return topic.equals(next)
         && (withinExec

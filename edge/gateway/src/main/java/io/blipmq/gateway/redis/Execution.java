@@ -1,5 +1,6 @@
 package io.blipmq.gateway.redis;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
 import io.blipmq.gateway.redis.resp.Arguments;
@@ -28,6 +29,7 @@ final class Execution {
   private @Nullable String entry;
   private int started;
   private int nextPush;
+  private boolean over;
 
   /** The number of replies to the commands; -1 until EXEC has its own. */
   private int answered = -1;
@@ -39,7 +41,7 @@ final class Execution {
     this.connection = connection;
     this.requests = transaction.requests();
     this.bytes = transaction.bytes();
-    this.pushes = transaction.pushesAfterRemoval(connection.database(), connection.access());
+    this.pushes = transaction.pushesAfterRemoval(connection.database());
   }
 
   /** Returns the head of EXEC's array once the commands may run, or the reason why they may not. */
@@ -49,8 +51,13 @@ final class Execution {
       return head;
     }
     PendingReply reply = connection.pending();
-    entry = connection.pendingPushes().store(pushes, reply.whenAppended(head));
-    return reply;
+    try {
+      pushes.forEach(push -> connection.access().publish(push.topic()));
+      entry = connection.pendingPushes().store(pushes, reply.whenAppended(head));
+      return reply;
+    } catch (BlipException e) {
+      return RedisError.of(e);
+    }
   }
 
   /** Returns the command to start next; null if there is none, or EXEC has no reply yet. */
@@ -94,32 +101,44 @@ final class Execution {
     return entry != null;
   }
 
-  /** Takes the next reply, of which the first is EXEC's; returns whether that was the last. */
-  boolean answered(Reply reply) {
+  /** Takes the next reply, of which the first is EXEC's; returns the reply to write. */
+  Reply answered(Reply reply) {
     RedisError error = reply instanceof RedisError failed ? failed : null;
+    Reply result = reply;
     if (answered >= 0) {
-      note(requests.get(answered), error);
+      result = note(requests.get(answered), reply);
+    } else if (error != null) {
+      String text = "EXECABORT Transaction discarded because of: " + error.getMessage();
+      result = new RedisError(error.code(), text);
     }
     answered++;
-    boolean over = answered == requests.size() || (answered == 0 && error != null);
+    over = answered == requests.size() || (answered == 0 && error != null);
     if (over && entry != null) {
       connection.pendingPushes().finish(entry, unfinished);
     }
+    return result;
+  }
+
+  boolean isOver() {
     return over;
   }
 
-  private void note(Request.Valid request, @Nullable RedisError error) {
-    boolean temporary = error != null && PendingPushes.isTemporary(error.code());
-    if (nextPush < pushes.size() && pushes.get(nextPush).args().equals(request.args())) {
-      PendingPushes.Push push = pushes.get(nextPush++);
-      // A client that gets the error can push again itself.
-      if (temporary && connection.cannotTellClient()) {
-        unfinished.add(push);
-      }
+  private Reply note(Request.Valid request, Reply reply) {
+    boolean stored = nextPush < pushes.size() && pushes.get(nextPush).args().equals(request.args());
+    nextPush += stored ? 1 : 0;
+    if (!(reply instanceof RedisError error)
+        || !Transaction.isPush(request)
+        || !PendingPushes.isTemporary(error.code())) {
+      return reply;
     }
-    if (temporary && Transaction.isPush(request)) {
-      noRoom = error;
+    noRoom = error;
+    if (!stored) {
+      return error;
     }
+    unfinished.add(pushes.get(nextPush - 1));
+    connection.pendingPushes().refused(unfinished.getLast(), error);
+    return new RedisError(
+        error.code(), error.getMessage() + ". The broker keeps this push, and retries it");
   }
 
   long heldBytes() {

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.redis;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.spi.Logger;
@@ -8,6 +9,7 @@ import io.blipmq.core.table.Table;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.ProtocolViolation;
 import io.blipmq.gateway.redis.command.Command;
+import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.RequestDecoder;
@@ -16,8 +18,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,6 +36,8 @@ import java.util.function.Function;
  * ended. The next start runs the pushes that it finds. A crash can therefore repeat a push, but
  * never keeps a removal without it.
  *
+ * <p>A push that is refused after its removal stays here too, and is retried every second.
+ *
  * <p>An entry's key is a rising hexadecimal number. Its payload has two RESP arrays for each push:
  * the database number, and the command.
  */
@@ -40,13 +47,20 @@ final class PendingPushes {
   private static final long RETRY_SECONDS = 1;
 
   /** A push, and the database that is selected for it. */
-  record Push(int database, Arguments args) {}
+  record Push(int database, Arguments args) {
+    String topic() {
+      return Key.of(database, args.bytes(1)).topic();
+    }
+  }
 
   private final GatewayServices services;
   private final Function<Arguments, Command> commands;
   private final Table table;
   private final AtomicLong lastNumber = new AtomicLong();
-  private final AtomicLong retrying = new AtomicLong();
+
+  /** The topics that have refused a stored push, with the error. */
+  private final Map<String, String> waiting = new ConcurrentHashMap<>();
+
   private final CountDownLatch closed = new CountDownLatch(1);
 
   PendingPushes(GatewayServices services, Function<Arguments, Command> commands) {
@@ -67,19 +81,28 @@ final class PendingPushes {
   /**
    * Stores pushes, and returns the key of their entry.
    *
-   * @throws io.blipmq.api.BlipException.QueueFull if there is no memory for them
+   * @throws BlipException if they would be refused now, as far as that is known
    */
   String store(List<Push> pushes, MessageLog.AppendListener stored) {
-    String hex = Long.toHexString(lastNumber.incrementAndGet());
-    String key = "0".repeat(16 - hex.length()) + hex;
-    if (retrying.get() == 0) {
-      // The connection's limits bound these entries, so a broker that is short of memory takes
-      // them.
-      table.putBack(key, encode(pushes), stored);
-    } else {
-      table.put(key, encode(pushes), stored);
+    MessageLog.Health health = services.broker().logHealth();
+    if (!health.healthy()) {
+      throw new BlipException.StorageFull(health.reason());
     }
+    for (Push push : waiting.isEmpty() ? List.<Push>of() : pushes) {
+      String reason = waiting.get(push.topic());
+      if (reason != null) {
+        throw new BlipException.QueueFull("an earlier transaction still waits to push: " + reason);
+      }
+    }
+    String key = HexFormat.of().toHexDigits(lastNumber.incrementAndGet());
+    // The checks above and the connections' limits bound these entries.
+    table.putBack(key, encode(pushes), stored);
     return key;
+  }
+
+  /** Notes that a stored push was refused. Transactions cannot push there until it succeeds. */
+  void refused(Push push, RedisError error) {
+    waiting.put(push.topic(), String.valueOf(error.getMessage()));
   }
 
   /** Ends an entry. The pushes that are left are retried until they succeed. */
@@ -99,13 +122,19 @@ final class PendingPushes {
   /** Returns whether a push that failed with this error may succeed later. */
   static boolean isTemporary(ErrorCode code) {
     return switch (code) {
-      case QUEUE_FULL, STORAGE_FULL, STORAGE_FAILED, SHUTTING_DOWN, NOT_LEADER, TIMEOUT -> true;
+      case QUEUE_FULL,
+          STORAGE_FULL,
+          STORAGE_FAILED,
+          SHUTTING_DOWN,
+          NOT_LEADER,
+          TIMEOUT,
+          TOPIC_NOT_FOUND ->
+          true;
       default -> false;
     };
   }
 
   private void redoLater(String key) {
-    retrying.incrementAndGet();
     Thread.ofVirtual().name("blipmq-redis-redo").start(() -> redo(key));
   }
 
@@ -121,8 +150,6 @@ final class PendingPushes {
       table.remove(key, Table.NOBODY);
     } catch (InterruptedException | ProtocolViolation | RuntimeException e) {
       LOG.error("event=redis_transaction_unfinished", e);
-    } finally {
-      retrying.decrementAndGet();
     }
   }
 
@@ -131,9 +158,12 @@ final class PendingPushes {
       return false;
     }
     var client = new DetachedClient(services, push.database());
-    if (client.run(commands.apply(push.args()), push.args()) instanceof RedisError error) {
-      return !isTemporary(error.code());
+    if (client.run(commands.apply(push.args()), push.args()) instanceof RedisError error
+        && isTemporary(error.code())) {
+      refused(push, error);
+      return false;
     }
+    waiting.remove(push.topic());
     return true;
   }
 

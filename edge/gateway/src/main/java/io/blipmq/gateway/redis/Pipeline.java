@@ -125,8 +125,9 @@ final class Pipeline {
   }
 
   private void write(Reply outcome) {
-    connection.write(outcome);
-    if (execution != null && execution.answered(outcome)) {
+    Execution current = execution;
+    connection.write(current == null ? outcome : current.answered(outcome));
+    if (current != null && current.isOver()) {
       execution = null;
     }
   }

@@ -203,11 +203,6 @@ final class RedisConnection extends StreamConnection implements Client {
     return isClosing() && !pipeline.isWithinExec();
   }
 
-  /** Returns whether a reply may never reach the client. */
-  boolean cannotTellClient() {
-    return isClosing() || services().goingDown().get() || !outbound().writable();
-  }
-
   void write(Reply reply) {
     if (isClosing()) {
       return;

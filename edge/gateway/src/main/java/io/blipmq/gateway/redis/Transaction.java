@@ -1,8 +1,6 @@
 package io.blipmq.gateway.redis;
 
 import io.blipmq.api.ErrorCode;
-import io.blipmq.gateway.connection.Access;
-import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import java.util.ArrayList;
@@ -76,8 +74,8 @@ final class Transaction {
     return request instanceof Request.Valid valid && REMOVALS.contains(valid.command().name());
   }
 
-  /** Returns the permitted pushes that follow a removal, which a crash could separate from it. */
-  List<PendingPushes.Push> pushesAfterRemoval(int firstDatabase, Access access) {
+  /** Returns the pushes that follow a removal, which a crash could separate from it. */
+  List<PendingPushes.Push> pushesAfterRemoval(int firstDatabase) {
     List<PendingPushes.Push> pushes = new ArrayList<>();
     int database = firstDatabase;
     boolean removed = false;
@@ -86,9 +84,7 @@ final class Transaction {
       removed |= isRemoval(request);
       if (request.command().name().equals("select") && args.shown(1).matches("[0-9]|1[0-5]")) {
         database = (int) args.integer(1);
-      } else if (removed
-          && isPush(request)
-          && access.principal().permissions().mayPublish(Key.of(database, args.bytes(1)).topic())) {
+      } else if (removed && isPush(request)) {
         pushes.add(new PendingPushes.Push(database, args));
       }
     }

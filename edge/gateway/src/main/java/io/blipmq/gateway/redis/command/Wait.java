@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command that may have to wait for messages, or for the journal to read them. On the
- * connection's event loop, except for {@link #wake}. It is not attempted for a client that has gone,
- * except to finish a transaction.
+ * connection's event loop, except for {@link #wake}. It is not attempted for a client that has
+ * gone, except to finish a transaction.
  */
 public abstract class Wait {
   /** The timeout of a command that waits only for the journal. */

@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies blocked clients of the next message on topics that may not exist yet. One subscription has a
- * filter for each topic. It refuses every message, so that all stay unread. Any thread.
+ * Notifies blocked clients of the next message on topics that may not exist yet. One subscription
+ * has a filter for each topic. It refuses every message, so that all stay unread. Any thread.
  */
 final class Watches {
   private static final SubscribeOptions OPTIONS =
