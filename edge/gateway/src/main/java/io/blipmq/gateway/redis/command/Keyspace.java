@@ -6,7 +6,6 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
-import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Access;
@@ -144,42 +143,9 @@ public final class Keyspace {
     return id != null && id.text().equals(Integer.toString(topic.id()));
   }
 
-  /**
-   * Whether somebody may destroy a key's messages: by the permission to manage, or because it may
-   * publish and read there, and all groups that read the topic belong to Redis clients. A declared
-   * topic must have such a group, or nothing shows that it is theirs.
-   */
-  public boolean mayDestroy(Access access, Key key) {
-    var permissions = access.principal().permissions();
-    if (permissions.mayManage()) {
-      return true;
-    }
-    String topic = key.topic();
-    if (!permissions.mayPublish(topic) || !permissions.mayRead(topic)) {
-      return false;
-    }
-    List<Subscription> groups =
-        broker().readers(topic).stream().filter(Subscription::named).toList();
-    BrokerTopic found = find(key);
-    if (groups.isEmpty()) {
-      return found == null || !isDeclared(found);
-    }
-    return groups.stream()
-        .allMatch(one ->
-            one.pattern().equals(topic)
-                && types.stream().anyMatch(type -> type.ownsGroup(key, one.name())));
-  }
-
   /** Returns a test for the groups of a key that Redis clients have created. */
   public Predicate<String> ownGroups(Key key) {
     return group -> types.stream().anyMatch(type -> type.ownsGroup(key, group));
-  }
-
-  /** Throws NOPERM unless {@link #mayDestroy}. */
-  public void checkDestroy(Access access, Key key) {
-    if (!mayDestroy(access, key)) {
-      access.manage();
-    }
   }
 
   /**
