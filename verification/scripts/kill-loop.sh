@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Kills a broker with SIGKILL at random instants, again and again, under mixed load (several
 # publishers and groups, acknowledgements, redeliveries, dead letters that are sent back and fail
-# again, topics and groups created and deleted, small segments, checkpoints), and checks from
-# outside that what was confirmed is delivered, what was settled or deleted does not come back, and
-# order holds.
+# again, topics and groups created and deleted, Redis lists and transactions, HTTP and Redis workers,
+# small segments, checkpoints). It checks from outside that what was confirmed is delivered, what was
+# settled or deleted does not come back, order holds, and no running job starts a second time.
 #
 #   verification/scripts/kill-loop.sh [rounds [seed]]        200 rounds unless told otherwise
 #

@@ -26,6 +26,7 @@ final class ClusterKillLoop {
   private final ClusterProcesses cluster;
   private final KillLoopLoad load;
   private final OtherProtocols others;
+  private final KillLoopWorkers workers;
   private final FailoverProbe probe = new FailoverProbe();
   private final List<Long> outagesMillis = new ArrayList<>();
 
@@ -35,6 +36,7 @@ final class ClusterKillLoop {
     load =
         new KillLoopLoad(cluster::client, new Promises(Durability.REPLICATED, false), seed, true);
     others = new OtherProtocols(load);
+    workers = new KillLoopWorkers(load, seed);
   }
 
   /** Runs it. */
@@ -70,9 +72,13 @@ final class ClusterKillLoop {
 
   private String summary() {
     List<Long> sorted = outagesMillis.stream().sorted().toList();
-    return "%s; %s; outages of %d ms in the median, %d at the worst"
+    return "%s; %s; %s; outages of %d ms in the median, %d at the worst"
         .formatted(
-            load.summary(), others.summary(), sorted.get(sorted.size() / 2), sorted.getLast());
+            load.summary(),
+            others.summary(),
+            workers.summary(),
+            sorted.get(sorted.size() / 2),
+            sorted.getLast());
   }
 
   private interface Step {
@@ -102,6 +108,7 @@ final class ClusterKillLoop {
     setUp("the MQTT session", () -> others.subscribe(cluster.addresses()));
     setUp("topics and groups", load::begin);
     others.publish(cluster.addresses());
+    workers.begin(cluster.addresses());
     var _ = load.start(() -> probe.run(cluster.client(Duration.ofMinutes(5))));
     for (int round = 1; round <= rounds; round++) {
       Fault fault = faults.get((round - 1) % faults.size());
@@ -129,6 +136,7 @@ final class ClusterKillLoop {
       load.check();
       if (round % DRAIN_ROUNDS == 0 || fault != Fault.LEADER_KILLED || round == rounds) {
         load.drain();
+        load.withoutPublishers(workers::drain);
         cluster.await("the MQTT session to get what was confirmed", others.hasArrived());
         load.check();
       }

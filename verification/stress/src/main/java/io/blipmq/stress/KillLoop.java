@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
@@ -29,6 +30,7 @@ final class KillLoop {
   private final BrokerProcess broker;
   private final KillLoopLoad load;
   private final KillLoopList list;
+  private final KillLoopWorkers workers;
 
   private KillLoop(Path folder, Path jar, int rounds, long seed) {
     this.rounds = rounds;
@@ -41,6 +43,7 @@ final class KillLoop {
         .withJvmFlag("-XX:TieredStopAtLevel=1");
     load = new KillLoopLoad(broker::client, promises, seed, false);
     list = new KillLoopList(broker::port);
+    workers = new KillLoopWorkers(load, seed);
   }
 
   /** Runs it. */
@@ -55,7 +58,10 @@ final class KillLoop {
     Runtime.getRuntime().addShutdownHook(new Thread(loop.broker::close));
     try {
       loop.run();
-      System.out.println("kill-loop: passed: " + loop.load.summary() + ", " + loop.list.summary());
+      System.out.println(
+          "kill-loop: passed: "
+              + String.join(
+                  ", ", loop.load.summary(), loop.list.summary(), loop.workers.summary()));
       delete(folder);
     } catch (AssertionError | RuntimeException e) {
       System.out.println("kill-loop: " + loop.load.summary());
@@ -75,6 +81,7 @@ final class KillLoop {
       Duration start = broker.start();
       if (round == 1) {
         load.begin();
+        workers.begin(List.of("127.0.0.1:" + broker.port()));
       }
       load.join();
       list.join();
@@ -106,6 +113,7 @@ final class KillLoop {
     broker.start();
     list.drain();
     load.drain();
+    load.withoutPublishers(workers::drain);
     load.withoutPublishers(this::awaitSpace);
     if (broker.stop() != 0) {
       throw new AssertionError("the broker ended with an error: " + broker.errors());

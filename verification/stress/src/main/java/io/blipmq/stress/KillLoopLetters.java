@@ -24,15 +24,6 @@ final class KillLoopLetters {
   private static final String TOPIC = "letters";
   private static final SubscribeOptions GROUP =
       SubscribeOptions.group("refusers").from(new StartPosition.Earliest());
-
-  /**
-   * Settles letters only after they have been sent back. Without it, they could leave the journal
-   * as soon as the undertaker had settled them, while a full journal refuses to send them back.
-   */
-  private static final SubscribeOptions KEEPER =
-      SubscribeOptions.group("keeper").from(new StartPosition.Earliest());
-
-  private static final String LETTERS = "$dlq/" + TOPIC + "/#";
   private static final int MOST_OPEN = 100;
   private static final Duration A_MOMENT = Duration.ofMillis(100);
 
@@ -51,7 +42,6 @@ final class KillLoopLetters {
   void make(BlipMQ client) {
     client.topics().create(TOPIC, TopicOptions.defaults());
     client.subscribe(TOPIC, GROUP).close();
-    client.subscribe(LETTERS, KEEPER).close();
   }
 
   /** Publishes, rejects and sends back, until the broker is gone. */
@@ -91,25 +81,9 @@ final class KillLoopLetters {
 
   private void sendBack(BlipMQ client) {
     try {
-      long count = client.topics().resendDeadLetters(TOPIC, GROUP.group().orElseThrow());
-      resent.addAndGet(count);
-      if (count > 0) {
-        release(client);
-      }
+      resent.addAndGet(client.topics().resendDeadLetters(TOPIC, GROUP.group().orElseThrow()));
     } catch (BlipException.TopicNotFound e) {
       // Nothing has been rejected yet.
-    }
-  }
-
-  private static void release(BlipMQ client) {
-    try (Consumer keeper = client.subscribe(LETTERS, KEEPER)) {
-      List<Delivery> letters = keeper.receiveBatch(2 * MOST_OPEN, A_MOMENT);
-      while (!letters.isEmpty()) {
-        settle(client, keeper, new Settlement.Accept(letters));
-        letters = keeper.receiveBatch(2 * MOST_OPEN, A_MOMENT);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 

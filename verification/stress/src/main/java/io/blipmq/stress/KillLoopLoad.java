@@ -11,6 +11,7 @@ import io.blipmq.testkit.Promises;
 import io.blipmq.testkit.TopicLife;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +31,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -359,6 +361,23 @@ final class KillLoopLoad implements AutoCloseable {
         System.out.println("draining again: " + owed.get().getMessage());
       }
     });
+  }
+
+  /** Waits until no number is missing, and fails once their count has stopped falling. */
+  void awaitNone(String what, Supplier<BitSet> missing) {
+    int least = Integer.MAX_VALUE;
+    long progressNanos = System.nanoTime();
+    for (BitSet left = missing.get(); !left.isEmpty(); left = missing.get()) {
+      check();
+      if (left.cardinality() < least) {
+        least = left.cardinality();
+        progressNanos = System.nanoTime();
+      } else if (System.nanoTime() - progressNanos
+          > KillLoopJobs.DEADLINE.multipliedBy(4).toNanos()) {
+        throw new AssertionError(what + ": " + left);
+      }
+      pause(50);
+    }
   }
 
   private Optional<AssertionError> owed() {

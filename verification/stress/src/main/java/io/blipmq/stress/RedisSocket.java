@@ -35,6 +35,10 @@ final class RedisSocket implements AutoCloseable {
     return this;
   }
 
+  String call(String... words) throws IOException {
+    return send(words).reply();
+  }
+
   /**
    * A value, empty for null; an array's values with spaces between them; or an integer or an error,
    * with its type.
