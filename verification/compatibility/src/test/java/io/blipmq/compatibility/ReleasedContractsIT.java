@@ -44,6 +44,8 @@ final class ReleasedContractsIT {
   /** The tests mostly wait, and each has a broker of its own. */
   private static final int THREADS = 4;
 
+  private static final Path CURRENT = Path.of("../testkit/src/main/java/io/blipmq/testkit/contract");
+
   private static final Map<String, String> IN_MEMORY =
       Map.of(
           "BLIPMQ_WAL_ENABLED", "false",
@@ -79,6 +81,9 @@ final class ReleasedContractsIT {
         ExecutorService threads = Executors.newFixedThreadPool(THREADS)) {
       for (String contract : contracts) {
         Class<?> type = loader.loadClass(contract);
+        if (isStillCurrent(sources, type.getSuperclass())) {
+          continue;
+        }
         for (Method method : methods(type, Testable.class)) {
           for (List<?> arguments : arguments(method)) {
             var test = new Case(type, method, arguments);
@@ -97,8 +102,20 @@ final class ReleasedContractsIT {
         }
       }
     }
-    assertThat(tests).hasSizeGreaterThan(80);
+    assertThat(contracts).hasSizeGreaterThan(3);
     release.assertKept("contracts.zip", failures);
+  }
+
+  /** The build runs today's contracts anyway, so an identical one need not run again. */
+  private static boolean isStillCurrent(Path sources, Class<?> contract) throws IOException {
+    for (Class<?> type = contract; type != Object.class; type = type.getSuperclass()) {
+      String file = type.getSimpleName() + ".java";
+      if (!Files.exists(CURRENT.resolve(file))
+          || Files.mismatch(CURRENT.resolve(file), sources.resolve(file)) >= 0) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Compiles the contracts with a subclass for each, and returns the names of the subclasses. */
