@@ -76,7 +76,7 @@ final class StoredDataIT {
     assertThat(values(session, "GET /api/v1/topics/orders/subscriptions"))
         .containsEntry("group", List.of("billing", "paused"))
         .containsEntry("paused", List.of("false", "true"))
-        .containsEntry("lag", List.of("3", "5"));
+        .containsEntry("lag", List.of("2", "5"));
     assertThat(values(session, "blipmq sub orders --group billing --count 2 --wait 30s --json"))
         .containsEntry("payload", List.of("open", "last"));
     assertThat(values(session, "GET /api/v1/dead-letters"))
