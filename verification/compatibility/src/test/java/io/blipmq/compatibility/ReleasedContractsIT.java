@@ -44,7 +44,8 @@ final class ReleasedContractsIT {
   /** The tests mostly wait, and each has a broker of its own. */
   private static final int THREADS = 4;
 
-  private static final Path CURRENT = Path.of("../testkit/src/main/java/io/blipmq/testkit/contract");
+  private static final Path CURRENT =
+      Path.of("../testkit/src/main/java/io/blipmq/testkit/contract");
 
   private static final Map<String, String> IN_MEMORY =
       Map.of(

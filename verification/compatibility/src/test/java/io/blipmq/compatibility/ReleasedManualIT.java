@@ -57,7 +57,7 @@ final class ReleasedManualIT {
       String command = examples.get(number).group(1);
       String output = outputs.get(number);
       // Tables and error texts may change.
-      boolean forPrograms = command.contains("curl ") || command.contains("--json");
+      boolean forPrograms = command.contains("curl ") || command.matches("[^(]*--json.*");
       String shown =
           forPrograms ? examples.get(number).group(2).replaceAll("\"detail\":\".*", "") : "";
       if (!output.endsWith(END + 0) || !pattern(shown).matcher(output).find()) {
