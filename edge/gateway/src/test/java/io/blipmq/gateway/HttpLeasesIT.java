@@ -1,6 +1,7 @@
 package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.List;
@@ -83,6 +84,24 @@ final class HttpLeasesIT {
 
     assertThat(receive("").payloads()).containsExactly("waiting");
     assertThat(send("ack", running, "")).isEqualTo("{\"settled\":1,\"unknown\":[]}");
+  }
+
+  @Test
+  void theKeptJobOfAnMqttWorkerReachesAnHttpWorkerOnlyAfterItsDeadline() {
+    http.send("PUT", GROUP, "{\"keep_leases\":true}").expect(204);
+    MqttPeer worker = MqttPeer.five(server.port(), "w", true, "210001").subscribe("$share/g/t", "01");
+    publish("done", "running", "waiting");
+    assertThat(worker.receive().payload()).isEqualTo("done");
+    worker.message(0x32, "t", 2, "running");
+    await().until(() -> server.broker().stats().inFlight() == 1);
+    kill();
+
+    List<String> waiting = receive("").receipts();
+    assertThat(waiting).singleElement().asString().endsWith("-2");
+    send("ack", waiting, "");
+    server.advance(Duration.ofSeconds(30));
+    server.advance(Duration.ofSeconds(1));
+    assertThat(receive("").payloads()).containsExactly("running");
   }
 
   @Test

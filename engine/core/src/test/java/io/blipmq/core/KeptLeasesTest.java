@@ -153,6 +153,25 @@ final class KeptLeasesTest {
   }
 
   @Test
+  void aBusyClientLeavesTheRestOfItsRoundToOthersAndIsNotSignalledForIt() {
+    Engine.Reader busy = engine.reader("t", JOBS);
+    List.of("a", "b", "c").forEach(text -> engine.publish("t", text));
+    assertThat(busy.poll()).isEmpty();
+    int signals = busy.signals;
+
+    assertThat(busy.consumer.poll((cursor, offset, attempt, qos, message) -> offset == 0, 9))
+        .isOne();
+    engine.advance(Duration.ofMillis(10));
+
+    assertThat(busy.signals).isEqualTo(signals);
+    assertThat(busy.consumer.unsettled()).isOne();
+    kill();
+    assertThat(receive(engine.reader("t", JOBS), 9))
+        .extracting(got -> got.text() + got.attempt())
+        .containsExactly("b1", "c1");
+  }
+
+  @Test
   void messagesAtBothLevelsOfQosKeepTheirOrder() {
     Engine.Reader reader = engine.reader("t", JOBS);
     engine.publish("t", Engine.qos0("a"));

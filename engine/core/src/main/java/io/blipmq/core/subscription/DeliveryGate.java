@@ -18,7 +18,9 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
   private final ConsumerState consumer;
   private final Subscription subscription;
   private final ArrayDeque<UnackedMessage> unsent = new ArrayDeque<>();
+  private int round = MAX_ROUND;
   private boolean taking;
+  private boolean cancelling;
   private boolean recording;
 
   /** How many messages the current poll has sent. */
@@ -38,15 +40,27 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
     while (sent < max && !unsent.isEmpty()) {
       UnackedMessage next = unsent.getFirst();
       if (!sink.accept(next.cursor, next.offset, next.attempt, QoS.AT_LEAST_ONCE, next.message)) {
+        refused();
         return sent;
       }
       unsent.removeFirst();
       sent++;
     }
     if (sent < max) {
+      round = sent > 0 ? Math.min(MAX_ROUND, 2 * round) : round;
       take(sink, max - sent);
     }
     return sent;
+  }
+
+  /**
+   * The client is busy, so the rest of the round is for other workers. The consumer polls again by
+   * itself when it has room; a signal before that would only start another futile round.
+   */
+  private void refused() {
+    round = Math.max(1, sent);
+    subscription.stopWaiting(consumer);
+    cancel();
   }
 
   private void take(DeliverySink sink, int max) {
@@ -56,7 +70,7 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
           consumer,
           (Cursor cursor, long offset, int attempt, QoS qos, Message message) -> {
             if (qos == QoS.AT_LEAST_ONCE) {
-              return unsent.size() < MAX_ROUND;
+              return unsent.size() < round;
             }
             // A message at QoS 0 cannot wait here, and must not overtake those that do.
             boolean accepted =
@@ -88,7 +102,9 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
     }
     consumer.credit++;
     consumer.creditBytes += unacked.message.size();
-    subscription.lock.later(consumer::signal);
+    if (!cancelling) {
+      subscription.lock.later(consumer::signal);
+    }
     return true;
   }
 
@@ -98,8 +114,14 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
     for (UnackedMessage unacked : all) {
       unacked.attempt--;
       unacked.released = true;
+      subscription.keptLeases().neverSent(unacked);
     }
-    all.forEach(unacked -> unacked.cursor.taken.giveBackIfInFlight(unacked));
+    cancelling = true;
+    try {
+      all.forEach(unacked -> unacked.cursor.taken.giveBackIfInFlight(unacked));
+    } finally {
+      cancelling = false;
+    }
   }
 
   @Override

@@ -90,6 +90,14 @@ final class KeptLeases {
                 : subscription.services().millis() + TimeUnit.NANOSECONDS.toMillis(extension)));
   }
 
+  /** Records that no worker has a message, because its delivery was cancelled. */
+  void neverSent(UnackedMessage unacked) {
+    AttemptStore store = subscription.attempts();
+    if (store != null && !subscription.hasEnded()) {
+      store.store(unacked, 0);
+    }
+  }
+
   /** Consumers may share a connection, and each claims its own deliveries after a start. */
   private String name(ConsumerState consumer) {
     if (consumer.keptName == null) {
