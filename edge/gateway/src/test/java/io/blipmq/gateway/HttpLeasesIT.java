@@ -89,7 +89,8 @@ final class HttpLeasesIT {
   @Test
   void theKeptJobOfAnMqttWorkerReachesAnHttpWorkerOnlyAfterItsDeadline() {
     http.send("PUT", GROUP, "{\"keep_leases\":true}").expect(204);
-    MqttPeer worker = MqttPeer.five(server.port(), "w", true, "210001").subscribe("$share/g/t", "01");
+    MqttPeer worker =
+        MqttPeer.five(server.port(), "w", true, "210001").subscribe("$share/g/t", "01");
     publish("done", "running", "waiting");
     assertThat(worker.receive().payload()).isEqualTo("done");
     worker.message(0x32, "t", 2, "running");

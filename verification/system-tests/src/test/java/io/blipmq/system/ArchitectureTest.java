@@ -19,8 +19,10 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -72,6 +74,75 @@ final class ArchitectureTest {
         .ignoreDependency(alwaysTrue(), resideInAnyPackage("io.blipmq.gateway.connection.."))
         .allowEmptyShould(true)
         .check(CLASSES);
+  }
+
+  @Test
+  void noProtocolWalksThroughTheEnginesMemory() {
+    assertThat(gatewayClassesThatUse("topic.Chunk")).isEmpty();
+    assertThat(gatewayClassesThatUse("topic.ReadPosition")).isEmpty();
+  }
+
+  /** Protocols go through {@code core.access}. These lists may only shrink. */
+  @Test
+  void noFurtherProtocolClassReachesPastTheCheckedEntrance() {
+    List<String> administrators =
+        gatewayClasses(type ->
+            type.getMethodCallsFromSelf().stream()
+                .anyMatch(call ->
+                    call.getTarget().getFullName().equals("io.blipmq.core.Broker.admin()")));
+
+    assertThat(administrators)
+        .isSubsetOf(
+            "http.api.LiveFigures",
+            "http.api.SubscriptionRequests",
+            "mqtt.SharedGroups",
+            "redis.command.Expirations",
+            "redis.stream.Streams");
+    assertThat(gatewayClassesThatUse("subscription.Subscription"))
+        .isSubsetOf(
+            "frame.AdminRequests",
+            "frame.PushSession",
+            "http.api.EventStream",
+            "http.api.GroupJson",
+            "http.api.SubscriptionRequests",
+            "mqtt.RetainedFlow",
+            "redis.command.Expirations");
+    assertThat(gatewayClassesThatUse("topic.Partition"))
+        .isSubsetOf(
+            "connection.GatheredMessages",
+            "connection.PublishAnswers",
+            "flatbuffers.MessageFeed",
+            "frame.PollSubscription",
+            "frame.PublishRequests",
+            "frame.PushSubscription",
+            "http.api.EventStream",
+            "jsonlines.Cached",
+            "jsonlines.JsonLinesConnection",
+            "jsonlines.TopicFeed",
+            "mqtt.InFlight",
+            "mqtt.PublishFlow",
+            "mqtt.RetainedFlow",
+            "redis.channel.Channels",
+            "redis.command.Keyspace",
+            "redis.list.Lists");
+  }
+
+  private static List<String> gatewayClassesThatUse(String engineClass) {
+    return gatewayClasses(type ->
+        type.getDirectDependenciesFromSelf().stream()
+            .anyMatch(
+                use -> use.getTargetClass().getName().equals("io.blipmq.core." + engineClass)));
+  }
+
+  /** Returns the top-level classes of the gateway that match, or whose nested classes do. */
+  private static List<String> gatewayClasses(Predicate<JavaClass> matches) {
+    String prefix = "io.blipmq.gateway.";
+    return CLASSES.stream()
+        .filter(type -> type.getName().startsWith(prefix) && matches.test(type))
+        .map(type -> type.getName().substring(prefix.length()).replaceFirst("\\$.*", ""))
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   @Test
