@@ -138,6 +138,16 @@ final class RedisListsIT extends RedisFixture {
   }
 
   @Test
+  void aKeptViewThatIsFilledFromTheLeftKeepsItsOrder() {
+    redis.is("LPUSH q a b c", ":3");
+    var kept = GroupSettings.unchanged().withKeepLeases(true);
+    gateway.broker().admin().alterGroup("q", "redis", kept);
+    redis.is("LMOVE q busy RIGHT LEFT", "a").is("LMOVE q busy RIGHT LEFT", "b");
+    kill();
+    redis.is("LRANGE busy 0 -1", "[b, a]");
+  }
+
+  @Test
   void aStuckListDoesNotHideTheNextKey() {
     try (HttpPeer http = new HttpPeer(gateway.port())) {
       redis.is("RPUSH slow x", ":1").is("LPOP slow", "x");

@@ -56,14 +56,15 @@ public final class Lists implements DataType {
     return lists;
   }
 
-  /** A lease's owner is the key that its value was moved to, or empty for a pop. */
+  /** Repeats the moves in the order of their offsets. The owner of a pop's lease is empty. */
   private void restoreViews(ListQueue queue) {
     for (Lease lease : queue.leases.list(null, 0, Integer.MAX_VALUE)) {
       Element element = new Element(queue, lease);
-      if (exact || lease.owner().isEmpty() || keys.broker().hasTopic(lease.owner())) {
+      String owner = lease.owner();
+      if (exact || owner.isEmpty() || keys.broker().hasTopic(owner.substring(1))) {
         element.giveBack();
       } else {
-        views.add(lease.owner(), element, false);
+        views.add(owner.substring(1), element, owner.startsWith(Move.LEFT));
       }
     }
   }

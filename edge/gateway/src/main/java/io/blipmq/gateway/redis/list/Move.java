@@ -15,7 +15,17 @@ import java.util.List;
  */
 final class Move extends ListWait {
   /** A key and one of its ends. */
-  record End(Key key, boolean left) {}
+  record End(Key key, boolean left) {
+    /** Returns the owner of the leases that are moved here, from which a view can be rebuilt. */
+    String owner() {
+      return (left ? LEFT : RIGHT) + key.topic();
+    }
+  }
+
+  /** An owner's name is one of these letters, followed by the destination's topic name. */
+  static final String LEFT = "L";
+
+  private static final String RIGHT = "R";
 
   private final Client client;
   private final End from;
@@ -23,7 +33,7 @@ final class Move extends ListWait {
   private boolean fromView;
 
   Move(Lists lists, Client client, End from, End to) {
-    super(lists, List.of(from.key()), to.key().topic(), from.left(), 1);
+    super(lists, List.of(from.key()), to.owner(), from.left(), 1);
     this.client = client;
     this.from = from;
     this.to = to;
@@ -69,7 +79,7 @@ final class Move extends ListWait {
   private Reply show(Element element, Reply value) {
     boolean kept = element.queue.leases.areKept();
     if (kept && fromView) {
-      element.queue.leases.transfer(element.lease, to.key().topic());
+      element.queue.leases.transfer(element.lease, to.owner());
     }
     lists.show(to.key().topic(), element, to.left());
     if (!kept) {
