@@ -13,7 +13,7 @@ peers=${XDG_CACHE_HOME:-$HOME/.cache}/blipmq/job-peers
 [[ -x $peers/bin/rq ]] ||
   micromamba create --yes --quiet --prefix "$peers" --channel conda-forge python=3.12 celery=5.6 rq redis-py
 [[ -d $peers/node_modules/bullmq ]] || npm install --silent --prefix "$peers" bullmq@5
-npm run --silent --prefix "$repository/clients/node" prepare
+npm run --silent --prefix "$repository/clients/node" prepack
 mkdir -p "$work/node_modules"
 ln -s "$repository/clients/node" "$work/node_modules/blipmq"
 ln -s "$peers/node_modules/bullmq" "$work/node_modules/bullmq"

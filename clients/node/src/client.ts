@@ -241,7 +241,7 @@ export class Client {
     if (this.#current === node) {
       this.#current = this.#nodes[(this.#nodes.indexOf(node) + 1) % this.#nodes.length] ?? node;
     }
-    const text = `no answer from the broker at ${node.host} (${message || code}); start it, or set BLIPMQ_ADDR`;
+    const text = `no answer from the broker at ${node.host} (${message || code}); start it, or set BLIPMQ_ADDR and tls`;
     return new Unavailable(text, { cause });
   }
 }

@@ -37,6 +37,8 @@ interface Report {
 const ENDED: readonly Status[] = ['done', 'dead', 'dropped', 'unknown'];
 const MAX_POLL_MILLIS = 500;
 const NO_GROUP = 410;
+const NO_RESULT = 'it lacked keepResult, the result has expired or was evicted, or the worker could not publish it';
+const ENQUEUE_OPTIONS = ['key', 'delay', 'ttl', 'dedupId', 'headers', 'keepResult', 'priority'];
 
 /** A published job. Store its `id` to ask for it later with `Queue.job`. */
 export class JobHandle<Result = unknown> {
@@ -62,20 +64,22 @@ export class JobHandle<Result = unknown> {
 
   /** Like `wait`, and returns the handler's value. The job must have `keepResult`. */
   async result({ timeout = Infinity } = {}): Promise<Result> {
-    const { result, detail = 'enqueue it with keepResult, and ask within a day' } = await this.#done(timeout);
+    const { result, detail = NO_RESULT } = await this.#done(timeout);
     if (!result) throw new JobFailed(`job ${this.id} is done, but has no result: ${detail}`);
     return new Message<Result>(result).data;
   }
 
-  #report(): Promise<Report> {
+  /** Waits for a broker that is down for up to `patience`, or the client's timeout if that is longer. */
+  #report(patience = 0): Promise<Report> {
     const { client, group } = this.#source;
-    return client.request('GET', path(['topics', this.topic, 'messages', this.id], { group }));
+    const target = path(['topics', this.topic, 'messages', this.id], { group });
+    return client.request('GET', target, undefined, Math.max(client.timeout, patience));
   }
 
   async #done(timeout: number): Promise<Report> {
     const deadline = performance.now() + timeout;
     for (let pause = 2; ; pause = Math.min(1.5 * pause, MAX_POLL_MILLIS)) {
-      const report = await this.#report();
+      const report = await this.#report(deadline - performance.now());
       const { status, detail = 'no reason is known' } = report;
       if (status === 'done') return report;
       if (ENDED.includes(status)) throw new JobFailed(`job ${this.id} is ${status}: ${detail}`);
@@ -101,6 +105,8 @@ export class Queue<Data = unknown, Result = unknown> {
 
   /** Publishes bytes or a JSON value, and resolves once the broker has stored it. Concurrent calls are batched. */
   async enqueue(data: Data, options: EnqueueOptions = {}): Promise<JobHandle<Result>> {
+    const unknown = Object.keys(options).find((name) => !ENQUEUE_OPTIONS.includes(name));
+    if (unknown) throw new TypeError(`there is no option ${unknown}; use ${ENQUEUE_OPTIONS.join(', ')}`);
     const topic = this.#topic(options.priority);
     const line = encode(data, options);
     if (options.keepResult) line.headers['blip-keep-result'] = 'true';

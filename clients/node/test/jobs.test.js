@@ -173,6 +173,7 @@ queueTest('a node that is down is skipped, and errors say what to do', async ({ 
   const cluster = new Queue(name, { address: `${down}, ${broker.address}`, apiKey: 'secret', timeout: 0 });
   assert.equal(await (await cluster.enqueue(1)).status(), 'waiting');
   await assert.rejects(new Queue(name, { address: down, timeout: 0 }).enqueue(1), /start it, or set BLIPMQ_ADDR/);
+  await assert.rejects(cluster.enqueue(1, { keep_result: true }), /no option keep_result; use .*keepResult/);
   const keyless = new Queue(name, { address: broker.address });
   await assert.rejects(keyless.enqueue(1), /set BLIPMQ_API_KEY/);
   await assert.rejects(keyless.work(() => {}).closed, /set BLIPMQ_API_KEY/);

@@ -239,7 +239,7 @@ class Client:
                 " pass tls=ssl.create_default_context(cafile=...)"
             ) from error
         self._fail_over(node)
-        return Unavailable(f"no answer from the broker at {node} ({error}); start it, or set BLIPMQ_ADDR")
+        return Unavailable(f"no answer from the broker at {node} ({error}); start it, or set BLIPMQ_ADDR and tls")
 
     def _fail_over(self, node: Node) -> None:
         self.close()

@@ -17,6 +17,7 @@ H = TypeVar("H", bound=Handler)
 
 ENDED = ("done", "dead", "dropped", "unknown")
 MAX_POLL_SECONDS = 0.5
+NO_RESULT = "it lacked keep_result=True, the result has expired or was evicted, or the worker could not publish it"
 
 # The workers that the decorator has declared.
 declared: list[Worker] = []
@@ -53,14 +54,18 @@ class JobHandle:
         """Like `wait`, and returns the handler's value. The job must have `keep_result=True`."""
         report = self._await_done(timeout)
         if "result" not in report:
-            why = report.get("detail", "enqueue it with keep_result=True, and ask within a day")
+            why = report.get("detail", NO_RESULT)
             raise JobFailed(f"job {self.id} is done, but has no result: {why}")
         return Message(report["result"]).data
+
+    def _report(self, deadline: float) -> Json:
+        """Waits for a broker that is down for as long as the caller waits for the job."""
+        return self._client.request("GET", self._target, timeout=max(self._client.timeout, deadline - time.monotonic()))
 
     def _await_done(self, timeout: float | None) -> Json:
         deadline = float("inf") if timeout is None else time.monotonic() + timeout
         pause = 0.002
-        while (report := self._client.request("GET", self._target))["status"] not in ENDED:
+        while (report := self._report(deadline))["status"] not in ENDED:
             left = deadline - time.monotonic()
             if left <= 0:
                 raise TimeoutError(f"job {self.id} in {self.topic} is still {report['status']} after {timeout} s")
