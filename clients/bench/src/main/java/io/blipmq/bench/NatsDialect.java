@@ -12,7 +12,7 @@ import java.util.UUID;
  */
 final class NatsDialect extends TextDialect {
   private static final String HELLO = "CONNECT {\"verbose\":false,\"pedantic\":false}\r\nPING\r\n";
-  private static final int MOST_UNACKNOWLEDGED = 16_384;
+  private static final int MAX_UNACKNOWLEDGED = 16_384;
 
   private final String stream = "bench-" + UUID.randomUUID();
 
@@ -50,7 +50,7 @@ final class NatsDialect extends TextDialect {
           {"stream_name":"%s","config":{"deliver_subject":"%s","deliver_policy":"new",\
           "ack_policy":"all","max_ack_pending":%d}}\
           """
-              .formatted(stream, own, MOST_UNACKNOWLEDGED));
+              .formatted(stream, own, MAX_UNACKNOWLEDGED));
     }
   }
 

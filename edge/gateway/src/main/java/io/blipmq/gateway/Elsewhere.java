@@ -47,7 +47,7 @@ record Elsewhere(Protocol protocol, Supplier<Optional<String>> leader) implement
 
   /** Holds no more of what comes than the answer depends on. On the connection's event loop. */
   private final class Redirection extends ChannelInboundHandlerAdapter {
-    private final ByteBuf first = Unpooled.buffer(MOST_FIRST_BYTES, MOST_FIRST_BYTES);
+    private final ByteBuf first = Unpooled.buffer(MAX_FIRST_BYTES, MAX_FIRST_BYTES);
     private boolean answered;
 
     @Override

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects a connection's protocol from its first bytes, and replaces itself with that protocol's
  * handler. For TLS it inspects the decrypted bytes, unless ALPN has selected a protocol. It buffers
- * at most {@link Protocol#MOST_FIRST_BYTES} plus the rest of that read, until the hello timeout.
+ * at most {@link Protocol#MAX_FIRST_BYTES} plus the rest of that read, until the hello timeout.
  * Used on the connection's event loop.
  */
 final class ProtocolSelector extends ChannelInboundHandlerAdapter {
@@ -66,7 +66,7 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
           return;
         }
         case MORE -> {
-          if (bytes.readableBytes() < Protocol.MOST_FIRST_BYTES) {
+          if (bytes.readableBytes() < Protocol.MAX_FIRST_BYTES) {
             first = bytes;
             return;
           }

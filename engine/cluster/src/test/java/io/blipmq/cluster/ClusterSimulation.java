@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterSimulation implements SimulationWorld {
   private static final String[] TOPICS = {"a", "b/one", "b/two", "parts"};
   private static final int ROUNDS_IN_THE_END = 400;
-  private static final int MOST_ROUNDS = 100_000;
+  private static final int MAX_ROUNDS = 100_000;
 
   private final Random random;
   private final SimulationTime time;
@@ -157,7 +157,7 @@ final class ClusterSimulation implements SimulationWorld {
           .filter(node -> node.hasStopped() || !node.isUp())
           .forEach(SimulatedNode::start);
       advance(Duration.ofSeconds(1));
-      settle(MOST_ROUNDS);
+      settle(MAX_ROUNDS);
       for (SimulatedNode node : some) {
         if (node.broker().isPresent()) {
           return node;
@@ -299,7 +299,7 @@ final class ClusterSimulation implements SimulationWorld {
         more |= node.settle();
       }
     }
-    if (more && rounds == MOST_ROUNDS) {
+    if (more && rounds == MAX_ROUNDS) {
       throw new AssertionError("the nodes never come to rest");
     }
   }
@@ -311,9 +311,9 @@ final class ClusterSimulation implements SimulationWorld {
     raft.heal();
     for (int i = 0; i < 100; i++) {
       nodes.stream().filter(node -> !node.isUp()).forEach(SimulatedNode::start);
-      settle(MOST_ROUNDS);
+      settle(MAX_ROUNDS);
       followLeader();
-      settle(MOST_ROUNDS);
+      settle(MAX_ROUNDS);
       if (broker != null && leader != null && raft.isLevel()) {
         return leader;
       }
@@ -361,7 +361,7 @@ final class ClusterSimulation implements SimulationWorld {
                   all.add(
                       new Got(topic, cursor.partition().index(), offset, attempt, message.text())),
               1_000);
-      settle(MOST_ROUNDS);
+      settle(MAX_ROUNDS);
       empty = got == 0 ? empty + 1 : 0;
     }
     broker().unsubscribe(reader);

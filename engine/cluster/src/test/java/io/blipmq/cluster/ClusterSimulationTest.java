@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
  */
 final class ClusterSimulationTest {
   private static final int HISTORIES = Boolean.getBoolean("blipmq.campaign") ? 10_000 : 200;
-  private static final int MOST_FAILURES = 100;
+  private static final int MAX_FAILURES = 100;
 
   /** The seed with which an overlap of leaders was first seen. */
   private static final long FIRST_OVERLAP = 3401;
@@ -36,7 +36,7 @@ final class ClusterSimulationTest {
             ? LongStream.concat(
                 LongStream.range(from, from + HISTORIES), LongStream.of(FIRST_OVERLAP))
             : LongStream.of(only);
-    seeds.parallel().filter(ignored -> failures.size() < MOST_FAILURES).forEach(this::run);
+    seeds.parallel().filter(ignored -> failures.size() < MAX_FAILURES).forEach(this::run);
     if (!failures.isEmpty()) {
       String all = failures.stream().map(Throwable::getMessage).collect(Collectors.joining("\n"));
       throw new AssertionError(all, failures.peek());

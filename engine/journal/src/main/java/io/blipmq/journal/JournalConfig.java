@@ -40,7 +40,7 @@ public record JournalConfig(
   public static final long DEFAULT_MAX_BYTES = 10L << 30;
 
   /** With fewer segments, the last two checkpoints and the records between them would not fit. */
-  public static final int LEAST_SEGMENTS = 8;
+  public static final int MIN_SEGMENTS = 8;
 
   /** The minimum segment size. */
   public static final long MIN_SEGMENT_BYTES = 4_096;
@@ -70,11 +70,11 @@ public record JournalConfig(
 
   /**
    * Returns the default size limit: {@link #DEFAULT_MAX_BYTES}, or half of the disk if that is
-   * less, but at least {@value #LEAST_SEGMENTS} segments.
+   * less, but at least {@value #MIN_SEGMENTS} segments.
    */
   public static long defaultMaxBytes(Path folder, long segmentBytes) {
     long max = Math.min(DEFAULT_MAX_BYTES, diskBytes(folder.toAbsolutePath()) / 2);
-    return Math.max(max, LEAST_SEGMENTS * segmentBytes);
+    return Math.max(max, MIN_SEGMENTS * segmentBytes);
   }
 
   private static long diskBytes(Path folder) {

@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class OldFormatTest {
   private static final Path RESOURCES = Path.of("src/test/resources");
   private static final int SEGMENT_BYTES = 4_096;
-  private static final long MOST_BYTES = 64 << 10;
+  private static final long MAX_BYTES = 64 << 10;
 
   /** Numbers between those of types that no record ever had. */
   private static final Set<Integer> NEVER_USED = Set.of(10, 11, 12);
@@ -323,7 +323,7 @@ final class OldFormatTest {
         }
       }
     }
-    assertThat(bytes).isLessThan(MOST_BYTES);
+    assertThat(bytes).isLessThan(MAX_BYTES);
     var _ = Files.write(text(folder), dump(folder));
     Files.deleteIfExists(folder.resolve(FolderLock.NAME));
     Files.deleteIfExists(folder.resolve(FolderLock.HIDDEN_NAME));

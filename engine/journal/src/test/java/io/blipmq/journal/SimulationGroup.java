@@ -20,7 +20,7 @@ public final class SimulationGroup {
   /** The group that reads all dead letters. */
   public static final String UNDERTAKER = "undertaker";
 
-  private static final int MOST_MEMBERS = 3;
+  private static final int MAX_MEMBERS = 3;
 
   private final SimulationWorld simulation;
   private final String pattern;
@@ -100,7 +100,7 @@ public final class SimulationGroup {
   }
 
   public void join() {
-    if (members.size() >= MOST_MEMBERS) {
+    if (members.size() >= MAX_MEMBERS) {
       return;
     }
     SimulationTrace.say("%s/%s: join", pattern, name);

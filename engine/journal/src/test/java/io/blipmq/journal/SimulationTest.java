@@ -21,7 +21,7 @@ final class SimulationTest {
   private static final boolean CAMPAIGN = Boolean.getBoolean("blipmq.campaign");
   private static final int HISTORIES = CAMPAIGN ? 100_000 : 300;
   private static final int BRIEF_HISTORIES = CAMPAIGN ? 200 : 2;
-  private static final int MOST_FAILURES = 100;
+  private static final int MAX_FAILURES = 100;
   private static final int PROGRESS = 1_000;
 
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
@@ -51,7 +51,7 @@ final class SimulationTest {
     AtomicLong done = new AtomicLong();
     seeds(many)
         .parallel()
-        .filter(_ -> failures.size() < MOST_FAILURES)
+        .filter(_ -> failures.size() < MAX_FAILURES)
         .peek(_ -> progress(done.incrementAndGet()))
         .forEach(history);
     if (!failures.isEmpty()) {

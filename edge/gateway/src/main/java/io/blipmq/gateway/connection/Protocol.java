@@ -7,7 +7,7 @@ import java.util.Optional;
 /** A protocol that the gateway serves. One instance is shared by all connections. Any thread. */
 public interface Protocol {
   /** The most bytes that protocol detection inspects. */
-  int MOST_FIRST_BYTES = 16;
+  int MAX_FIRST_BYTES = 16;
 
   /** Returns its name in a listener's configuration. */
   String name();
@@ -49,7 +49,7 @@ public interface Protocol {
    * @param first the bytes received so far; the reader index must not change
    * @param leader the leader's client address, as host:port; empty if there is no leader
    * @param out receives the answer
-   * @return false if more bytes are needed, up to {@link #MOST_FIRST_BYTES}
+   * @return false if more bytes are needed, up to {@link #MAX_FIRST_BYTES}
    */
   default boolean redirect(ByteBuf first, Optional<String> leader, ByteBuf out) {
     return true;
@@ -72,7 +72,7 @@ public interface Protocol {
   enum Match {
     YES,
     NO,
-    /** More bytes are needed, at most {@link Protocol#MOST_FIRST_BYTES} in all. */
+    /** More bytes are needed, at most {@link Protocol#MAX_FIRST_BYTES} in all. */
     MORE;
 
     public static Match of(boolean yes) {

@@ -49,7 +49,7 @@ public final class MqttProtocol implements Protocol {
     }
     int version = name + Short.BYTES + first.getUnsignedShort(name);
     if (version >= first.writerIndex()) {
-      return version - first.readerIndex() >= MOST_FIRST_BYTES;
+      return version - first.readerIndex() >= MAX_FIRST_BYTES;
     }
     PacketEncoder.redirect(out, first.getByte(version), leader);
     return true;

@@ -53,7 +53,7 @@ public final class RedisProtocol implements Protocol {
   @Override
   public Match match(ByteBuf first) {
     int start = first.readerIndex();
-    int length = Math.min(first.readableBytes(), MOST_FIRST_BYTES);
+    int length = Math.min(first.readableBytes(), MAX_FIRST_BYTES);
     if (first.getByte(start) != '*') {
       return Match.NO;
     }
@@ -61,7 +61,7 @@ public final class RedisProtocol implements Protocol {
     while (end < length && Character.isDigit(first.getByte(start + end))) {
       end++;
     }
-    if (end >= MOST_FIRST_BYTES - 1) {
+    if (end >= MAX_FIRST_BYTES - 1) {
       // No request has so many arguments, and the decoder says so.
       return Match.YES;
     }

@@ -27,7 +27,7 @@ import java.util.OptionalInt;
 
 /** Puts the layers on top of each other and checks what concerns more than one key. */
 final class ConfigLoader {
-  private static final long LEAST_MEMORY = 1 << 20;
+  private static final long MIN_MEMORY = 1 << 20;
 
   /** The heap that there must be for each connection; it takes 2 to 10 KB of that. */
   private static final long CONNECTION_BYTES = 16 << 10;
@@ -327,7 +327,7 @@ final class ConfigLoader {
 
   private BrokerConfig broker() {
     long limit = get(MEMORY_LIMIT_BYTES);
-    long half = Math.max(LEAST_MEMORY, Runtime.getRuntime().maxMemory() / 2);
+    long half = Math.max(MIN_MEMORY, Runtime.getRuntime().maxMemory() / 2);
     BrokerConfig config =
         new BrokerConfig(
             new SubscriptionSettings(
@@ -388,10 +388,10 @@ final class ConfigLoader {
 
   private void checkMemoryLimit() {
     long limit = get(MEMORY_LIMIT_BYTES);
-    if (limit != 0 && limit < LEAST_MEMORY) {
+    if (limit != 0 && limit < MIN_MEMORY) {
       problem(
           MEMORY_LIMIT_BYTES,
-          "expected 0 or an integer from " + LEAST_MEMORY + ", got the number " + limit);
+          "expected 0 or an integer from " + MIN_MEMORY + ", got the number " + limit);
     }
   }
 
@@ -410,12 +410,12 @@ final class ConfigLoader {
 
   private void checkJournalLimit() {
     long limit = get(WAL_MAX_BYTES);
-    long least = (long) JournalConfig.LEAST_SEGMENTS * get(SEGMENT_SIZE_BYTES);
+    long least = (long) JournalConfig.MIN_SEGMENTS * get(SEGMENT_SIZE_BYTES);
     if (limit != 0 && limit < least) {
       problem(
           origin(WAL_MAX_BYTES).isPresent() ? WAL_MAX_BYTES : SEGMENT_SIZE_BYTES,
           "expected max_bytes to be 0 or no less than %d, %d segments of segment_size_bytes (%d); got %d"
-              .formatted(least, JournalConfig.LEAST_SEGMENTS, get(SEGMENT_SIZE_BYTES), limit));
+              .formatted(least, JournalConfig.MIN_SEGMENTS, get(SEGMENT_SIZE_BYTES), limit));
     }
   }
 

@@ -36,10 +36,10 @@ public record WebhookEntry(
           + " like \"name=crm;topic=orders/#;url=https://crm.example/hook;secret=whsec_…\"";
 
   private static final int CONCURRENCY = 8;
-  private static final int MOST_CONCURRENCY = 1_000;
+  private static final int MAX_CONCURRENCY = 1_000;
   private static final int TIMEOUT_MS = 15_000;
   private static final int MAX_RETRIES = 20;
-  private static final int MOST_RETRIES = 1_000_000;
+  private static final int RETRIES_LIMIT = 1_000_000;
   private static final int RETRY_BACKOFF_MS = 1_000;
 
   static WebhookEntry of(EntryFields fields) {
@@ -59,7 +59,7 @@ public record WebhookEntry(
             url(fields.requiredText("url")),
             keys,
             headers(fields.texts("headers")),
-            fields.integer("concurrency", 1, MOST_CONCURRENCY, CONCURRENCY),
+            fields.integer("concurrency", 1, MAX_CONCURRENCY, CONCURRENCY),
             timeout,
             fields.truth("allow_private"),
             fields.tls());
@@ -67,7 +67,7 @@ public record WebhookEntry(
         SubscribeOptions.group(fields.text("group").orElse("webhook-" + name))
             .from(StartPosition.parse(fields.text("from").orElse("latest"), ZoneId.systemDefault()))
             .withFilter(fields.text("filter").orElse(""))
-            .withMaxRetries(fields.integer("max_retries", 0, MOST_RETRIES, MAX_RETRIES))
+            .withMaxRetries(fields.integer("max_retries", 0, RETRIES_LIMIT, MAX_RETRIES))
             .withRetryBackoff(fields.millis("retry_backoff_ms", RETRY_BACKOFF_MS));
     String longest = "retry_backoff_max_ms";
     return new WebhookEntry(

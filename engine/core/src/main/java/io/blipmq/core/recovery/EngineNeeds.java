@@ -30,8 +30,8 @@ public record EngineNeeds(
     SubscriptionRegistry subscriptions,
     AtomicReference<List<LogNeeds.Pin>> pins)
     implements LogNeeds {
-  private static final int MOST_TOPICS = 16;
-  private static final int MOST_SUBSCRIPTIONS = 1_000;
+  private static final int MAX_TOPICS = 16;
+  private static final int MAX_SUBSCRIPTIONS = 1_000;
 
   private record Holder(long bytes, String name) {}
 
@@ -76,7 +76,7 @@ public record EngineNeeds(
   public String heaviest(List<Pin> found) {
     return bytesByTopic(found).entrySet().stream()
         .sorted(Map.Entry.<Integer, Long>comparingByValue().reversed())
-        .limit(MOST_TOPICS)
+        .limit(MAX_TOPICS)
         .flatMap(entry -> awake(entry.getKey()).map(t -> of(t, entry.getValue())).stream())
         .max(Comparator.comparingLong(Holder::bytes))
         .map(held -> "%s holds %d bytes of it".formatted(held.name(), held.bytes()))
@@ -98,7 +98,7 @@ public record EngineNeeds(
   private Holder of(BrokerTopic topic, long bytes) {
     String otherwise = topic.hasDeadLetters() ? "dead-letter topic " : "the retention of topic ";
     return subscriptions.reading(topic.name()).stream()
-        .limit(MOST_SUBSCRIPTIONS)
+        .limit(MAX_SUBSCRIPTIONS)
         .map(one -> new Holder(one.pinnedBytes(topic), name(one) + " of topic " + topic.name()))
         .filter(held -> held.bytes() > 0)
         .max(Comparator.comparingLong(Holder::bytes))

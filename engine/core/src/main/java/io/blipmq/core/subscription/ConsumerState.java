@@ -129,7 +129,7 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /** Returns whether it reads only some partitions. */
-  boolean isChoosy() {
+  boolean hasPartitionFilter() {
     return partitions != null;
   }
 

@@ -136,7 +136,7 @@ final class Dispatcher extends Timeout {
     if (merge != null) {
       return merge.deliver(consumer, sink, max);
     }
-    if (!consumer.isChoosy() && topic == null) {
+    if (!consumer.hasPartitionFilter() && topic == null) {
       return pollReady(consumer, sink, max, null, List.of());
     }
     List<Cursor> others = new ArrayList<>();
@@ -259,7 +259,7 @@ final class Dispatcher extends Timeout {
     if (merge != null) {
       return merge.isReady();
     }
-    if (!consumer.isChoosy()) {
+    if (!consumer.hasPartitionFilter()) {
       return !ready.isEmpty();
     }
     for (Cursor cursor : ready) {

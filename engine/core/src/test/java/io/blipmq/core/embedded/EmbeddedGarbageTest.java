@@ -24,7 +24,7 @@ final class EmbeddedGarbageTest {
   private static final int BATCH = 100;
 
   /** It is 59: the delivery, its places in lists, and the message's in the topic. */
-  private static final double MOST_BYTES = 70;
+  private static final double MAX_BYTES = 70;
 
   private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
@@ -41,7 +41,7 @@ final class EmbeddedGarbageTest {
           .untilAsserted(() ->
               assertThat(bytes(topic, consumer, batch))
                   .as("for each message")
-                  .isLessThan(MOST_BYTES));
+                  .isLessThan(MAX_BYTES));
     }
   }
 

@@ -12,11 +12,11 @@ import java.util.stream.Stream;
 
 /** The parameters of a request for messages. Stateless. */
 final class FetchParameters {
-  static final int MOST_MESSAGES = 1_000;
+  static final int MAX_MESSAGES = 1_000;
   private static final int MAX_WORKER_LENGTH = 255;
   private static final int DEFAULT_MESSAGES = 10;
   private static final Duration DEFAULT_WAIT = Duration.ofSeconds(1);
-  static final long MOST_ACK_DEADLINE_MILLIS = 24L * 3_600_000;
+  static final long MAX_ACK_DEADLINE_MILLIS = 24L * 3_600_000;
 
   private static final List<String> FOLLOWING = List.of("from", "filter");
   private static final List<String> READING = List.of("from", "filter", "max", "wait");
@@ -77,7 +77,7 @@ final class FetchParameters {
       var ignored = preset(query.text("preset").get());
       options = options.forJobs();
     }
-    long deadline = query.number("ack_deadline_ms", 10, MOST_ACK_DEADLINE_MILLIS, 0);
+    long deadline = query.number("ack_deadline_ms", 10, MAX_ACK_DEADLINE_MILLIS, 0);
     if (deadline > 0) {
       options = options.withAckDeadline(Duration.ofMillis(deadline));
     }
@@ -115,7 +115,7 @@ final class FetchParameters {
   }
 
   static int max(Query query) {
-    return (int) query.number("max", 1, MOST_MESSAGES, DEFAULT_MESSAGES);
+    return (int) query.number("max", 1, MAX_MESSAGES, DEFAULT_MESSAGES);
   }
 
   static Duration wait(Query query, Duration most) {

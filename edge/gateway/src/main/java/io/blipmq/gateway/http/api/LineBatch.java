@@ -11,7 +11,7 @@ import java.util.Set;
 
 /** Reads a batch of messages, one JSON object per line. Stateless. */
 final class LineBatch {
-  static final int MOST_MESSAGES = 10_000;
+  static final int MAX_MESSAGES = 10_000;
 
   /** Bounds the time that the event loop spends on telling a batch from a file. */
   private static final int LINES_TO_CHECK = 100;
@@ -87,9 +87,9 @@ final class LineBatch {
       int to = lineEnd(body, from);
       line++;
       if (!isBlank(body, from, to)) {
-        if (messages.size() == MOST_MESSAGES) {
+        if (messages.size() == MAX_MESSAGES) {
           throw new BlipException.TooLarge(
-              "more than " + MOST_MESSAGES + " messages in a batch; send several");
+              "more than " + MAX_MESSAGES + " messages in a batch; send several");
         }
         Message message = MessageJson.read("line " + line, body, from, to - from);
         if (message.size() > maxMessageBytes) {

@@ -25,7 +25,7 @@ import tools.jackson.core.JsonToken;
 final class MessageJson {
   static final String UTF_8 = "utf-8";
   static final String BASE64 = "base64";
-  static final long MOST_MILLIS = 1L << 53;
+  static final long MAX_MILLIS = 1L << 53;
 
   private static final Set<String> MEMBERS =
       Set.of("payload", "encoding", "key", "headers", "qos", "ttl_ms", "delay_ms");
@@ -164,8 +164,8 @@ final class MessageJson {
         case "key" -> key = Json.string(name, json);
         case "headers" -> headers = headers(json);
         case "qos" -> qos = QoS.of((int) Json.number(name, json, 0, 1));
-        case "ttl_ms" -> ttlMillis = Json.number(name, json, 0, MOST_MILLIS);
-        case "delay_ms" -> delayMillis = Json.number(name, json, 0, MOST_MILLIS);
+        case "ttl_ms" -> ttlMillis = Json.number(name, json, 0, MAX_MILLIS);
+        case "delay_ms" -> delayMillis = Json.number(name, json, 0, MAX_MILLIS);
         default -> {
           return false;
         }

@@ -48,8 +48,8 @@ final class MessageRequest {
     Message.Builder message =
         Message.builder(request.body())
             .qos(QoS.of((int) number(request, QOS, 1, QoS.AT_LEAST_ONCE.level())))
-            .ttlMillis(number(request, TTL, MessageJson.MOST_MILLIS, 0))
-            .delayMillis(number(request, DELAY, MessageJson.MOST_MILLIS, 0));
+            .ttlMillis(number(request, TTL, MessageJson.MAX_MILLIS, 0))
+            .delayMillis(number(request, DELAY, MessageJson.MAX_MILLIS, 0));
     request.header(KEY).ifPresent(message::key);
     message.headers(headers(request));
     request.header(DEDUP_ID).ifPresent(message::dedupId);

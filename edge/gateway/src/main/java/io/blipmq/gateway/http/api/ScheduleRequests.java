@@ -162,7 +162,7 @@ final class ScheduleRequests {
         case "topic" -> topic = Json.string(name, json);
         case "zone" -> zone = Json.string(name, json);
         case "catch_up_ms" ->
-            catchUp = Duration.ofMillis(Json.number(name, json, 0, MessageJson.MOST_MILLIS));
+            catchUp = Duration.ofMillis(Json.number(name, json, 0, MessageJson.MAX_MILLIS));
         case "message" -> message = MessageJson.read(name, json);
         default -> {
           return false;

@@ -76,7 +76,7 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
                 .map(Receipt::parse)
                 .forEach(receipts::add);
         case "delay_ms" -> {
-          delayMillis = Json.number(name, json, 0, MessageJson.MOST_MILLIS);
+          delayMillis = Json.number(name, json, 0, MessageJson.MAX_MILLIS);
           return verb == Verb.NACK;
         }
         case "dead_letter" -> {
@@ -94,7 +94,7 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
         case "ack_deadline_ms" -> {
           extension =
               Duration.ofMillis(
-                  Json.number(name, json, 1, FetchParameters.MOST_ACK_DEADLINE_MILLIS));
+                  Json.number(name, json, 1, FetchParameters.MAX_ACK_DEADLINE_MILLIS));
           return verb == Verb.EXTEND;
         }
         default -> {

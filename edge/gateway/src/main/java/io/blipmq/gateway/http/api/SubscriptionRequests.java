@@ -257,7 +257,7 @@ final class SubscriptionRequests {
 
     private static String value(String name, JsonParser json) {
       if (!name.equals(GroupJson.KEEP_LEASES)) {
-        return Long.toString(Json.number(name, json, 0, MessageJson.MOST_MILLIS));
+        return Long.toString(Json.number(name, json, 0, MessageJson.MAX_MILLIS));
       }
       if (!json.currentToken().isBoolean()) {
         throw new BlipException.InvalidRequest(name + " must be true, false or null");

@@ -14,17 +14,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What patterns permit. */
 final class PermissionsTest {
-  private static final int MOST_LEVELS = 3;
+  private static final int MAX_LEVELS = 3;
 
   /** Every pattern of up to three levels and the rest, against every name of up to four. */
   @Test
   void coversExactlyWhatIsMatchedByAll() {
-    List<String> patterns = new ArrayList<>(texts(MOST_LEVELS, "a", "b", "", "+"));
+    List<String> patterns = new ArrayList<>(texts(MAX_LEVELS, "a", "b", "", "+"));
     List.copyOf(patterns).forEach(pattern -> patterns.add(pattern + "/#"));
     patterns.add("#");
     patterns.remove("");
     // One level that no pattern names, and one more than any pattern has without the rest.
-    List<String> names = new ArrayList<>(texts(MOST_LEVELS + 1, "a", "b", "", "c"));
+    List<String> names = new ArrayList<>(texts(MAX_LEVELS + 1, "a", "b", "", "c"));
     names.remove("");
     List<BitSet> matched = new ArrayList<>();
     for (String pattern : withOwn(patterns)) {

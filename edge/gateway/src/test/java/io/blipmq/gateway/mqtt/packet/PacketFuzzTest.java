@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 final class PacketFuzzTest {
   private static final int ROUNDS = 300;
-  private static final int MOST_BYTES = 4_096;
+  private static final int MAX_BYTES = 4_096;
 
   static LongStream seeds() {
     return LongStream.range(0, Boolean.getBoolean("blipmq.campaign") ? 20_000 : 60);
@@ -57,7 +57,7 @@ final class PacketFuzzTest {
   private static int decode(byte[] bytes, int step) {
     PacketDecoder decoder = new PacketDecoder();
     int[] seen = new int[2];
-    try (PacketSplitter splitter = new PacketSplitter(ByteBufAllocator.DEFAULT, MOST_BYTES)) {
+    try (PacketSplitter splitter = new PacketSplitter(ByteBufAllocator.DEFAULT, MAX_BYTES)) {
       for (int from = 0; from < bytes.length; from += step) {
         splitter.feed(
             Unpooled.wrappedBuffer(bytes, from, Math.min(step, bytes.length - from)),
