@@ -10,6 +10,7 @@ import io.blipmq.gateway.connection.auth.Authenticator;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
@@ -51,6 +52,12 @@ final class MqttClockIT {
       broker.runTimers();
       assertThat(MqttPeer.five(gateway.port(), "a").subscribe("state", "00").next().body())
           .contains("0200000e06");
+      try (HttpPeer http = new HttpPeer(gateway.port())) {
+        for (String list : List.of("retained", "sessions")) {
+          assertThat(http.get("/api/v1/" + list).json().findValue("expires").asString())
+              .isEqualTo("2021-02-04T01:00:00Z");
+        }
+      }
       left = log.copy();
     }
     try (Broker broker = open(left);

@@ -50,7 +50,7 @@ public final class DeadLettersCommand implements Callable<Integer> {
           one.path("topic").asString(),
           one.path("group").asString(),
           "%,d".formatted(one.path("count").asLong()),
-          one.path("oldest").asString("-"),
+          one.path("oldest").asString("-").replaceFirst("\\.\\d+Z$", "Z"),
           one.path("reasons")
               .valueStream()
               .map(reason -> reason.path("reason").asString())

@@ -92,7 +92,13 @@ public final class EngineClock {
     return ageMillis(sinceMillis, millis());
   }
 
-  /** Does the same for callers that have just read {@link #millis}. */
+  /** Returns what today's wall clock would have shown at a stored time. */
+  public Instant corrected(Instant stored) {
+    long now = millis();
+    return hasJumped() ? Instant.ofEpochMilli(now - ageMillis(stored.toEpochMilli(), now)) : stored;
+  }
+
+  /** Does the same as {@link #ageMillis(long)} for callers that have just read {@link #millis}. */
   public long ageMillis(long sinceMillis, long nowMillis) {
     long limit = nowMillis + SLACK_MILLIS;
     long latest = sinceMillis <= limit ? sinceMillis : Long.MIN_VALUE;

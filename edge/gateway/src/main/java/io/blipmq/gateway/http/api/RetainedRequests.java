@@ -4,7 +4,6 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.admin.ClientAdministration;
-import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
@@ -37,16 +36,17 @@ final class RetainedRequests {
                   "retained",
                   admin.clients().retained(filter, page.after()),
                   Map.Entry::getKey,
-                  each -> write(json, each.getKey(), each.getValue(), exchange.access()));
+                  each -> write(json, each.getKey(), each.getValue(), exchange));
               json.endObject();
             }));
   }
 
-  private static void write(JsonWriter json, String topic, Message message, Access access) {
+  private static void write(JsonWriter json, String topic, Message message, Exchange exchange) {
     json.beginObject().name("topic").value(topic);
-    MessageJson.writeListed(json, topic, message, message.size(), access);
+    MessageJson.writeListed(json, topic, message, message.size(), exchange.access());
     if (message.ttlMillis() > 0) {
-      json.name("expires").value(message.created().plusMillis(message.ttlMillis()).toString());
+      Instant created = exchange.services().broker().clock().corrected(message.created());
+      json.name("expires").value(created.plusMillis(message.ttlMillis()).toString());
     }
     json.endObject();
   }

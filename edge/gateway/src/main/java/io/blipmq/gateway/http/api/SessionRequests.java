@@ -1,5 +1,6 @@
 package io.blipmq.gateway.http.api;
 
+import io.blipmq.core.Broker;
 import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.gateway.connection.MqttAdministration;
 import io.blipmq.gateway.connection.MqttAdministration.KeptSession;
@@ -10,6 +11,8 @@ import io.blipmq.gateway.http.Problem;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
@@ -29,21 +32,25 @@ record SessionRequests(MqttAdministration mqtt) {
                 "sessions",
                 found,
                 KeptSession::client,
-                each -> write(json, each, exchange.services().broker().lag("", each.client())));
+                each -> write(json, each, exchange.services().broker()));
             json.endObject();
           }));
     });
   }
 
-  private static void write(JsonWriter json, KeptSession session, long queued) {
+  private static void write(JsonWriter json, KeptSession session, Broker broker) {
     json.beginObject().name("client").value(session.client());
     if (!session.owner().isEmpty()) {
       json.name("owner").value(session.owner());
     }
     json.name("connected").value(session.offlineSince().isEmpty());
     session.offlineSince().ifPresent(at -> json.name("since").value(at.toString()));
-    session.expires().ifPresent(at -> json.name("expires").value(at.toString()));
-    json.name("queued").value(queued);
+    if (session.offlineSince().isPresent() && session.expires().isPresent()) {
+      Instant since = session.offlineSince().get();
+      Duration kept = Duration.between(since, session.expires().get());
+      json.name("expires").value(broker.clock().corrected(since).plus(kept).toString());
+    }
+    json.name("queued").value(broker.lag("", session.client()));
     Page.writeBounded(
         json,
         "subscriptions",
