@@ -63,6 +63,7 @@ final class HttpPagingIT {
           template
               .replace("{topic}", encoded(LONG))
               .replace("{group}", "g0")
+              .replace("{id}", "0:0")
               .replace("{schedule}", "s0");
       if (get.toString().contains("parameters/Limit")) {
         listed.put(template.substring(ROOT.length()), readAllPages(path));

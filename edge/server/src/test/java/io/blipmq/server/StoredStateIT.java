@@ -96,6 +96,7 @@ final class StoredStateIT {
   @Test
   void aKeptLeaseStaysWithItsReceipt() throws IOException, InterruptedException {
     assertThat(http.get("topics/jobs/groups/workers").path("keep_leases").asBoolean()).isTrue();
+    assertThat(job("running.id").path("status").asString()).isEqualTo("running");
     JsonNode others = http.call(200, "POST", "topics/jobs/receive?group=workers", "");
     assertThat(others.findValuesAsString("payload")).containsExactly("waiting");
     assertThat(job("running.id").path("status").asString()).isEqualTo("running");

@@ -13,6 +13,7 @@ import io.blipmq.core.access.Verdict;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.subscription.AttemptStore;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -176,16 +177,21 @@ final class FetchTest extends BacklogFixture {
     publish("t/a", 0, 1);
     work(1);
     MemoryLog beforeTheLoss = log().crash(0);
-    publish("t/a", 1, 2);
+    publishAt(engine.time.wall());
     Job lost = receive(1).getFirst();
 
     engine = Engine.on(engine.config, beforeTheLoss, engine.time);
     receipts = new Receipts(1_000);
     engine.advance(Duration.ofSeconds(1));
-    publish("t/a", 1, 2);
+    publishAt(engine.time.wall());
 
     assertThat(send(ACK, lost)).isFalse();
     assertThat(receive(1)).extracting(Job::number).containsExactly(lost.number());
+  }
+
+  /** Otherwise the message has the machine's time, which need not move during a test. */
+  private void publishAt(Instant created) {
+    engine.publish("t/a", Message.builder(text(1)).createdMillis(created.toEpochMilli()).build());
   }
 
   @Test

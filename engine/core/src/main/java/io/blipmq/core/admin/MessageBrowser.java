@@ -121,7 +121,10 @@ final class MessageBrowser {
     return found[0];
   }
 
-  /** The page that begins at an offset of each partition; empty for the earliest. */
+  /**
+   * Returns the page from the given offsets on, one per partition, or from the earliest messages if
+   * the list is empty.
+   */
   private MessagePage after(List<Long> offsets) {
     List<Walk> walks = new ArrayList<>();
     for (Partition partition : topic.partitions()) {

@@ -43,7 +43,7 @@ record GroupCheck(EngineView engine) implements Check {
     }
   }
 
-  /** An MQTT session waits for its client, which may be away for long. */
+  /** Returns whether a group is unattended. MQTT sessions never are: their clients can be away. */
   private static boolean isLeft(Subscription subscription, Progress progress) {
     return subscription.named()
         && !subscription.pattern().isEmpty()

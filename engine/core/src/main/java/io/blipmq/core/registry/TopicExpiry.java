@@ -55,7 +55,7 @@ public final class TopicExpiry {
   /** This many deleted topics justify a checkpoint, because a start has to replay them all. */
   private static final long REMOVALS_PER_CHECKPOINT = 50_000;
 
-  /** How short the memory for state is, which decides what a turn may delete. */
+  /** The shortage of memory for state. The greater it is, the sooner idle topics are deleted. */
   private enum Urgency {
     NONE,
     SHORT,

@@ -154,7 +154,8 @@ final class Dispatcher extends Timeout {
       List<Cursor> others) {
     int taken = 0;
     int turns = ready.size();
-    // Turns end the loop only for a consumer that lingers, whose empty cursors stay ready.
+    // While the consumer lingers for more messages, its empty cursors stay in the ready queue. The
+    // loop then has to end once every cursor has been tried.
     while (taken < max && !ready.isEmpty() && (turns > 0 || !lingers)) {
       Cursor cursor = ready.removeFirst();
       if (!consumer.reads(cursor.partition()) || (topic != null && !topic.equals(cursor.topic()))) {

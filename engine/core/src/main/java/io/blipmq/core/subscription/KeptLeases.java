@@ -9,6 +9,7 @@ import io.blipmq.core.subscription.ConsumerState.Running;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -140,14 +141,29 @@ final class KeptLeases {
     unread = true;
   }
 
+  /** Returns the status of a lease that has not been restored yet, or null if it is over. */
+  @Nullable MessageStatus status(AttemptStore.Holder holder, int attempt) {
+    long now = subscription.services().nanos();
+    long due = dueNanos(holder, now);
+    return due <= now || !subscription.keepsLeases()
+        ? null
+        : new MessageStatus.InFlight(
+            holder.peer(),
+            attempt,
+            Duration.ofNanos(now - startNanos),
+            Duration.ofNanos(due - now));
+  }
+
+  private long dueNanos(AttemptStore.Holder holder, long now) {
+    long due = startNanos + TimeUnit.MILLISECONDS.toNanos(holder.deadlineMillis());
+    long extension = holder.untilMillis() - subscription.services().millis();
+    return extension > 0 ? Math.max(due, now + TimeUnit.MILLISECONDS.toNanos(extension)) : due;
+  }
+
   /** Makes a message a lease of its former holder; returns false if that lease is over. */
   boolean restore(UnackedMessage unacked, AttemptStore.Holder holder) {
     long now = subscription.services().nanos();
-    long due = startNanos + TimeUnit.MILLISECONDS.toNanos(holder.deadlineMillis());
-    long extension = holder.untilMillis() - subscription.services().millis();
-    if (extension > 0) {
-      due = Math.max(due, now + TimeUnit.MILLISECONDS.toNanos(extension));
-    }
+    long due = dueNanos(holder, now);
     if (due <= now || !subscription.keepsLeases()) {
       return false;
     }

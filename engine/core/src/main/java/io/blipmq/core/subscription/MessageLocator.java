@@ -30,6 +30,13 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
     }
     AttemptStore store = cursor.subscription.attempts();
     AttemptStore.Restored restored = store == null ? null : store.peek(cursor, offset);
+    if (restored != null && restored.holder() != null) {
+      MessageStatus held =
+          cursor.subscription.keptLeases().status(restored.holder(), restored.attempt());
+      if (held != null) {
+        return held;
+      }
+    }
     if (restored != null && restored.attempts().failures > 0) {
       long left = restored.waitMillis(cursor.subscription.services().clock());
       return new MessageStatus.Waiting(restored.attempt(), Duration.ofMillis(left));

@@ -270,7 +270,7 @@ public final class Subscription {
     return cursors.of(partition);
   }
 
-  /** Signals the consumers that wait for an urgent page, because a read has finished or failed. */
+  /** Wakes the consumers that wait for higher-priority messages, once their disk read has ended. */
   void pageSettled() {
     dispatcher.pageSettled();
   }

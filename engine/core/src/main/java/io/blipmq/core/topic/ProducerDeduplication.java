@@ -187,7 +187,8 @@ public final class ProducerDeduplication {
     }
 
     /**
-     * Notes a stored sequence number. A whole batch covers every part that it could be split into.
+     * Notes a stored sequence number. An unsplit batch also claims the numbers that its parts would
+     * have had, so that a resend in parts is a duplicate too.
      */
     private void stored(long sequence) {
       long last = Math.min(sequence, LAST);

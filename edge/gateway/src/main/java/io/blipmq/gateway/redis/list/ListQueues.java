@@ -66,7 +66,10 @@ final class ListQueues extends Timeout {
     this.sides = broker.table("redis/sides");
   }
 
-  /** Opens the stored lists now, so that later messages of other protocols get no side. */
+  /**
+   * Opens the stored lists at the start. Otherwise a message of another protocol would count as
+   * pushed to the same end as the last Redis push.
+   */
   List<ListQueue> recover() {
     Set<Integer> groups = new HashSet<>();
     for (String name : table.entries().keySet()) {
