@@ -40,7 +40,11 @@ public final class EmbeddedConfig {
       throws ConfigException {
     List<String> problems = new ArrayList<>();
     List<ConfigLayer> layers = new ArrayList<>();
-    layers.add(ConfigLayer.ofOptions(DEFAULTS, PROGRAM, problems));
+    // A limit that is set is strict. Only the daemon may use more of its heap for retained
+    // messages.
+    Map<String, String> defaults = new LinkedHashMap<>(DEFAULTS);
+    defaults.put(MEMORY_LIMIT_BYTES.path(), Long.toString(options.memoryLimitBytes()));
+    layers.add(ConfigLayer.ofOptions(defaults, PROGRAM, problems));
     settings.serverConfig().ifPresent(file -> layers.add(ConfigLayer.ofFile(file, problems)));
     layers.add(programLayer(settings.serverSettings(), problems));
     String journal = "EmbeddedOptions chooses the journal of an embedded broker";
