@@ -1,4 +1,4 @@
-/**
+/*
  * The examples as a modular program. Brokers and codecs are found at run time. The module is open,
  * so that codecs can access its records.
  */
