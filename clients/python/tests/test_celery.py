@@ -1,10 +1,14 @@
 """Celery's workers, with both pools, against a real broker."""
 
 import os
+import socket
 import time
 
+from blipmq import Unavailable
 from blipmq._client import path
+from blipmq.celery import Transport
 from celery import chain, chord, group
+from kombu import Connection
 from support import PATIENCE, BrokerTest
 
 
@@ -73,3 +77,13 @@ class CeleryTest(BrokerTest):
         self.assertEqual(backend.get_task_meta(self.name, cache=False)["result"], 7)
         backend.forget(self.name)
         self.assertEqual(backend.get_state(self.name), "PENDING")
+
+    def test_connecting_fails_unless_a_node_answers(self):
+        with socket.socket() as reserved:
+            reserved.bind(("127.0.0.1", 0))
+            down = f"blipmq://127.0.0.1:{reserved.getsockname()[1]}"
+            with Connection(down, transport=Transport) as connection, self.assertRaises(Unavailable):
+                connection.connect()
+            with Connection(f"{down};blipmq://{self.broker.address}", transport=Transport) as connection:
+                connection.connect()
+                self.assertTrue(connection.connected)

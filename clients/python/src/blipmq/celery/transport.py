@@ -328,6 +328,13 @@ class Transport(virtual.Transport):
         self._last_delivery = 0.0
         self._timer_set = False
 
+    def establish_connection(self) -> Any:
+        """Raises Unavailable if no node answers, so that Celery's settings for reconnecting apply."""
+        # Followers answer this request too. A refusal is an answer: the key may lack this permission.
+        with contextlib.suppress(Refused):
+            self.broker.request("GET", path("cluster"), timeout=0)
+        return super().establish_connection()
+
     def arrived(self, arrival: Arrival) -> None:
         self._inbox.append(arrival)
         self._wake()
