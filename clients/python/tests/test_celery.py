@@ -78,6 +78,17 @@ class CeleryTest(BrokerTest):
         backend.forget(self.name)
         self.assertEqual(backend.get_state(self.name), "PENDING")
 
+    def test_a_revocation_does_not_hide_a_failure(self):
+        backend = self.tasks.app.backend
+        backend.mark_as_failure(self.name, OSError("broken"))
+        # Every worker stores the revocation.
+        backend.mark_as_revoked(self.name)
+        backend.mark_as_revoked(self.name)
+        self.assertEqual(repr(backend.get_task_meta(self.name, cache=False)["result"]), "OSError('broken')")
+        backend.mark_as_started(self.name)
+        backend.mark_as_revoked(self.name)
+        self.assertEqual(backend.get_state(self.name), "REVOKED")
+
     def test_connecting_fails_unless_a_node_answers(self):
         with socket.socket() as reserved:
             reserved.bind(("127.0.0.1", 0))

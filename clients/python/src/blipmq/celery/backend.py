@@ -48,15 +48,22 @@ class Backend(KeyValueStoreBackend):
         return isinstance(exc, Unavailable)
 
     def get(self, key: bytes) -> bytes | None:
-        """Returns the newest state. As in Celery's other backends, nothing replaces a success."""
+        """Returns the newest state. As in Celery's other backends, nothing replaces a success.
+
+        A revocation does not replace a failure either. When a chord fails, Celery both fails and
+        revokes the group in its body, and the caller must see the error whichever is stored last.
+        """
         newest = None
+        only_revoked = True
         for version in self._versions(key):
             state = version.headers.get(STATE)
             if state == states.SUCCESS:
                 return version.payload
             if state == FORGOTTEN:
                 break
-            newest = newest or version.payload
+            if newest is None or (only_revoked and state == states.FAILURE):
+                newest = version.payload
+            only_revoked = only_revoked and state == states.REVOKED
         return newest
 
     def mget(self, keys: Sequence[bytes]) -> list[bytes | None]:
