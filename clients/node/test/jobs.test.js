@@ -108,6 +108,16 @@ queueTest('a job that exceeds its timeout fails', async ({ queue, work, configur
   await assert.rejects((await queue.enqueue(1)).wait(), /longer than its timeout/);
 });
 
+queueTest('a job outlasts its deadline', async ({ queue, work, configure }) => {
+  await configure({ ack_deadline_ms: 2100, max_retries: 0 });
+  let arrive;
+  const later = new Promise((resolve) => (arrive = resolve));
+  work((job) => (job.data === 'later' ? arrive() : later.then(() => [job.signal.aborted, job.attempt])), { concurrency: 2 });
+  const job = await queue.enqueue('long', { keepResult: true });
+  await queue.enqueue('later', { delay: 2500 });
+  assert.deepEqual(await job.result(), [false, 1]);
+});
+
 queueTest('a worker learns that it has lost a job', async ({ queue, group, work, configure }) => {
   await configure({ ack_deadline_ms: 900 });
   await queue.enqueue(1);

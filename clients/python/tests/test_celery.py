@@ -2,14 +2,16 @@
 
 import os
 import socket
+import threading
 import time
 
 from blipmq import Unavailable
 from blipmq._client import path
-from blipmq.celery import Transport
+from blipmq.celery import Backend, Transport
 from celery import chain, chord, group
+from celery.app.task import Context
 from kombu import Connection
-from support import PATIENCE, BrokerTest
+from support import PATIENCE, BrokerTest, until
 
 
 class CeleryTest(BrokerTest):
@@ -98,3 +100,16 @@ class CeleryTest(BrokerTest):
             with Connection(f"{down};blipmq://{self.broker.address}", transport=Transport) as connection:
                 connection.connect()
                 self.assertTrue(connection.connected)
+
+    def test_a_worker_stores_its_result_after_an_outage(self):
+        backend = Backend(app=self.tasks.app, url=f"blipmq://{self.broker.address}")
+        backend._client.timeout = 0
+        self.addCleanup(backend._client.close)
+        self.broker.kill()
+        with self.assertLogs("blipmq") as logs:
+            storing = threading.Thread(target=backend.mark_as_done, args=(self.name, 7, Context()), daemon=True)
+            storing.start()
+            until(lambda: logs.records)
+            self.broker.start()
+            storing.join(PATIENCE)
+        self.assertEqual(backend.get_result(self.name), 7)

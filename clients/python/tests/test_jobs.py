@@ -115,6 +115,17 @@ class JobsTest(BrokerTest):
         with self.assertRaisesRegex(JobFailed, "longer than its timeout"):
             self.queue.enqueue(1).wait(PATIENCE)
 
+    def test_a_job_outlasts_its_deadline(self):
+        self.configure(self.name, ack_deadline_ms=2100, max_retries=0)
+        later = threading.Event()
+        self.work(
+            lambda job: later.set() if job.data == "later" else [later.wait(PATIENCE), job.lost, job.attempt],
+            concurrency=2,
+        )
+        job = self.queue.enqueue("long", keep_result=True)
+        self.queue.enqueue("later", delay=2.5)
+        self.assertEqual(job.result(PATIENCE), [True, False, 1])
+
     def test_a_worker_learns_that_it_has_lost_a_job(self):
         self.configure(self.name, ack_deadline_ms=900)
         started, lost = threading.Event(), threading.Event()

@@ -20,6 +20,7 @@ from kombu.utils.encoding import ensure_bytes
 
 from .._client import path
 from .._errors import Refused, Unavailable
+from .._leases import log
 from .._payload import Json, Message, encode, set_times
 from ._urls import client_for
 
@@ -102,8 +103,16 @@ class Backend(KeyValueStoreBackend):
     ) -> object:
         """Unlike the base class, this reads nothing first: `get` protects an earlier success."""
         meta = self._get_result_meta(result=result, state=state, traceback=traceback, request=request)
-        self._set_with_state(self.get_key_for_task(task_id), self.encode({**meta, "task_id": task_id}), state)
-        return result
+        while True:
+            try:
+                self._set_with_state(self.get_key_for_task(task_id), self.encode({**meta, "task_id": task_id}), state)
+                return result
+            except Unavailable as error:
+                # A worker waits for the broker, or Celery would record its finished task as a failure.
+                if request is None:
+                    raise
+                log.warning("cannot store the result of task %s yet: %s", task_id, error)
+                time.sleep(1)
 
     def _set_with_state(self, key: bytes, value: str | bytes, state: str) -> None:
         topic, digest = _place(key)

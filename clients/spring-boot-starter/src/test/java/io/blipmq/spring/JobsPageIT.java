@@ -2,7 +2,6 @@ package io.blipmq.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
@@ -23,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the four workers of docs/jobs.md as processes, side by side, each with its own broker. */
+/**
+ * Runs the Java and Spring workers of docs/jobs.md as processes, side by side, each with its own
+ * broker.
+ */
 final class JobsPageIT {
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final Path PAGE = Path.of("../../docs/jobs.md");
@@ -52,8 +54,6 @@ final class JobsPageIT {
   @Test
   @Timeout(180)
   void eachWorkerGivesItsReasonExtendsTheDeadlineAndFinishesItsJobAtSigterm() throws Exception {
-    start("python worker.py", "worker.py");
-    start("javascript", "worker.mjs");
     start("java worker", "Worker.java");
     start("java application", "WorkerApplication.java");
     for (Worker worker : workers) {
@@ -96,36 +96,25 @@ final class JobsPageIT {
     assertThat(block.find()).as(kind).isTrue();
     Path home = Files.createTempDirectory(folder, "worker");
     Path file = home.resolve(name);
-    Files.writeString(
-        file,
-        block
-            .group(1)
-            .replace("localhost:7878", address)
-            .replace("EXTEND_SECONDS = 10", "EXTEND_SECONDS = 0.1"));
+    Files.writeString(file, block.group(1).replace("localhost:7878", address));
     Path output = folder.resolve(name + ".out");
     ProcessBuilder builder = new ProcessBuilder(command(file));
     builder.environment().put("BLIPMQ_URL", address);
-    builder.environment().put("no_proxy", "127.0.0.1");
     builder.redirectErrorStream(true).redirectOutput(output.toFile());
     BlipMQ client = broker.connect();
     client.topic("exports").subscribe("workers").close();
     client
         .topics()
-        .alterGroup("exports", "workers", GroupSettings.unchanged().withAckDeadline(LONG));
+        .alterGroup(
+            "exports",
+            "workers",
+            GroupSettings.unchanged().withAckDeadline(LONG).withMaxRetries(0));
     client.topic("exports").publish("soon");
-    try {
-      workers.add(new Worker(output, builder.start(), client));
-    } catch (IOException missing) {
-      client.close();
-      abort(builder.command().getFirst() + " is not installed");
-    }
+    workers.add(new Worker(output, builder.start(), client));
   }
 
   private static List<String> command(Path file) {
     String name = String.valueOf(file.getFileName());
-    if (!name.endsWith(".java")) {
-      return List.of(name.endsWith(".py") ? "python3" : "node", file.toString());
-    }
     String classes = String.valueOf(file.getParent());
     String[] arguments = {"--release=21", "-cp", CLASS_PATH, "-d", classes, file.toString()};
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
