@@ -45,6 +45,11 @@ final class HttpJobs implements KillLoopJobs.Protocol {
     send(node, "PUT", topic + "/groups/" + GROUP, settings);
   }
 
+  /** Lets the values of a Redis list be retried as often as a test can manage. */
+  void allowRetries(String node, String list) throws IOException {
+    send(node, "PUT", list + "/groups/redis", "{\"max_retries\":1000000}");
+  }
+
   @Override
   public void publish(String node, int number) throws IOException {
     send(node, "POST", TOPIC + "/messages", Integer.toString(number));

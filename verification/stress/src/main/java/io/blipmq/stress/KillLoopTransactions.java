@@ -35,9 +35,16 @@ final class KillLoopTransactions {
   }
 
   /** Runs until the program ends, and reconnects after each kill. */
-  void run() {
+  void run(HttpJobs http) {
+    boolean configured = false;
     for (int attempt = 0; ; attempt++) {
-      try (var redis = new RedisSocket(nodes.get(attempt % nodes.size()), TIMEOUT_SECONDS)) {
+      String node = nodes.get(attempt % nodes.size());
+      try (var redis = new RedisSocket(node, TIMEOUT_SECONDS)) {
+        if (!configured) {
+          // Moving a value back counts as a retry, and a full journal causes many such moves.
+          http.allowRetries(node, FIRST);
+          configured = true;
+        }
         while (true) {
           step(redis);
         }

@@ -26,7 +26,7 @@ final class KillLoopWorkers {
     queues.forEach(queue -> queue.begin(seed));
     var client = new KillLoopTransactions(load, nodes);
     transactions = Optional.of(client);
-    var _ = load.start(client::run);
+    var _ = load.start(() -> client.run(http));
   }
 
   /** Fails unless everything that was confirmed gets done. */
