@@ -103,7 +103,7 @@ final class ConsoleKeysSystemTest {
           .press("Log out")
           .fill("API key", "s3cret-watcher")
           .press("Log in")
-          .see("Longest backlog");
+          .see("Largest lag");
       assertThat(window.shows("Purge") || window.shows("Keys")).isFalse();
     }
   }
