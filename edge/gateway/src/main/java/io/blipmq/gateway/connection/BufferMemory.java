@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Once half of it is used, a connection gets more output only after its peer has read the
  * previous output. Above the limit, connections are closed, starting with the one whose buffer has
  * been stalled longest, so a stalled peer cannot starve active ones. A stall of less than a second
- * is tolerated, since a disk or network may pause, unless twice the limit is reached.
+ * is tolerated, since a disk or network may pause, unless twice the limit is reached. The victim is
+ * of the kind, input or output, that takes more memory. Otherwise a crowd that does not read would
+ * disconnect a publisher in the middle of a large message.
  *
  * <p>Buffers of up to {@value #UNCOUNTED_BYTES} bytes are not counted, because the number of
  * connections bounds them.
@@ -44,6 +46,9 @@ public final class BufferMemory {
 
   /** Written under the lock. */
   private volatile long used;
+
+  /** The part of the used memory that is unsent output. Guarded by this. */
+  private long output;
 
   public BufferMemory(long limitBytes, GatewayStats stats) {
     this.limit = limitBytes;
@@ -104,7 +109,7 @@ public final class BufferMemory {
       held.remove(buffer);
       buffer.sinceNanos = System.nanoTime();
     }
-    buffer.counted = bytes;
+    setCounted(buffer, bytes);
     if (bytes > 0) {
       held.add(buffer);
     }
@@ -112,12 +117,17 @@ public final class BufferMemory {
     while (longest != null) {
       held.remove(longest);
       total -= longest.counted;
-      longest.counted = 0;
+      setCounted(longest, 0);
       victims.add(longest);
       ChannelExecutor.of(longest.channel).execute(longest::evict);
       longest = longest(total);
     }
     used = total;
+  }
+
+  private void setCounted(Buffer buffer, long bytes) {
+    output += buffer instanceof Written ? bytes - buffer.counted : 0;
+    buffer.counted = bytes;
   }
 
   /**
@@ -136,12 +146,17 @@ public final class BufferMemory {
 
   /** Returns the next buffer to evict, or null if none has to be evicted. */
   private @Nullable Buffer longest(long total) {
-    if (total <= limit || held.isEmpty()) {
+    if (total <= limit) {
       return null;
     }
-    Buffer first = held.iterator().next();
-    boolean due = total > 2 * limit || System.nanoTime() - first.sinceNanos >= PATIENCE_NANOS;
-    return due && !first.channel.eventLoop().isShuttingDown() ? first : null;
+    boolean mostlyOutput = output > total / 2;
+    for (Buffer first : held) {
+      if ((first instanceof Written) == mostlyOutput) {
+        boolean due = total > 2 * limit || System.nanoTime() - first.sinceNanos >= PATIENCE_NANOS;
+        return due && !first.channel.eventLoop().isShuttingDown() ? first : null;
+      }
+    }
+    return null;
   }
 
   /**

@@ -46,6 +46,22 @@ final class BufferMemoryTest {
   }
 
   @Test
+  void readersThatStallDoNotEvictAnOlderPublisher() {
+    Peer publisher = new Peer().holds(3_000);
+    List<EmbeddedChannel> readers = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      EmbeddedChannel reader = new EmbeddedChannel(new ChannelInboundHandlerAdapter());
+      readers.add(reader);
+      BufferMemory.Buffer unsent = memory.written(reader);
+      var _ = reader.pipeline().write(Unpooled.wrappedBuffer(new byte[7_000]));
+      unsent.count(unsent.now(), true);
+    }
+    readers.forEach(EmbeddedChannel::runPendingTasks);
+    assertThat(publisher.isOpen()).isTrue();
+    assertThat(readers).extracting(EmbeddedChannel::isOpen).containsExactly(false, true, true);
+  }
+
+  @Test
   void whoGoesOnIsSpared() {
     Peer first = new Peer().holds(7_000);
     Peer second = new Peer().holds(7_000);

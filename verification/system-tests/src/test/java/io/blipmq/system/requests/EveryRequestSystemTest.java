@@ -154,8 +154,15 @@ final class EveryRequestSystemTest {
   @ParameterizedTest
   @MethodSource("dialects")
   void aResetLeavesNoRequestHalfDone(Dialect dialect) throws IOException {
+    List<Row> rows = Row.read(dialect.table());
     try (var resets = new Resets(broker(), dialect)) {
-      assertAll(Row.read(dialect.table()).stream().map(row -> () -> resets.check(row)));
+      assertAll(rows.stream().map(row -> () -> resets.check(row)));
+    }
+    if (rows.stream().anyMatch(row -> row.text().contains("backup"))) {
+      // A backup whose answer was never read takes one of four places for five minutes.
+      checkTheBroker();
+      stop();
+      startUnlessRunning();
     }
   }
 

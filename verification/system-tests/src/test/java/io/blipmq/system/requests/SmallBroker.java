@@ -80,8 +80,15 @@ final class SmallBroker extends DaemonProcess {
     http.clear();
     String request = HttpDialect.request(List.of(words), Key.ADMIN);
     String response = http.exchange(request, HttpDialect::isComplete);
-    assertThat(response).as("the answer to %s %s", words[0], words[1]).isNotEmpty();
+    assertThat(response)
+        .as(() -> "the answer to %s %s; the log:%n%s".formatted(words[0], words[1], lastOfLog()))
+        .isNotEmpty();
     return response;
+  }
+
+  private String lastOfLog() {
+    String log = output();
+    return log.substring(Math.max(0, log.length() - 2_000));
   }
 
   /** Sends a Redis command, and returns the reply with spaces between its lines. */
