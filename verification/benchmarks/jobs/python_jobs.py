@@ -4,6 +4,7 @@ python_jobs.py blipmq|rq|rq-simple|celery-blipmq|celery-valkey PORT COUNT
 """
 
 import os
+import signal
 import subprocess
 import sys
 import time
@@ -43,13 +44,17 @@ def celery(url: str, name: str, count: int) -> float:
 
     for number in range(count):
         job.delay(number in (0, count - 1))
-    options = ["-A", "celery_jobs", "worker", "--concurrency", "2", "--without-mingle", "--without-gossip", "--quiet"]
+    options = ["--quiet", "-A", "celery_jobs", "worker", "--concurrency=2", "--without-mingle", "--without-gossip"]
     with subprocess.Popen(
-        [sys.executable, "-m", "celery", *options], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
+        [sys.executable, "-m", "celery", *options],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
+        start_new_session=True,
     ) as worker:
         assert worker.stdout is not None
         first, last = float(worker.stdout.readline()), float(worker.stdout.readline())
-        worker.terminate()
+        # A warm shutdown can hang, and is not part of the measurement.
+        os.killpg(worker.pid, signal.SIGKILL)
     return last - first
 
 
