@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # How many messages a second go through a topic of an embedded broker, beside the queues that a Java
-# program would use instead (Disruptor, JCTools, java.util.concurrent), by JMH: workloads P1 to P6,
+# program would use instead (Disruptor, JCTools, java.util.concurrent), by JMH: every workload,
 # each product in a JVM of its own, taking turns. Prints a Markdown table at the end: medians, the
 # slowest and the fastest round, and how many times as fast ours is, from the ratios of the rounds.
 #
@@ -8,7 +8,9 @@
 #   verification/scripts/bench-embedded.sh [rounds [seconds [workloads [products]]]]
 #
 #   5 rounds of 3 iterations of 1 second after as much warm-up, all workloads, all products unless
-#   told otherwise: half an hour. For example: bench-embedded.sh 3 0.5 P1,P3 BLIPMQ,ARRAY_BLOCKING_QUEUE
+#   told otherwise: half an hour. For example: bench-embedded.sh 3 0.5 ONE_TO_ONE BLIPMQ,ARRAY_BLOCKING_QUEUE
+#   Workload.java and Product.java in verification/benchmarks/src/main/java/io/blipmq/benchmarks/embedded
+#   list the names.
 #   Needs a quiet machine and 6 GB of memory. JVM_OPTS=… for other options of the measured JVMs.
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"

@@ -1,17 +1,20 @@
 #!/usr/bin/env bash
 # How fast our broker is over the loopback beside NATS, Valkey and mosquitto, each
-# loaded by `blipmq bench` in a process of its own: workloads W1 to W7, all brokers in turns, each
+# loaded by `blipmq bench` in a process of its own: every workload, all brokers in turns, each
 # started afresh. Installs the others from Debian's packages and Maven Central where they are
 # missing; clients.sh installs Valkey. Prints a Markdown table at the end: medians, the slowest and the fastest round, and how
-# many times as fast ours is, from the ratios of the rounds; for W6 the resident bytes of an idle
+# many times as fast ours is, from the ratios of the rounds; for IDLE_CONNECTIONS the bytes of each
 # connection. Where others took more than 0.2 cores, something else was running: measure again.
 #
 #   verification/scripts/bench-network.sh quick             to see that it works: a few minutes
 #   verification/scripts/bench-network.sh [rounds [seconds [workloads]]]
 #
-#   5 rounds of 5 seconds after as much warm-up (5 seconds at the least), all workloads unless told
-#   otherwise: half an hour.
-#   For example: bench-network.sh 5 3 W1,W2. Needs a quiet machine. FOLDER=… for another disk than
+#   The default is 5 rounds of 5 seconds and all workloads, which takes about 45 minutes. Workload.java in
+#   verification/benchmarks/src/main/java/io/blipmq/benchmarks/network lists the workloads. QOS1_1_TO_1 and
+#   QOS1_4_TO_4 run for at least 10 seconds, and a second table shows the subscribers' lag in them. A broker
+#   in a JVM warms up for 5 seconds (10 in BUSY_CONNECTIONS), any other for 2.
+#   For example: bench-network.sh 5 3 QOS0_1_TO_1,QOS1_4_TO_4
+#   Needs a quiet machine. FOLDER=… for another disk than
 #   /tmp's, where journals and append-only files are. OTHER_MQTT=127.0.0.1:1883 adds an MQTT broker
 #   that you have started yourself, and HIVEMQ=1 installs and adds HiveMQ CE.
 # shellcheck source=verification/scripts/programs.sh
@@ -44,7 +47,7 @@ if [[ -n ${HIVEMQ:-} && ! -d $hivemq ]]; then
   }
 fi
 
-# W6 opens ten thousand connections, here and in the broker.
+# IDLE_CONNECTIONS opens ten thousand connections, here and in the broker.
 ulimit -n "$(ulimit -Hn)"
 
 if [[ ${1:-} == quick ]]; then

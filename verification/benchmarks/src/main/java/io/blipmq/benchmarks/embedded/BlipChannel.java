@@ -9,7 +9,6 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
@@ -31,7 +30,7 @@ final class BlipChannel implements Channel {
   BlipChannel(Workload workload, Tally[] tallies) {
     this.workload = workload;
     this.payload = new byte[workload.payloadBytes];
-    this.message = make();
+    this.message = workload.message(payload);
     this.batch = Collections.nCopies(workload.batch, message);
     for (Tally tally : tallies) {
       consumers.start(new Reader(topic.subscribe(options()), workload.take(), tally));
@@ -46,28 +45,15 @@ final class BlipChannel implements Channel {
         .withPrefetch(workload.capacity());
   }
 
-  private Message make() {
-    byte[] bytes = workload.copies() ? payload.clone() : payload;
-    return Message.builder(bytes).qos(QoS.AT_MOST_ONCE).build();
-  }
-
   @Override
   public void publish(int publisher, int messages) throws InterruptedException {
     for (int sent = 0; sent < messages; sent += workload.batch) {
       if (workload.batch > 1) {
-        topic.publishBatch(workload.makesMessages() ? makeBatch() : batch).join();
+        topic.publishBatch(workload.makesMessages() ? workload.batch(payload) : batch).join();
       } else {
-        topic.publish(workload.makesMessages() ? make() : message);
+        topic.publish(workload.makesMessages() ? workload.message(payload) : message);
       }
     }
-  }
-
-  private List<Message> makeBatch() {
-    List<Message> made = new ArrayList<>(workload.batch);
-    for (int i = 0; i < workload.batch; i++) {
-      made.add(make());
-    }
-    return made;
   }
 
   @Override

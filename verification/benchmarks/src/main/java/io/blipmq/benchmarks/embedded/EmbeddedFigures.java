@@ -1,5 +1,6 @@
 package io.blipmq.benchmarks.embedded;
 
+import io.blipmq.benchmarks.Names;
 import io.blipmq.benchmarks.Spread;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -37,8 +38,9 @@ final class EmbeddedFigures {
   public static void main(String[] arguments) throws RunnerException {
     int rounds = Integer.parseInt(arguments[0]);
     EmbeddedFigures figures = new EmbeddedFigures(Double.parseDouble(arguments[1]));
-    List<Workload> workloads = chosen(arguments, 2, Workload.values());
-    List<Product> products = chosen(arguments, 3, Product.values());
+    List<Workload> workloads =
+        Names.select(argument(arguments, 2), Workload.values(), it -> it.alias);
+    List<Product> products = Names.select(argument(arguments, 3), Product.values(), Product::name);
     for (int round = 1; round <= rounds; round++) {
       for (Workload workload : workloads) {
         for (Product product : products) {
@@ -51,23 +53,19 @@ final class EmbeddedFigures {
     figures.print();
   }
 
-  private static <E extends Enum<E>> List<E> chosen(String[] arguments, int index, E[] all) {
-    if (arguments.length <= index || arguments[index].isEmpty()) {
-      return List.of(all);
-    }
-    return Pattern.compile(",")
-        .splitAsStream(arguments[index])
-        .map(name -> Enum.valueOf(all[0].getDeclaringClass(), name))
-        .toList();
+  private static String argument(String[] arguments, int index) {
+    return index < arguments.length ? arguments[index] : "";
   }
 
   private void run(Workload workload, Product product, String round) throws RunnerException {
     ChainedOptionsBuilder options =
         new OptionsBuilder()
-            .include(Pattern.quote(EmbeddedBenchmark.class.getName() + "." + workload) + "$")
+            .include(Pattern.quote(EmbeddedBenchmark.class.getName()))
+            .param("workload", workload.name())
+            .operationsPerInvocation(workload.deliveries)
             .param("product", product.name())
             .forks(1)
-            .jvmArgsAppend(newObjects(workload))
+            .jvmArgsAppend(youngGeneration(workload))
             .warmupIterations(ITERATIONS)
             .warmupTime(TimeValue.milliseconds(iterationMillis))
             .measurementIterations(ITERATIONS)
@@ -93,10 +91,10 @@ final class EmbeddedFigures {
   }
 
   /**
-   * Space for new objects: small enough for the caches to hold it, since in a larger one each new
-   * message is written to memory and read back from there; or large enough for what is on its way.
+   * Returns the size of the young generation. For small messages it fits the processor's caches,
+   * which saves a trip to memory for each message. For large ones it holds all that are in flight.
    */
-  private static String newObjects(Workload workload) {
+  private static String youngGeneration(Workload workload) {
     return workload.copies() ? "-Xmn2g" : "-Xmn64m";
   }
 

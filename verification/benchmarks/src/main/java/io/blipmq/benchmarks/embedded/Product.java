@@ -7,7 +7,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.jctools.queues.varhandle.MpmcVarHandleArrayQueue;
 import org.jctools.queues.varhandle.SpscVarHandleArrayQueue;
 
-/** What takes part. */
+/** A queue or broker to measure. */
 public enum Product {
   BLIPMQ("BlipMQ", true),
   DISRUPTOR_BLOCKING("Disruptor, blocking", true),
@@ -15,8 +15,9 @@ public enum Product {
   JCTOOLS_SPSC("JCTools SPSC, spinning", false),
   JCTOOLS_MPMC("JCTools MPMC, spinning", false),
   SUBMISSION_PUBLISHER("SubmissionPublisher", true),
+  SUBMISSION_PUBLISHER_MESSAGES("SubmissionPublisher, new messages", true),
   ARRAY_BLOCKING_QUEUE("ArrayBlockingQueue", true),
-  /** The same, and a consumer that has taken one drains what else is there. */
+  /** After taking one item, the consumer drains the other items in the queue. */
   ARRAY_BLOCKING_QUEUE_DRAINED("ArrayBlockingQueue, drained", true),
   LINKED_BLOCKING_QUEUE("LinkedBlockingQueue", true);
 
@@ -41,7 +42,8 @@ public enum Product {
           new SpinningQueueChannel(workload, tallies, SpscVarHandleArrayQueue::new);
       case JCTOOLS_MPMC ->
           new SpinningQueueChannel(workload, tallies, MpmcVarHandleArrayQueue::new);
-      case SUBMISSION_PUBLISHER -> new SubmissionChannel(workload, tallies);
+      case SUBMISSION_PUBLISHER -> new SubmissionChannel.OfPayloads(workload, tallies);
+      case SUBMISSION_PUBLISHER_MESSAGES -> new SubmissionChannel.OfMessages(workload, tallies);
       case ARRAY_BLOCKING_QUEUE ->
           new BlockingQueueChannel(workload, tallies, ArrayBlockingQueue::new, workload.batch);
       case ARRAY_BLOCKING_QUEUE_DRAINED ->
@@ -51,8 +53,12 @@ public enum Product {
     };
   }
 
-  /** Whether it can carry that workload. */
+  /** Whether this product can run the workload. */
   boolean carries(Workload workload) {
-    return this != JCTOOLS_SPSC || workload.publishers == 1;
+    return switch (this) {
+      case JCTOOLS_SPSC -> workload.publishers == 1;
+      case SUBMISSION_PUBLISHER_MESSAGES -> workload.makesMessages();
+      default -> true;
+    };
   }
 }

@@ -1,65 +1,84 @@
 package io.blipmq.benchmarks.embedded;
 
-/** What one exchange is: every consumer gets every message. */
-enum Workload {
-  P1(1, 1, 1, 1_024, Workload.P1_DELIVERED),
-  P2(10, 10, 1, 1_024, Workload.P2_DELIVERED),
-  P3(1, 1, 100, 1_024, Workload.P3_DELIVERED),
-  P4(1, 1, 1, 1 << 20, Workload.P4_DELIVERED),
-  P5(2, 2, 50, 1_024, Workload.P5_DELIVERED),
-  /** As P1, with messages that exist already: what is allocated is the broker's doing. */
-  P6(1, 1, 1, 1_024, Workload.P6_DELIVERED),
-  /** As P6, in batches of 100. */
-  P6_BATCHES(1, 1, 100, 1_024, Workload.P6_DELIVERED);
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import java.util.ArrayList;
+import java.util.List;
 
-  static final int P1_DELIVERED = 200_000;
-  static final int P2_DELIVERED = 1_000_000;
-  static final int P3_DELIVERED = 1_000_000;
-  static final int P4_DELIVERED = 1_000;
-  static final int P5_DELIVERED = 1_000_000;
-  static final int P6_DELIVERED = 500_000;
+/** The shape of one exchange, in which every consumer receives every message. */
+public enum Workload {
+  ONE_TO_ONE("P1", 1, 1, 1, 1_024, 200_000),
+  TEN_TO_TEN("P2", 10, 10, 1, 1_024, 1_000_000),
+  ONE_TO_ONE_BATCHES("P3", 1, 1, 100, 1_024, 1_000_000),
+  TWO_TO_TWO_BATCHES("P5", 2, 2, 50, 1_024, 1_000_000),
+  LARGE_MESSAGES("P4", 1, 1, 1, 1 << 20, 1_000),
 
-  /** What a consumer takes at once where the workload has no batches. */
+  /** Publishes one message repeatedly, so that only the broker allocates. */
+  REUSED_MESSAGE("P6", 1, 1, 1, 1_024, 500_000),
+  REUSED_MESSAGE_BATCHES("P6_BATCHES", 1, 1, 100, 1_024, 500_000);
+
+  /** The most messages that a consumer takes at once in a workload without batches. */
   private static final int TAKE = 1_024;
+
+  /** The name in earlier releases, which still selects the workload. */
+  final String alias;
 
   final int publishers;
   final int consumers;
 
-  /** Messages a publisher hands over at once. */
+  /** The number of messages that a publisher hands over at once. */
   final int batch;
 
   final int payloadBytes;
 
-  /** Messages each publisher publishes in an exchange. */
+  /** The number of messages that all consumers together receive in an exchange. */
+  final int deliveries;
+
+  /** The number of messages that each publisher publishes in an exchange. */
   final int messages;
 
-  Workload(int publishers, int consumers, int batch, int payloadBytes, int delivered) {
+  Workload(
+      String alias, int publishers, int consumers, int batch, int payloadBytes, int deliveries) {
+    this.alias = alias;
     this.publishers = publishers;
     this.consumers = consumers;
     this.batch = batch;
     this.payloadBytes = payloadBytes;
-    this.messages = delivered / publishers / consumers;
+    this.deliveries = deliveries;
+    this.messages = deliveries / publishers / consumers;
   }
 
-  /** How far a consumer may fall behind before publishers wait; a power of two. */
+  /** Returns how far a consumer may fall behind before publishers wait; a power of two. */
   int capacity() {
     return copies() ? 64 : 65_536;
   }
 
-  /** How many messages a consumer takes at the most at once. */
+  /** Returns the most messages that a consumer takes at once. */
   int take() {
     return batch > 1 ? batch : Math.min(TAKE, capacity());
   }
 
-  /** Whether the publisher copies each payload, as large ones that come from elsewhere are. */
+  /** Whether the publisher copies each payload, as if it had come from elsewhere. */
   boolean copies() {
-    return this == P4;
+    return this == LARGE_MESSAGES;
   }
 
-  /**
-   * Whether a message is made for each publish, as against one that is published again and again.
-   */
+  /** Whether each publish has a new message. */
   boolean makesMessages() {
-    return this != P6 && this != P6_BATCHES;
+    return this != REUSED_MESSAGE && this != REUSED_MESSAGE_BATCHES;
+  }
+
+  /** Returns a new QoS 0 message. */
+  Message message(byte[] payload) {
+    return Message.builder(copies() ? payload.clone() : payload).qos(QoS.AT_MOST_ONCE).build();
+  }
+
+  /** Returns a batch of new QoS 0 messages. */
+  List<Message> batch(byte[] payload) {
+    List<Message> made = new ArrayList<>(batch);
+    for (int i = 0; i < batch; i++) {
+      made.add(message(payload));
+    }
+    return made;
   }
 }

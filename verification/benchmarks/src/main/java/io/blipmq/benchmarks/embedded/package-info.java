@@ -1,12 +1,11 @@
 /**
- * What goes through a topic of an embedded broker in a second, beside the queues that a Java
- * program would use instead, by JMH. The workloads are P1 to P6; a consumer of ours parks when it
- * has to wait, and its messages have all that a topic does: offsets, retention, a look at the time
- * to live, statistics.
+ * Compares a topic of an embedded broker with the queues that a Java program would use instead, by
+ * JMH. BlipMQ's consumers park when they have to wait, and its topic does all its usual work: it
+ * assigns offsets, applies retention, checks the time to live and keeps statistics.
  *
  * <pre>
  *   EmbeddedFigures ──▶ JMH ──▶ EmbeddedBenchmark ──▶ Rig ──▶ Channel ◀── BlipChannel
- *   (rounds, table)             (one method a workload)  │             ◀── DisruptorChannel
+ *   (rounds, table)             (one exchange)           │             ◀── DisruptorChannel
  *                                                        ▼             ◀── Queues: JCTools, java.util.concurrent
  *                                                      Tally           ◀── SubmissionChannel
  * </pre>

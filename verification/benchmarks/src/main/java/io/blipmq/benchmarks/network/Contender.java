@@ -12,7 +12,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
-/** A broker that takes part. Others run with the settings that suit the work best. */
+/** A broker to measure. Each peer runs with the settings that suit the workload best. */
 enum Contender {
   BLIPMQ("BlipMQ", "blip", "java"),
   BLIPMQ_MQTT("BlipMQ, MQTT", "mqtt", "java"),
@@ -38,15 +38,19 @@ enum Contender {
     this.program = program;
   }
 
-  /** Where things are. */
+  /** The folders, port and fsync policy of one run. */
   record Place(Path folder, Path repository, int port, String fsync) {}
 
-  /** Whether it is ours. */
+  /** Whether this is BlipMQ. */
   boolean ours() {
     return program.equals("java");
   }
 
-  /** The command that runs it in the foreground. */
+  boolean runsInJvm() {
+    return ours() || this == HIVEMQ;
+  }
+
+  /** Returns the command that runs the broker in the foreground. */
   List<String> command(Place place) throws IOException {
     String port = Integer.toString(place.port);
     return switch (this) {
@@ -108,7 +112,7 @@ enum Contender {
     };
   }
 
-  /** What it wants in its environment. */
+  /** Returns the broker's environment variables. */
   Map<String, String> environment(Place place) {
     return ours()
         ? Map.of(
@@ -129,7 +133,7 @@ enum Contender {
         : Map.of();
   }
 
-  /** Whether it is installed. */
+  /** Whether the broker is installed. */
   boolean isThere(Path repository) {
     return switch (this) {
       case BLIPMQ, BLIPMQ_MQTT -> true;
@@ -162,7 +166,7 @@ enum Contender {
     return program;
   }
 
-  /** What a client says first, and the broker answers. */
+  /** Returns a client's first request, which the broker answers. */
   byte[] greeting() {
     return switch (this) {
       case BLIPMQ -> {

@@ -1,5 +1,6 @@
 package io.blipmq.benchmarks.network;
 
+import io.blipmq.benchmarks.Names;
 import io.blipmq.benchmarks.Spread;
 import io.blipmq.benchmarks.network.BusyConnections.Load;
 import java.io.IOException;
@@ -17,24 +18,37 @@ import java.util.regex.Pattern;
 import org.HdrHistogram.Histogram;
 
 /**
- * Runs every broker on every workload in turns and prints a table: {@code <repository> <folder>
- * <rounds> <seconds> [workload,…]}. A run with a loss, a duplicate or a message out of order does
- * not count, and says so.
+ * Runs every broker on every workload in turns and prints the results: {@code <repository> <folder>
+ * <rounds> <seconds> [workload,…]}. A run that loses, duplicates or reorders a message is reported
+ * and left out of the tables.
  */
 final class NetworkFigures {
   private static final int IDLE_CONNECTIONS = 10_000;
   private static final int BUSY_CONNECTIONS = 1_000;
-  private static final long LEAST_WARM_UP_SECONDS = 5;
+  private static final Duration MIN_LAG_RUN = Duration.ofSeconds(10);
+  private static final Duration JVM_WARM_UP = Duration.ofSeconds(5);
+
+  /** At 10,000 messages a second, a JVM needs longer to compile the code that handles them. */
+  private static final Duration BUSY_JVM_WARM_UP = Duration.ofSeconds(10);
+
+  /** The load generator runs in a JVM, so it needs a warm-up even if the broker does not. */
+  private static final Duration GENERATOR_WARM_UP = Duration.ofSeconds(2);
+
+  /** A run of this length only shows that the benchmark works, and is never extended. */
+  private static final Duration TRIAL = Duration.ofSeconds(1);
 
   private final Path repository;
   private final Path folder;
-  private final String seconds;
+  private final Duration requested;
   private final Map<Workload, Map<Contender, List<Figure>>> figures = new EnumMap<>(Workload.class);
 
   /**
-   * A rate, or for W6 bytes for each connection; latencies and the broker's processor time for a
-   * message in µs; how many cores other programs took; the broker's peak of resident bytes. NaN is
-   * unknown.
+   * The result of one run. Unknown values are NaN.
+   *
+   * @param value messages a second, or bytes for each idle connection
+   * @param broker the broker's processor time for each message, in microseconds
+   * @param others the number of cores that other programs used
+   * @param peak the broker's peak resident memory, in bytes
    */
   private record Figure(double value, Latency latency, double broker, double others, double peak) {
     Figure(double value, Latency latency) {
@@ -46,24 +60,26 @@ final class NetworkFigures {
     }
   }
 
+  /** Times in microseconds, from a publish to its delivery, or to its confirmation with fsync. */
   private record Latency(double p50, double p99, double max) {
     static final Latency UNKNOWN = new Latency(Double.NaN, Double.NaN, Double.NaN);
   }
 
-  private NetworkFigures(Path repository, Path folder, String seconds) {
+  private NetworkFigures(Path repository, Path folder, Duration requested) {
     this.repository = repository;
     this.folder = folder;
-    this.seconds = seconds;
+    this.requested = requested;
   }
 
   public static void main(String[] arguments) throws IOException, InterruptedException {
     int rounds = Integer.parseInt(arguments[2]);
     NetworkFigures figures =
-        new NetworkFigures(Path.of(arguments[0]), Path.of(arguments[1]), arguments[3]);
+        new NetworkFigures(
+            Path.of(arguments[0]),
+            Path.of(arguments[1]),
+            Duration.ofSeconds(Long.parseLong(arguments[3])));
     List<Workload> workloads =
-        arguments.length > 4 && !arguments[4].isEmpty()
-            ? Pattern.compile(",").splitAsStream(arguments[4]).map(Workload::valueOf).toList()
-            : List.of(Workload.values());
+        Names.select(arguments.length > 4 ? arguments[4] : "", Workload.values(), it -> it.alias);
     for (Contender contender : Contender.values()) {
       if (!contender.isThere(figures.repository)) {
         System.out.println(contender.title + " is not installed, and left out");
@@ -71,7 +87,7 @@ final class NetworkFigures {
     }
     for (int round = 1; round <= rounds; round++) {
       for (Workload workload : workloads) {
-        if (workload == Workload.W4_COLD && round == 1) {
+        if (workload == Workload.LATENCY_AFTER_START && round == 1) {
           figures.warmUpGenerator();
         }
         for (Contender contender : workload.contenders()) {
@@ -82,12 +98,13 @@ final class NetworkFigures {
       }
     }
     figures.print();
+    figures.printLag();
   }
 
-  /** The first seconds of the broker are to be measured, not those of this JVM. */
+  /** Warms up this JVM, so that a run without a warm-up measures only the broker's start. */
   private void warmUpGenerator() throws IOException {
     try (Running broker = Running.start(Contender.BLIPMQ_MQTT, repository, folder, "")) {
-      var _ = busy(Contender.BLIPMQ_MQTT, broker, new Load(1, 20_000, Duration.ZERO, measured()));
+      var _ = busy(Contender.BLIPMQ_MQTT, broker, new Load(1, 20_000, Duration.ZERO, requested));
     }
   }
 
@@ -97,13 +114,17 @@ final class NetworkFigures {
     try (Running broker = Running.start(contender, repository, folder, workload.fsync)) {
       Figure figure =
           switch (workload) {
-            case W6 ->
+            case IDLE_CONNECTIONS ->
                 new Figure(
                     IdleConnections.bytesEach(contender, broker, IDLE_CONNECTIONS),
                     Latency.UNKNOWN);
-            case W4_COLD -> busy(contender, broker, new Load(1, 5_000, Duration.ZERO, measured()));
-            case W6_BUSY ->
-                busy(contender, broker, new Load(BUSY_CONNECTIONS, 10_000, measured(), measured()));
+            case LATENCY_AFTER_START ->
+                busy(contender, broker, new Load(1, 5_000, Duration.ZERO, requested));
+            case BUSY_CONNECTIONS ->
+                busy(
+                    contender,
+                    broker,
+                    new Load(BUSY_CONNECTIONS, 10_000, warmUp(workload, contender), requested));
             default -> load(workload, contender, broker);
           };
       figures
@@ -123,7 +144,8 @@ final class NetworkFigures {
     List<String> command = new ArrayList<>();
     command.addAll(List.of(repository.resolve("blipmq").toString(), "bench", "--json"));
     command.addAll(List.of("--target", contender.scheme + "://127.0.0.1:" + broker.port));
-    command.addAll(List.of("--duration", seconds + "s", "--warmup", warmUpSeconds() + "s"));
+    command.addAll(List.of("--duration", measured(workload).toSeconds() + "s"));
+    command.addAll(List.of("--warmup", warmUp(workload, contender).toSeconds() + "s"));
     command.addAll(workload.arguments());
     Path errors = broker.folder.resolve("bench.err");
     Process bench = new ProcessBuilder(command).redirectError(errors.toFile()).start();
@@ -142,14 +164,19 @@ final class NetworkFigures {
         Double.NaN);
   }
 
-  /** As long as is measured, and until a JVM has compiled what runs; not where it is only tried. */
-  private long warmUpSeconds() {
-    long measured = Long.parseLong(seconds);
-    return measured == 1 ? measured : Math.max(measured, LEAST_WARM_UP_SECONDS);
+  private Duration warmUp(Workload workload, Contender contender) {
+    if (requested.equals(TRIAL)) {
+      return TRIAL;
+    }
+    if (!contender.runsInJvm()) {
+      return GENERATOR_WARM_UP;
+    }
+    return workload == Workload.BUSY_CONNECTIONS ? BUSY_JVM_WARM_UP : JVM_WARM_UP;
   }
 
-  private Duration measured() {
-    return Duration.ofSeconds(Long.parseLong(seconds));
+  private Duration measured(Workload workload) {
+    boolean extend = workload.canLag() && !requested.equals(TRIAL);
+    return extend && requested.compareTo(MIN_LAG_RUN) < 0 ? MIN_LAG_RUN : requested;
   }
 
   private static Figure busy(Contender contender, Running broker, Load load) throws IOException {
@@ -170,32 +197,62 @@ final class NetworkFigures {
   private void print() {
     System.out.println();
     System.out.println(
-        "| id | work | broker | messages/s; W6: bytes each | from | to | ours / its | from | to"
+        "| workload | broker | messages/s, or bytes each | from | to | ours / its | from | to"
             + " | p50 us | p99 us | max us | broker's us a message | peak MiB | others, cores |");
-    System.out.println("|---".repeat(15) + "|");
+    System.out.println("|---".repeat(14) + "|");
     figures.forEach((workload, brokers) ->
         brokers.forEach((broker, its) ->
             System.out.printf(
-                "| %s | %s | %s | %s | %s | %s | %s | %s | %s | %s | %s |%n",
+                "| %s | %s | %s | %s | %s | %s | %s | %s | %s | %s |%n",
                 workload,
-                workload.title,
                 broker.title,
                 Spread.of(values(its)),
                 Spread.ofRatios(
                     values(brokers.getOrDefault(Contender.BLIPMQ, List.of())), values(its)),
-                middle(its, figure -> figure.latency.p50),
-                middle(its, figure -> figure.latency.p99),
-                middle(its, figure -> figure.latency.max),
-                middle(its, Figure::broker),
-                middle(its, figure -> figure.peak / (1 << 20)),
-                middle(its, Figure::others))));
+                median(its, figure -> figure.latency.p50),
+                median(its, figure -> figure.latency.p99),
+                median(its, figure -> figure.latency.max),
+                median(its, Figure::broker),
+                median(its, figure -> figure.peak / (1 << 20)),
+                median(its, Figure::others))));
+  }
+
+  /** Shows the worst round, because a median would hide subscribers that only sometimes lag. */
+  private void printLag() {
+    List<Workload> workloads = figures.keySet().stream().filter(Workload::canLag).toList();
+    if (workloads.isEmpty()) {
+      return;
+    }
+    System.out.println();
+    System.out.println(
+        "The subscribers' lag: milliseconds from publish to delivery, in the worst round");
+    System.out.println();
+    System.out.println("| workload | broker | p50 | p99 | max |");
+    System.out.println("|---".repeat(5) + "|");
+    for (Workload workload : workloads) {
+      figures
+          .getOrDefault(workload, Map.of())
+          .forEach((broker, its) ->
+              System.out.printf(
+                  "| %s | %s | %s | %s | %s |%n",
+                  workload,
+                  broker.title,
+                  worstMillis(its, Latency::p50),
+                  worstMillis(its, Latency::p99),
+                  worstMillis(its, Latency::max)));
+    }
+  }
+
+  private static String worstMillis(List<Figure> figures, Function<Latency, Double> micros) {
+    return Spread.text(
+        Spread.of(figures.stream().map(Figure::latency).map(micros).toList()).most() / 1e3);
   }
 
   private static List<Double> values(List<Figure> figures) {
     return figures.stream().map(Figure::value).toList();
   }
 
-  private static String middle(List<Figure> figures, Function<Figure, Double> what) {
+  private static String median(List<Figure> figures, Function<Figure, Double> what) {
     return Spread.text(Spread.of(figures.stream().map(what).toList()).median());
   }
 }

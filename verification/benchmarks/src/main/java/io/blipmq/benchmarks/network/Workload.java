@@ -3,61 +3,64 @@ package io.blipmq.benchmarks.network;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What is done with a broker, and who does it. */
+/** A load that brokers are measured under, and the brokers that take part. */
 enum Workload {
-  W1("1 to 1, QoS 0", "", "--window 2000"),
-  W2("4 to 4, QoS 0", "", "--publishers 4 --subscribers 4 --window 500"),
-  W3("1 to 1, QoS 1, 100 unconfirmed", "interval_ms:20", "--qos 1 --window 100"),
-  W3_FOUR(
-      "4 to 4, QoS 1, 100 unconfirmed",
-      "interval_ms:20",
-      "--publishers 4 --subscribers 4 --qos 1 --window 100"),
-  W4("1 to 1, 5,000 a second", "", "--rate 5000"),
-  W4_COLD("5,000 a second, from the start", "interval_ms:20", ""),
-  W4_JOURNAL("1 to 1, 5,000 a second, QoS 1", "interval_ms:20", "--rate 5000 --qos 1"),
-  W5("1 to 1, 16 KiB, QoS 0", "", "--msg-size 16384 --window 1000"),
-  W6("10,000 idle connections", "", ""),
-  W6_BUSY("1,000 connections, 10 a second each", "", ""),
-  W7("fsync, 1 publisher, 1 unconfirmed", "always", "--qos 1 --subscribers 0 --window 1"),
-  W7_WINDOW(
-      "fsync, 1 publisher, 100 unconfirmed", "always", "--qos 1 --subscribers 0 --window 100"),
-  W7_SIXTEEN(
-      "fsync, 16 publishers, 100 unconfirmed each",
-      "always",
-      "--publishers 16 --qos 1 --subscribers 0 --window 100");
+  QOS0_1_TO_1("W1", "", "--window 2000"),
+  QOS0_4_TO_4("W2", "", "--publishers 4 --subscribers 4 --window 500"),
+  QOS1_1_TO_1("W3", "interval_ms:20", "--qos 1 --window 100"),
+  QOS1_4_TO_4("W3_FOUR", "interval_ms:20", "--publishers 4 --subscribers 4 --qos 1 --window 100"),
+  LARGE_MESSAGES("W5", "", "--msg-size 16384 --window 1000"),
+  LATENCY_QOS0("W4", "", "--rate 5000"),
+  LATENCY_QOS1("W4_JOURNAL", "interval_ms:20", "--rate 5000 --qos 1"),
 
-  final String title;
+  /** 5,000 messages a second, without a warm-up. */
+  LATENCY_AFTER_START("W4_COLD", "interval_ms:20", ""),
 
-  /** When what is published is to be on the disk; empty where nothing is written. */
+  /** 1,000 connections, each with its own topic and 10 messages a second. */
+  BUSY_CONNECTIONS("W6_BUSY", "", ""),
+
+  /** The resident memory for each of 10,000 connections. */
+  IDLE_CONNECTIONS("W6", "", ""),
+  FSYNC_1_UNCONFIRMED("W7", "always", "--qos 1 --subscribers 0 --window 1"),
+  FSYNC_100_UNCONFIRMED("W7_WINDOW", "always", "--qos 1 --subscribers 0 --window 100"),
+  FSYNC_16_PUBLISHERS(
+      "W7_SIXTEEN", "always", "--publishers 16 --qos 1 --subscribers 0 --window 100");
+
+  /** The name in earlier releases, which still selects the workload. */
+  final String alias;
+
+  /** The fsync policy; empty if the broker writes nothing to disk. */
   final String fsync;
 
   private final String arguments;
 
-  Workload(String title, String fsync, String arguments) {
-    this.title = title;
+  Workload(String alias, String fsync, String arguments) {
+    this.alias = alias;
     this.fsync = fsync;
     this.arguments = arguments;
   }
 
   /**
-   * Who takes part. Mosquitto and HiveMQ keep QoS 1 in memory; JetStream syncs its files every two
-   * minutes.
+   * Whether publishers can outrun the subscribers, because they wait only for confirmations. A
+   * short run hides that, so these workloads run longer and report the subscribers' lag.
+   */
+  boolean canLag() {
+    return this == QOS1_1_TO_1 || this == QOS1_4_TO_4;
+  }
+
+  /**
+   * Returns the brokers that take part. Mosquitto and HiveMQ keep QoS 1 messages in memory, and
+   * JetStream syncs its files every two minutes.
    */
   List<Contender> contenders() {
     return switch (this) {
-      case W1, W2, W4, W5 -> allBut(Contender.JETSTREAM);
-      case W6 -> allBut(Contender.JETSTREAM, Contender.OTHER);
-      case W3, W3_FOUR, W4_JOURNAL ->
-          List.of(
-              Contender.BLIPMQ,
-              Contender.BLIPMQ_MQTT,
-              Contender.JETSTREAM,
-              Contender.MOSQUITTO,
-              Contender.HIVEMQ,
-              Contender.OTHER);
-      case W4_COLD -> List.of(Contender.BLIPMQ_MQTT, Contender.MOSQUITTO);
-      case W6_BUSY -> List.of(Contender.BLIPMQ_MQTT, Contender.MOSQUITTO, Contender.OTHER);
-      case W7, W7_WINDOW, W7_SIXTEEN -> List.of(Contender.BLIPMQ, Contender.REDIS);
+      case QOS0_1_TO_1, QOS0_4_TO_4, LATENCY_QOS0, LARGE_MESSAGES -> allBut(Contender.JETSTREAM);
+      case IDLE_CONNECTIONS -> allBut(Contender.JETSTREAM, Contender.OTHER);
+      case QOS1_1_TO_1, QOS1_4_TO_4, LATENCY_QOS1 -> allBut(Contender.NATS, Contender.REDIS);
+      case LATENCY_AFTER_START -> List.of(Contender.BLIPMQ_MQTT, Contender.MOSQUITTO);
+      case BUSY_CONNECTIONS -> List.of(Contender.BLIPMQ_MQTT, Contender.MOSQUITTO, Contender.OTHER);
+      case FSYNC_1_UNCONFIRMED, FSYNC_100_UNCONFIRMED, FSYNC_16_PUBLISHERS ->
+          List.of(Contender.BLIPMQ, Contender.REDIS);
     };
   }
 
@@ -65,7 +68,7 @@ enum Workload {
     return Stream.of(Contender.values()).filter(one -> !List.of(absent).contains(one)).toList();
   }
 
-  /** The options of {@code blipmq bench} beside the target and the duration. */
+  /** Returns the options of {@code blipmq bench}, apart from the target and the times. */
   List<String> arguments() {
     return List.of(arguments.split(" ", -1));
   }

@@ -1,11 +1,11 @@
 /**
- * Figures of brokers over the loopback, in turns in one run: each workload starts each broker
- * afresh, loads it with {@code blipmq bench} in a process of its own, and stops it.
+ * Compares brokers over the loopback interface, in turns in one run. Each workload starts each
+ * broker afresh, loads it with {@code blipmq bench} in a process of its own, and stops it.
  *
  * <pre>
- *   NetworkFigures ──▶ Workload      what is done: W1 to W7
+ *   NetworkFigures ──▶ Workload      the load
  *        │         ──▶ Contender ──▶ Running   a broker's process
- *        └─────────▶ IdleConnections           what ten thousand of them cost it
+ *        └─────────▶ IdleConnections           the memory that they take
  * </pre>
  */
 @NullMarked
