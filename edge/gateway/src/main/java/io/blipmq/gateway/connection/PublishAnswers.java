@@ -3,6 +3,9 @@ package io.blipmq.gateway.connection;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.api.Message;
+import io.blipmq.api.Routing;
+import io.blipmq.core.access.PublishBatcher;
 import io.blipmq.core.topic.BatchListener;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
@@ -10,12 +13,17 @@ import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.connection.config.Limits;
 import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks a connection's unanswered publishes, and answers them in arrival order unless an answer
  * opts out of that order. Used on the connection's event loop; only the engine calls an {@link
  * Answer} from other threads.
+ *
+ * <p>Publishes that are {@linkplain #batch batched} wait for {@link #flush}. A protocol calls that
+ * before it handles another kind of request, and when it has read all its input.
  *
  * <p>It provides backpressure: reading stops while the unanswered publishes exceed the limits.
  */
@@ -25,6 +33,8 @@ public final class PublishAnswers {
   private final long maxBytes;
   private final int maxCount;
   private final ArrayDeque<Answer> unanswered = new ArrayDeque<>(2);
+  private final PublishBatcher batcher = new PublishBatcher(new BatchOwner());
+  private @Nullable BiFunction<BrokerTopic, Message, Answer> lateAnswers;
   private long bytes;
 
   /** Whether a publish call is on the stack. An outcome known by then needs no letter. */
@@ -112,7 +122,76 @@ public final class PublishAnswers {
     }
   }
 
+  /** Sets the source of answers for batched messages without one that must wait or are refused. */
+  public void lateAnswers(BiFunction<BrokerTopic, Message, Answer> source) {
+    lateAnswers = source;
+  }
+
+  /** Sets the options of the publishes that are batched from now on. */
+  public void batchOptions(Durability atLeast, long deadlineNanos, Routing routing) {
+    publishing = true;
+    batcher.options(atLeast, deadlineNanos, routing);
+    publishing = false;
+  }
+
+  /**
+   * Adds a publish to the current batch.
+   *
+   * @param answer null for a QoS 0 message that needs no confirmation; see {@link #lateAnswers}
+   * @throws BlipException.InvalidRequest if the routing names a partition that does not exist
+   */
+  public void batch(BrokerTopic topic, Message message, @Nullable Answer answer) {
+    publishing = true;
+    try {
+      batcher.add(topic, message, answer);
+    } finally {
+      publishing = false;
+    }
+    if (answer != null) {
+      track(answer);
+    }
+  }
+
+  /** Publishes the current batch. */
+  public void flush() {
+    publishing = true;
+    batcher.flush();
+    publishing = false;
+  }
+
+  /** Discards the batched publishes, because the client is disconnected and will resend them. */
+  public void stop() {
+    batcher.stop();
+  }
+
+  private final class BatchOwner implements PublishBatcher.Owner {
+    @Override
+    public PublishListener listenerFor(BrokerTopic topic, Message message) {
+      Answer answer = Objects.requireNonNull(lateAnswers).apply(topic, message);
+      track(answer);
+      return answer;
+    }
+
+    @Override
+    public void published() {
+      end();
+      publishing = true;
+    }
+  }
+
   /** Publishes messages. The listener must forward the outcome to the answer. */
+  public void publish(
+      BrokerTopic topic, Publication publication, Answer answer, PublishListener listener) {
+    begin(answer);
+    try {
+      topic.publish(publication, listener);
+    } catch (BlipException e) {
+      listener.refused(e.code(), String.valueOf(e.getMessage()));
+    }
+    end();
+  }
+
+  /** Publishes messages in a partition. The listener must forward the outcome to the answer. */
   public void publish(
       Partition partition, Publication publication, Answer answer, PublishListener listener) {
     begin(answer);
@@ -156,11 +235,16 @@ public final class PublishAnswers {
   }
 
   private void begin(Answer answer) {
+    flush();
+    track(answer);
+    publishing = true;
+  }
+
+  private void track(Answer answer) {
     if (answer.inTurn) {
       unanswered.add(answer);
     }
     bytes += answer.bytes;
-    publishing = true;
   }
 
   private void end() {

@@ -4,13 +4,10 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Partition;
-import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.gateway.connection.PublishAnswers;
@@ -23,7 +20,6 @@ import io.blipmq.wire.PollFrameCodec;
 import io.blipmq.wire.ServerFrameEncoder;
 import io.netty.buffer.ByteBuf;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
@@ -48,8 +44,18 @@ final class PollSession implements FrameSession {
 
   @Override
   public void frame(int type, long correlationId, ByteBuf payload) {
+    if (type == FrameDescriptor.POLL_PUBLISH) {
+      try {
+        publish(correlationId, payload);
+      } catch (BlipException | MalformedFrameException e) {
+        // The NACKs of earlier publishes come first.
+        answers.flush();
+        throw e;
+      }
+      return;
+    }
+    answers.flush();
     switch (type) {
-      case FrameDescriptor.POLL_PUBLISH -> publish(correlationId, payload);
       case FrameDescriptor.POLL_SUBSCRIBE -> subscribe(correlationId, payload);
       case FrameDescriptor.POLL_ACK -> ack(correlationId, payload);
       case FrameDescriptor.POLL -> poll(correlationId, payload);
@@ -62,6 +68,11 @@ final class PollSession implements FrameSession {
 
   // ---- publishing
 
+  @Override
+  public void framesRead() {
+    answers.flush();
+  }
+
   private void publish(long correlationId, ByteBuf payload) {
     int bytes = payload.readableBytes();
     PollFrame.Publish frame = read(payload, PollFrameCodec::readPublish, "PUBLISH");
@@ -73,11 +84,7 @@ final class PollSession implements FrameSession {
           "payload too large: " + message.size() + " bytes, limit " + limit);
     }
     BrokerTopic topic = connection.published().topic(frame.topic(), connection.access());
-    Partition partition = topic.partition(message, Routing.byKey());
-    if (topic.publishAtOnce(partition, message) < 0) {
-      Answer answer = new Answer(correlationId, bytes);
-      answers.publish(partition, Publication.of(List.of(message)), answer, answer);
-    }
+    answers.batch(topic, message, new Answer(correlationId, bytes));
   }
 
   /** Writes a NACK if the publish failed, and nothing otherwise. */

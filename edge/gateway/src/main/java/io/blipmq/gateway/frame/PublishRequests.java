@@ -5,10 +5,8 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.connection.Access;
-import io.blipmq.gateway.connection.GatheredMessages;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.gateway.connection.PublishAnswers;
 import io.blipmq.gateway.connection.PublishedTopics;
@@ -18,9 +16,7 @@ import io.blipmq.wire.PublishDecoder;
 import io.blipmq.wire.PublishHeader;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** Passes version 2 PUBLISH frames to the engine. Used on the connection's event loop. */
 final class PublishRequests {
@@ -29,16 +25,16 @@ final class PublishRequests {
   private final PublishAnswers answers;
   private final PublishedTopics topics;
   private final PublishDecoder decoder = new PublishDecoder();
-  private final GatheredMessages gathered = new GatheredMessages(this::publishLater);
 
-  /** The header of the frames whose messages are being batched. */
-  private @Nullable PublishHeader gatheredHeader;
+  /** Whether the batched messages may wait for room. */
+  private boolean batchWaits;
 
   PublishRequests(StreamConnection connection) {
     this.best = connection.services().broker().mostDurable();
     this.outbound = connection.outbound();
     this.answers = connection.answers();
     this.topics = connection.published();
+    answers.lateAnswers((topic, message) -> answer(0, message.size(), batchWaits));
   }
 
   void publish(Access access, long correlationId, ByteBuf payload) {
@@ -50,11 +46,17 @@ final class PublishRequests {
       check(header.atLeast());
       BrokerTopic topic = topics.topic(decoder.topic(payload), access);
       List<Message> messages = decoder.messages(payload);
-      if (correlationId == 0 && isPlain(header, messages)) {
-        gather(header, topic.partition(messages.getFirst(), header.routing()), messages.getFirst());
+      Message first = messages.getFirst();
+      boolean unanswered = correlationId == 0 && first.qos() == QoS.AT_MOST_ONCE;
+      // A journal record has one sequence number, so numbered frames cannot share a record.
+      if (messages.size() == 1
+          && header.producer() == 0
+          && (unanswered || header.sequence() == 0)) {
+        answers.batchOptions(header.atLeast(), deadlineNanos(header), header.routing());
+        batchWaits = inTurn;
+        answers.batch(topic, first, unanswered ? null : answer(correlationId, bytes, inTurn));
         return;
       }
-      gathered.publish();
       Publication batch = publication(header, messages);
       answers.publishBatch(topic, batch, header.unit(), answer(correlationId, bytes, inTurn));
     } catch (MalformedFrameException e) {
@@ -65,31 +67,9 @@ final class PublishRequests {
     }
   }
 
-  /** Returns whether the frame has a single QoS 0 message and asks for no confirmation. */
-  private static boolean isPlain(PublishHeader header, List<Message> messages) {
-    return messages.size() == 1
-        && messages.getFirst().qos() == QoS.AT_MOST_ONCE
-        && header.producer() == 0
-        && header.atLeast() == Durability.MEMORY;
-  }
-
-  private void gather(PublishHeader header, Partition partition, Message message) {
-    if (!header.equals(gatheredHeader)) {
-      gathered.publish();
-      gatheredHeader = header;
-    }
-    gathered.add(partition, message);
-  }
-
   /** Publishes the batched messages. Call it before any other action, and after each read. */
   void publishGathered() {
-    gathered.publish();
-  }
-
-  private void publishLater(Partition partition, Message message) {
-    PublishHeader header = Objects.requireNonNull(gatheredHeader);
-    PublishAnswer answer = answer(0, message.size(), header.waits());
-    answers.publish(partition, publication(header, List.of(message)), answer, answer);
+    answers.flush();
   }
 
   /**
@@ -107,15 +87,20 @@ final class PublishRequests {
     }
   }
 
+  private static long deadlineNanos(PublishHeader header) {
+    if (!header.waits()) {
+      return 0;
+    }
+    return header.deadlineMillis() == 0
+        ? Publication.DEADLINE_NANOS
+        : TimeUnit.MILLISECONDS.toNanos(header.deadlineMillis());
+  }
+
   private static Publication publication(PublishHeader header, List<Message> messages) {
-    long deadlineNanos =
-        header.deadlineMillis() == 0
-            ? Publication.DEADLINE_NANOS
-            : TimeUnit.MILLISECONDS.toNanos(header.deadlineMillis());
     return new Publication(
         messages,
         header.atLeast(),
-        header.waits() ? deadlineNanos : 0,
+        deadlineNanos(header),
         header.producer(),
         header.sequence(),
         header.routing());

@@ -7,11 +7,9 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.connection.DetailEvent;
-import io.blipmq.gateway.connection.GatheredMessages;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.PublishAnswers;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
@@ -46,8 +44,6 @@ final class PublishFlow {
   private final long producer = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
   private @Nullable String @Nullable [] aliases;
 
-  private final GatheredMessages gathered = new GatheredMessages(this::publishLater);
-
   /** When the current read arrived; 0 until it is first needed. */
   private long readMillis;
 
@@ -66,13 +62,15 @@ final class PublishFlow {
     this.peer = peer;
     this.session = session;
     this.answers = peer.connection().answers();
+    answers.lateAnswers(
+        (topic, message) -> new Answer(0, 0, message.size() + topic.name().length(), false));
   }
 
   void publish(ClientPacket.Publish publish) {
     String topic = topic(publish);
     int qos = publish.qos();
     payloadBytes += publish.payload().length;
-    if (qos > 0 && peer.five() && unconfirmed + received >= RECEIVE_MAXIMUM) {
+    if (qos > 0 && peer.five() && isAtReceiveMaximum()) {
       Session.Incoming known = qos == 2 ? session.incoming.get(publish.packetId()) : null;
       if (known == null || known.receiver != producer) {
         // [MQTT-3.3.4-7]
@@ -87,6 +85,14 @@ final class PublishFlow {
       unconfirmed += qos;
       handOver(publish, topic, null);
     }
+  }
+
+  /** Batched publishes may be confirmed at once, and then do not count against the client. */
+  private boolean isAtReceiveMaximum() {
+    if (unconfirmed + received >= RECEIVE_MAXIMUM) {
+      answers.flush();
+    }
+    return unconfirmed + received >= RECEIVE_MAXIMUM;
   }
 
   /** Publishes at QoS 2. A repeat is answered again, but not published again [MQTT-4.3.3-10]. */
@@ -150,20 +156,22 @@ final class PublishFlow {
       boolean noLocal = publish.retain() || session.subscriptions.anyNoLocal();
       Message message =
           MessageMapping.message(publish, noLocal ? session.pseudonym : null, readMillis());
-      Partition partition = target.partition(message, Routing.byKey());
-      if (publish.qos() == 0 && !publish.retain()) {
-        gathered.add(partition, message);
+      Answer answer =
+          publish.qos() == 0 && !publish.retain()
+              ? null
+              : new Answer(publish, topic, !target.isSubscribed());
+      if (answer == null || (incoming == null && !publish.retain())) {
+        answers.batch(target, message, answer);
         return;
       }
-      publishGathered();
-      Answer answer = new Answer(publish, topic, !target.isSubscribed());
+      answers.flush();
       if (incoming != null) {
         peer.hub().store().put(session, publish.packetId(), incoming);
       }
       boolean kept = publish.retain() && peer.services().broker().sizeLimit().allows(message);
       PublishListener listener =
           kept ? peer.services().broker().retained().retain(topic, message, answer) : answer;
-      answers.publish(partition, publication(message, incoming), answer, listener);
+      answers.publish(target, publication(message, incoming), answer, listener);
     } catch (BlipException e) {
       answers.refuse(new Answer(publish, topic, false), e);
     }
@@ -185,15 +193,9 @@ final class PublishFlow {
     payloadBytes = 0;
   }
 
-  /** Publishes the batched QoS 0 messages. Call it before any other action, and after each read. */
+  /** Publishes the batched messages. Call it before any other action, and after each read. */
   void publishGathered() {
-    gathered.publish();
-  }
-
-  private void publishLater(Partition partition, Message message) {
-    int bytes = message.size() + partition.topic().name().length();
-    Answer answer = new Answer(0, 0, bytes, false);
-    answers.publish(partition, publication(message, null), answer, answer);
+    answers.flush();
   }
 
   private Publication publication(Message message, Session.@Nullable Incoming incoming) {
@@ -290,6 +292,7 @@ final class PublishFlow {
       if (refusal != null && !peer.five() && refusal != ErrorCode.NOT_PERMITTED) {
         // MQTT 3.1.1 has no refusal. After a disconnect, the client resends the message
         // [MQTT-3.3.5-2].
+        answers.stop();
         peer.connection().fail(reason, BlipException.of(refusal, text()));
         return;
       }

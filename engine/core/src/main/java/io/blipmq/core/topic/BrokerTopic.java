@@ -190,9 +190,40 @@ public final class BrokerTopic implements TopicEntry {
     return accepted;
   }
 
+  /**
+   * Publishes a memory-only message to a topic with one partition, if it need not wait.
+   *
+   * @return false if nothing was done, and the caller has to publish it with a listener
+   */
+  public boolean publishAtOnce(Message message) {
+    return partitions.size() == 1 && publishAtOnce(partitions.get(0), message) >= 0;
+  }
+
+  /**
+   * Publishes messages with one QoS and no producer as a unit, but only if each of them would have
+   * been accepted alone without waiting. After that, only a failure of the log can refuse them.
+   *
+   * @return false if nothing was stored and the listener gets no outcome
+   */
+  public boolean tryPublish(
+      Partition partition, Publication publication, PublishListener listener) {
+    List<Message> messages = publication.messages();
+    for (int i = 0; i < messages.size(); i++) {
+      if (!isPlain(messages.get(i)) || messages.get(i).referenceOrNull() != null) {
+        return false;
+      }
+    }
+    Message.published(messages);
+    return partition.appender().tryPublish(publication, listener);
+  }
+
   private boolean isForMemory(Partition partition, Message message) {
-    return partition.droppable(message)
-        && !message.isDelayed()
+    return partition.droppable(message) && isPlain(message);
+  }
+
+  /** Whether a message passes admission, and needs nothing but to be appended. */
+  private boolean isPlain(Message message) {
+    return !message.isDelayed()
         && message.headers().getOrNull(Message.DEDUP_ID) == null
         && !Publication.isRestricted(message)
         && !Publication.asksToRetain(message)

@@ -45,6 +45,7 @@ final class PartitionAppender {
   private static final long DELETED = -4;
   private static final long TOPIC_FULL = -5;
   private static final long NEVER_FITS = -6;
+  private static final long NOT_TRIED = -7;
 
   private final Partition partition;
   private final BrokerTopic topic;
@@ -83,8 +84,7 @@ final class PartitionAppender {
   }
 
   void publish(Publication publication, PublishListener publisher) {
-    PublishListener listener =
-        partition.stamps() == null ? publisher : new Stamps.Reporting(publisher);
+    PublishListener listener = reportingStamps(publisher);
     long cost = publication.memoryBytes();
     if (!services.takeMemory(cost)) {
       listener.refused(
@@ -104,6 +104,34 @@ final class PartitionAppender {
     finish(outcome, publication, listener, cost);
   }
 
+  /** Appends a publication unless it must wait or is refused at once; returns whether it did. */
+  boolean tryPublish(Publication publication, PublishListener publisher) {
+    PublishListener listener = reportingStamps(publisher);
+    long cost = publication.memoryBytes();
+    if (!services.takeMemory(cost)) {
+      return false;
+    }
+    long outcome = NOT_TRIED;
+    lock.lock();
+    try {
+      if (!partition.isDeleted() && !mustWait(publication.count(), cost)) {
+        outcome = store(publication, 0, listener, 0, true);
+      }
+    } finally {
+      lock.unlock();
+    }
+    if (outcome == NOT_TRIED) {
+      services.budget().release(cost);
+      return false;
+    }
+    finish(outcome, publication, listener, cost);
+    return true;
+  }
+
+  private PublishListener reportingStamps(PublishListener publisher) {
+    return partition.stamps() == null ? publisher : new Stamps.Reporting(publisher);
+  }
+
   private long admit(Publication publication, PublishListener listener, long cost) {
     if (partition.isDeleted()) {
       return DELETED;
@@ -114,7 +142,7 @@ final class PartitionAppender {
         return held;
       }
     }
-    return store(publication, 0, listener, 0);
+    return store(publication, 0, listener, 0, false);
   }
 
   /** Queues or refuses a publication that does not fit; returns {@code PENDING} if it fits. */
@@ -168,9 +196,14 @@ final class PartitionAppender {
    *
    * @param delayed the id of the delayed message being released; 0 for any other message
    * @param waitedNanos how long the broker has already held them
+   * @param tentative whether to leave everything unchanged if the log refuses them at once
    */
   private long store(
-      Publication publication, long delayed, PublishListener listener, long waitedNanos) {
+      Publication publication,
+      long delayed,
+      PublishListener listener,
+      long waitedNanos,
+      boolean tentative) {
     long first = chain.next();
     listener.placed(first, publication.count());
     Stamps stamps = partition.stamps();
@@ -180,16 +213,11 @@ final class PartitionAppender {
     }
     boolean journal = services.journaled() && messages.get(0).qos() == QoS.AT_LEAST_ONCE;
     long arrival = partition.arrive();
-    for (int i = 0; i < messages.size(); i++) {
-      Message message = messages.get(i);
-      chain.put(message, topic.deadlineNanos(message, waitedNanos), arrival);
-    }
     if (!journal) {
+      put(messages, waitedNanos, arrival);
       stored(messages.size());
       return first;
     }
-    chain.counted(messages.size(), false);
-    chain.published(messages.size());
     LogRecord record =
         delayed == 0
             ? new LogRecord.Publish(
@@ -202,15 +230,29 @@ final class PartitionAppender {
                 publication.dedupMillis(),
                 arrival)
             : new LogRecord.Release(topic.id(), partition.index(), first, delayed, messages.get(0));
-    PendingAppend append = new PendingAppend(first, arrival, publication, listener);
-    pending.add(append);
+    PendingAppend append = new PendingAppend(first, arrival, publication, listener, tentative);
     BlipException unrecorded = stamps == null ? null : stamps.refusal();
     if (unrecorded == null) {
       services.log().orElseThrow().append(record, publication.atLeast(), append);
     } else {
       append.failed(unrecorded);
     }
+    if (append.withdrawn) {
+      return NOT_TRIED;
+    }
+    // The log's answer needs the lock, so it cannot overtake these steps.
+    put(messages, waitedNanos, arrival);
+    chain.counted(messages.size(), false);
+    chain.published(messages.size());
+    pending.add(append);
     return PENDING;
+  }
+
+  private void put(List<Message> messages, long waitedNanos, long arrival) {
+    for (int i = 0; i < messages.size(); i++) {
+      Message message = messages.get(i);
+      chain.put(message, topic.deadlineNanos(message, waitedNanos), arrival);
+    }
   }
 
   /** The arrival of the first publication that waits for the journal, or 0. Under the lock. */
@@ -277,7 +319,7 @@ final class PartitionAppender {
       } else if (backpressure.isLimited() && !fitsRetention(1, message.memoryBytes())) {
         outcome = TOPIC_FULL;
       } else {
-        outcome = store(publication, delayed, listener, waitedNanos);
+        outcome = store(publication, delayed, listener, waitedNanos, false);
       }
     } finally {
       lock.unlock();
@@ -336,10 +378,7 @@ final class PartitionAppender {
       if (!isPlain() || mustWait(messages.size(), cost)) {
         return false;
       }
-      long arrival = partition.arrive();
-      for (int i = 0; i < messages.size(); i++) {
-        chain.put(messages.get(i), topic.deadlineNanos(messages.get(i), 0), arrival);
-      }
+      put(messages, 0, partition.arrive());
       stored(messages.size());
     } finally {
       lock.unlock();
@@ -366,8 +405,18 @@ final class PartitionAppender {
     final long arrival;
     private final Publication publication;
     private final PublishListener listener;
+    private final boolean tentative;
 
-    PendingAppend(long first, long arrival, Publication publication, PublishListener listener) {
+    /** Whether it was tentative, and the log refused it within the append. */
+    boolean withdrawn;
+
+    PendingAppend(
+        long first,
+        long arrival,
+        Publication publication,
+        PublishListener listener,
+        boolean tentative) {
+      this.tentative = tentative;
       this.first = first;
       this.arrival = arrival;
       this.publication = publication;
@@ -387,7 +436,10 @@ final class PartitionAppender {
     @Override
     public void failed(BlipException reason) {
       if (lock.isHeldByCurrentThread()) {
-        answeredAtOnce.add(() -> failed(reason));
+        withdrawn = tentative;
+        if (!tentative) {
+          answeredAtOnce.add(() -> failed(reason));
+        }
         return;
       }
       answered(this, true);
@@ -467,7 +519,9 @@ final class PartitionAppender {
         admitted.add(first);
         long waited = services.nanos() - first.sinceNanos;
         first.outcome =
-            partition.isDeleted() ? DELETED : store(first.publication, 0, first.listener, waited);
+            partition.isDeleted()
+                ? DELETED
+                : store(first.publication, 0, first.listener, waited, false);
         first = waiting.peekFirst();
       }
       publishersWait = first != null;

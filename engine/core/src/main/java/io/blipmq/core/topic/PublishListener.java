@@ -28,7 +28,8 @@ public interface PublishListener {
    * Called when the messages get their offsets, before the journal or any reader sees them. Runs
    * under the partition's lock, so it must not call a topic or a subscription. Not called for a
    * duplicate, a delayed or retained message, or on a topic that stamps its messages. If the
-   * publication is refused afterwards, the offsets may be assigned again.
+   * publication is refused afterwards, the offsets may be assigned again. If a batch is then
+   * retried in parts, each part is placed again.
    */
   default void placed(long firstOffset, int count) {}
 

@@ -6,13 +6,11 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
-import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryBudget;
-import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.redis.command.Client;
@@ -106,20 +104,19 @@ public final class Channels {
     BrokerTopic topic = client.published(KEY);
     var builder = Message.builder(args.bytes(2)).qos(QoS.AT_MOST_ONCE).key(Key.text(args.bytes(1)));
     Message message = (shard ? builder.header(SHARD_HEADER, "1") : builder).build();
-    Partition partition = topic.partition(message, Routing.byKey());
     return locked(() -> {
       Reply receivers = Reply.integer(forEachReceiver(channel, shard, (subscriber, pattern) -> {}));
       Reply reply =
-          topic.publishAtOnce(partition, message) >= 0
+          topic.publishAtOnce(message)
               ? receivers
-              : publishLater(client.pending(), partition, message, receivers);
+              : publishLater(client.pending(), topic, message, receivers);
       catchUp();
       return reply;
     });
   }
 
   private static Reply publishLater(
-      PendingReply reply, Partition partition, Message message, Reply receivers) {
+      PendingReply reply, BrokerTopic topic, Message message, Reply receivers) {
     var listener =
         new PublishListener() {
           @Override
@@ -132,7 +129,7 @@ public final class Channels {
             reply.complete(RedisError.of(code, text));
           }
         };
-    partition.topic().publish(partition, Publication.of(List.of(message)), listener);
+    topic.publish(Publication.of(List.of(message)), listener);
     return reply;
   }
 
