@@ -121,12 +121,12 @@ final class PushSession implements FrameSession {
       consumer.join(worker);
       consumer.expectReports();
     }
-    if (frame.resumes() && !consumer.subscription().named()) {
-      consumer.subscription().skipLaterPartitions();
+    if (frame.resumes()) {
+      consumer.skipLaterPartitions();
     }
     lastSubscription = id;
     subscriptions.put(id, subscription);
-    if (frame.running().isEmpty() || !consumer.subscription().keepsLeases()) {
+    if (frame.running().isEmpty() || !consumer.keepsLeases()) {
       var answer = new ServerFrame.Subscribed(id);
       services
           .broker()

@@ -297,7 +297,7 @@ final class DeliveryFlow {
       if (again != null) {
         outgoingPublishes.rebound(again, feed, cursor.id(), message);
         if (again.settled && !settled) {
-          feed.settle(cursor, offset);
+          feed.settle(cursor.id(), offset);
         }
         return true;
       }
@@ -336,7 +336,7 @@ final class DeliveryFlow {
       writer.write(route, 0, 0, message);
     }
     if (!settled) {
-      feed.settle(cursor, offset);
+      feed.settle(cursor.id(), offset);
     }
     return true;
   }

@@ -13,7 +13,7 @@ final class InFlight {
   /** The message's position in the engine, which is never reused for another message. */
   record Place(int topic, int partition, long offset) {
     static Place of(Cursor cursor, long offset) {
-      return new Place(cursor.partition().topic().id(), cursor.partition().index(), offset);
+      return new Place(cursor.brokerTopic().id(), cursor.partitionIndex(), offset);
     }
   }
 

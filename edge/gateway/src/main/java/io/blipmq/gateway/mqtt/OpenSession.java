@@ -71,6 +71,9 @@ final class OpenSession {
     if (!(packet instanceof ClientPacket.Publish)) {
       publishes.publishGathered();
     }
+    if (!(packet instanceof ClientPacket.Ack next && next.type() == PacketDescriptor.PUBACK)) {
+      deliveries.acknowledgements().settleGathered();
+    }
     switch (packet) {
       case ClientPacket.Publish publish -> publishes.publish(publish);
       case ClientPacket.Ack ack -> {
@@ -95,6 +98,7 @@ final class OpenSession {
 
   /** Called after the last packet of a read. */
   void packetsRead() {
+    deliveries.acknowledgements().settleGathered();
     publishes.packetsRead();
   }
 

@@ -42,6 +42,9 @@ final class OutgoingPublishes {
   private final int most;
   private int awaited;
 
+  /** The feed that has gathered PUBACKs of the current read; null if none has. */
+  private @Nullable SessionFeed acknowledged;
+
   OutgoingPublishes(Peer peer, Session session, PublishWriter writer, DeliveryFlow deliveries) {
     this.peer = peer;
     this.session = session;
@@ -127,6 +130,7 @@ final class OutgoingPublishes {
       case PacketDescriptor.PUBACK -> {
         if (one != null && one.state == InFlight.State.SENT) {
           rejectIfError(one, reason);
+          settleLater(one);
           finish(one);
         }
       }
@@ -201,6 +205,28 @@ final class OutgoingPublishes {
       feed.consumer().accept(one.cursor, place.offset(), place.offset());
     }
     one.settled |= !one.kept;
+  }
+
+  /** Gathers a PUBACK, so that the engine gets the acknowledgements of one read as ranges. */
+  private void settleLater(InFlight one) {
+    SessionFeed feed = one.feed;
+    if (feed != null && one.place != null && !one.settled) {
+      if (feed != acknowledged) {
+        settleGathered();
+        acknowledged = feed;
+      }
+      one.settled = true;
+      feed.settle(one.cursor, one.place.offset());
+    }
+  }
+
+  /** Passes the gathered PUBACKs to the engine. Must precede any other packet, and a close. */
+  void settleGathered() {
+    SessionFeed feed = acknowledged;
+    if (feed != null) {
+      acknowledged = null;
+      feed.settleNow();
+    }
   }
 
   /** Completes the exchange. */
@@ -362,6 +388,7 @@ final class OutgoingPublishes {
 
   /** Called after a disconnect. A group's messages go to another member, except at QoS 2. */
   void closed() {
+    settleGathered();
     packetIds.end();
     resends.clear();
     for (InFlight one : session.window.inOrder()) {

@@ -31,7 +31,7 @@ final class SessionFeed extends Feed {
 
   private @Nullable IntObjectHashMap<Route> routes;
 
-  /** The ranges to settle after the current poll, each as cursor, from and to. */
+  /** The ranges to settle after the current poll or read, each as cursor, from and to. */
   private final List<long[]> settled = new ArrayList<>(0);
 
   /** The deliveries that the engine has revoked, until they have been processed. */
@@ -64,6 +64,7 @@ final class SessionFeed extends Feed {
   protected void polled() {
     letGo();
     settleNow();
+    flow.acknowledgements().settled();
   }
 
   @Override
@@ -98,26 +99,25 @@ final class SessionFeed extends Feed {
     return route;
   }
 
-  /** Settles a delivery as soon as the poll is over. */
-  void settle(Cursor cursor, long offset) {
+  /** Settles a delivery with the next {@link #settleNow}, which follows each poll. */
+  void settle(int cursor, long offset) {
     int last = settled.size() - 1;
     if (last >= 0) {
       long[] range = settled.get(last);
-      if (range[0] == cursor.id() && range[2] + 1 == offset) {
+      if (range[0] == cursor && range[2] + 1 == offset) {
         range[2] = offset;
         return;
       }
     }
-    settled.add(new long[] {cursor.id(), offset, offset});
+    settled.add(new long[] {cursor, offset, offset});
   }
 
-  private void settleNow() {
+  void settleNow() {
     if (!settled.isEmpty()) {
       for (long[] range : settled) {
         consumer().accept((int) range[0], range[1], range[2]);
       }
       settled.clear();
     }
-    flow.acknowledgements().settled();
   }
 }

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * timer, set for the first, serves them all. Guarded by the subscription's lock.
  *
  * <p>Extending a deadline only changes a field. The next check computes the real deadline ({@link
- * #dueNanos}) and puts the message back into the list.
+ * #dueNanos}) and puts the message back into the list. The consumer's {@link InFlightRuns} count as
+ * the end of the list, and are expanded before anything reads it or adds to it.
  */
 final class AckDeadlines extends Timeout {
   /** The deadline of a consumer that has none. */
@@ -49,11 +50,12 @@ final class AckDeadlines extends Timeout {
   }
 
   int size() {
-    return size;
+    return size + consumer.runs.size();
   }
 
   /** Returns how many of the messages belong to a topic. */
   long count(BrokerTopic topic) {
+    consumer.runs.expand();
     long count = 0;
     for (UnackedMessage unacked = oldest; unacked != null; unacked = unacked.younger) {
       count += unacked.cursor.brokerTopic() == topic ? 1 : 0;
@@ -61,11 +63,8 @@ final class AckDeadlines extends Timeout {
     return count;
   }
 
-  @Nullable UnackedMessage oldest() {
-    return oldest;
-  }
-
   @Nullable UnackedMessage youngest() {
+    consumer.runs.expand();
     return youngest;
   }
 
@@ -101,6 +100,7 @@ final class AckDeadlines extends Timeout {
 
   /** Returns the next message whose deadline has passed, which the caller takes out; or null. */
   @Nullable UnackedMessage overdue(long now) {
+    consumer.runs.expand();
     UnackedMessage unacked = oldest;
     while (unacked != null && unacked.ackDeadlineNanos <= now) {
       long due = dueNanos(unacked);
@@ -117,6 +117,7 @@ final class AckDeadlines extends Timeout {
 
   /** Returns a copy of the messages, in the order of their checks. */
   List<UnackedMessage> all() {
+    consumer.runs.expand();
     List<UnackedMessage> all = new ArrayList<>(size);
     for (UnackedMessage unacked = oldest; unacked != null; unacked = unacked.younger) {
       all.add(unacked);
@@ -125,6 +126,7 @@ final class AckDeadlines extends Timeout {
   }
 
   void add(UnackedMessage unacked) {
+    consumer.runs.expand();
     UnackedMessage before = youngest;
     UnackedMessage after = null;
     while (before != null && before.ackDeadlineNanos > unacked.ackDeadlineNanos) {
@@ -144,8 +146,15 @@ final class AckDeadlines extends Timeout {
       after.older = unacked;
     }
     size++;
-    if (!timed || unacked.ackDeadlineNanos < timerNanos) {
-      watch(unacked);
+    checkAt(unacked.ackDeadlineNanos);
+  }
+
+  /** Sets the timer, unless it fires earlier anyway. */
+  void checkAt(long nanos) {
+    if (!timed || nanos < timerNanos) {
+      timed = true;
+      timerNanos = nanos;
+      consumer.subscription.services().timers().schedule(this, nanos);
     }
   }
 
@@ -175,18 +184,12 @@ final class AckDeadlines extends Timeout {
     timed = false;
     UnackedMessage unacked = oldest;
     if (unacked != null) {
-      watch(unacked);
+      checkAt(unacked.ackDeadlineNanos);
     }
   }
 
   @Override
   protected void fire() {
     consumer.subscription.ackDeadlinePassed(consumer);
-  }
-
-  private void watch(UnackedMessage unacked) {
-    timed = true;
-    timerNanos = unacked.ackDeadlineNanos;
-    consumer.subscription.services().timers().schedule(this, unacked.ackDeadlineNanos);
   }
 }

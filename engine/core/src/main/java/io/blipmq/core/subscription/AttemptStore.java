@@ -265,6 +265,11 @@ public final class AttemptStore {
     }
   }
 
+  /** Returns whether first deliveries are recorded too, as they are for a while after a crash. */
+  boolean isWatching() {
+    return watched > 0;
+  }
+
   /** Returns whether a delivery to an embedded consumer has to be recorded before it runs. */
   boolean watches(UnackedMessage unacked) {
     if (watched > 0) {

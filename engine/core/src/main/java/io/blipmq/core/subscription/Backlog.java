@@ -186,8 +186,7 @@ final class Backlog {
       }
       consumer.took(message.size(), qos);
       if (qos == QoS.AT_LEAST_ONCE) {
-        cursor.taken.markInFlight(
-            new UnackedMessage(cursor, walker.offset, message, deadline), consumer);
+        cursor.taken.deliveredFirst(walker.offset, message, deadline, consumer);
       } else {
         cursor.settleOffset(walker.offset);
       }

@@ -46,6 +46,7 @@ public final class ConsumerState implements AutoCloseable {
   volatile QoS qos;
   private final Runnable ready;
   final AckDeadlines inFlight = new AckDeadlines(this);
+  final InFlightRuns runs = new InFlightRuns(this);
 
   /** Cursors with messages that only this consumer may have. Guarded by the subscription's lock. */
   final Set<Cursor> owed = new LinkedHashSet<>();
@@ -274,6 +275,18 @@ public final class ConsumerState implements AutoCloseable {
       }
       giveBackBuffer(true);
     });
+  }
+
+  /** Returns whether its group keeps running jobs with their workers through a restart. */
+  public boolean keepsLeases() {
+    return subscription.keepsLeases();
+  }
+
+  /** Moves all partitions but the first to the latest message, unless it belongs to a group. */
+  public void skipLaterPartitions() {
+    if (!subscription.named()) {
+      subscription.skipLaterPartitions();
+    }
   }
 
   public Subscription subscription() {
@@ -546,6 +559,16 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
+  /** Returns whether nothing has to be timed or recorded for each of its deliveries by itself. */
+  boolean takesRuns() {
+    AttemptStore store = subscription.attempts();
+    return leaseOwner == null
+        && gate == null
+        && pace == null
+        && !subscription.keepsLeases()
+        && !(isEmbedded() && store != null && store.isWatching());
+  }
+
   /** Adds a delivered message, and starts its deadline. */
   void addInFlight(UnackedMessage unacked) {
     unacked.started = !inFlight.reported;
@@ -604,12 +627,19 @@ public final class ConsumerState implements AutoCloseable {
     if (pace != null && byItself) {
       pace.answered(unacked, inFlight.size());
     }
-    if ((refills && credit++ == 0) || (throttled && credit > 0)) {
-      throttled = false;
-      subscription.refilled(this);
-    }
+    leftFlight(1);
     if (!byItself) {
       revoke(unacked.cursor, unacked.offset);
+    }
+  }
+
+  /** Returns the credit of messages that have left flight, and lets it take more. */
+  void leftFlight(int count) {
+    boolean hadCredit = credit > 0;
+    credit += refills ? count : 0;
+    if (credit > 0 && (!hadCredit || throttled)) {
+      throttled = false;
+      subscription.refilled(this);
     }
   }
 

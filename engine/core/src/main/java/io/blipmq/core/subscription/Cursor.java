@@ -158,9 +158,14 @@ public final class Cursor extends PartitionReader {
     refused = false;
     backlog.applyPolicies();
     int count = taken.deliver(consumerState, sink, max);
-    return refused || count == max
-        ? count
-        : count + backlog.deliver(consumerState, sink, max - count);
+    if (refused || count == max) {
+      return count;
+    }
+    try {
+      return count + backlog.deliver(consumerState, sink, max - count);
+    } finally {
+      taken.pollEnded();
+    }
   }
 
   /** Returns whether a poll may find a message for some consumer. */

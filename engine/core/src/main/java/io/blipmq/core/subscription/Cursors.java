@@ -194,14 +194,30 @@ final class Cursors {
   int settle(ConsumerState consumer, List<Delivery> deliveries, ConsumerState.Disposition how) {
     int missed = 0;
     Cursor cursor = null;
+    long from = 0;
+    int count = 0;
+    // Consecutive offsets of one cursor are settled as one range.
     for (Delivery delivery : deliveries) {
-      if (cursor == null || !cursor.reads(delivery.topic(), delivery.partition())) {
-        cursor = of(delivery.topic(), delivery.partition());
+      boolean sameCursor = cursor != null && cursor.reads(delivery.topic(), delivery.partition());
+      if (!sameCursor || delivery.offset() != from + count) {
+        missed += settle(consumer, cursor, from, count, how);
+        cursor = sameCursor ? cursor : of(delivery.topic(), delivery.partition());
+        from = delivery.offset();
+        count = 0;
       }
-      long at = delivery.offset();
-      missed += cursor == null ? 1 : 1 - cursor.taken.dispose(consumer, at, at, how);
+      count++;
     }
-    return missed;
+    return missed + settle(consumer, cursor, from, count, how);
+  }
+
+  private static int settle(
+      ConsumerState consumer,
+      @Nullable Cursor cursor,
+      long from,
+      int count,
+      ConsumerState.Disposition how) {
+    return count
+        - (cursor == null ? 0 : cursor.taken.dispose(consumer, from, from + count - 1, how));
   }
 
   void seek(StartPosition position) {

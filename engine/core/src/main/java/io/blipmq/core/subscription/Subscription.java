@@ -331,6 +331,11 @@ public final class Subscription {
     return taken;
   }
 
+  /** Gives each message in its consumers' runs an entry. The lock is held. */
+  void expandRuns() {
+    consumers.forEach(consumer -> consumer.runs.expand());
+  }
+
   void polled(boolean byRequests) {
     stalls.polled = byRequests;
   }
@@ -368,6 +373,7 @@ public final class Subscription {
         return;
       }
       consumer.ended = reason;
+      consumer.runs.expand();
       consumers.remove(consumer);
       stalls.left(consumers.isEmpty());
       polled(consumer.oneRequest);

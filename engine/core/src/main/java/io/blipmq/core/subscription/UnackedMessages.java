@@ -2,7 +2,6 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.core.topic.MemoryBudget;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * pending entry is in {@code held} if the overflow policy kept it, in a lane if it has a key, and
  * otherwise in {@code returned}. Pending entries go out lowest offset first. An entry that is
  * acknowledged while it is in {@code returned} stays there as settled, and is skipped. {@code
- * unsettled} has every entry that was ever delivered.
+ * unsettled} has every entry that was ever delivered. Messages in {@link InFlightRuns} have no
+ * entry yet, so a lookup that may concern them goes through {@link #expanded}.
  *
  * <p>An entry that was taken before the backlog reached it is also in {@code ahead}. If it comes
  * back, it is queued only once the backlog has reached it, so that it overtakes nothing.
@@ -36,11 +36,6 @@ final class UnackedMessages {
   /** The maximum number of messages that may wait behind busy keys while others overtake them. */
   private static final int MAX_PARKED = 4_096;
 
-  /** The memory of an entry without its message, and of a key's lane, in bytes. */
-  private static final int ENTRY_BYTES = 112;
-
-  private static final int LANE_BYTES = 330;
-
   /** A century: longer waits would overflow the monotonic clock. */
   private static final long MAX_WAIT_MILLIS = Duration.ofDays(36_500).toMillis();
 
@@ -48,13 +43,11 @@ final class UnackedMessages {
   private final Subscription subscription;
   private final OffsetMap unsettled = new OffsetMap();
   private final KeyLanes lanes;
+  private final UnackedMemory memory;
 
-  /**
-   * The memory of all entries; {@link #beyondShare} says whether it exceeds this cursor's share.
-   */
-  private long heldBytes;
+  /** How many messages are in flight in the consumers' runs. */
+  private int inRuns;
 
-  private boolean beyondShare;
   private final ArrayDeque<UnackedMessage> held = new ArrayDeque<>(1);
   private final PriorityQueue<UnackedMessage> returned =
       new PriorityQueue<>(1, (a, b) -> Long.compare(a.offset, b.offset));
@@ -66,6 +59,52 @@ final class UnackedMessages {
     this.cursor = cursor;
     this.subscription = subscription;
     this.lanes = new KeyLanes(cursor);
+    this.memory = new UnackedMemory(subscription);
+  }
+
+  // ---- first deliveries
+
+  /** Puts a message in flight that the backlog has just delivered. {@link #pollEnded} follows. */
+  void deliveredFirst(long offset, Message message, long deadlineNanos, ConsumerState consumer) {
+    boolean samePoll = memory.isDeferring();
+    if (deadlineNanos == 0
+        && subscription.laneKey(message) == null
+        && (samePoll || consumer.takesRuns())
+        && memory.defer(message)) {
+      consumer.runs.add(cursor, offset, message, samePoll);
+      inRuns++;
+    } else {
+      markInFlight(new UnackedMessage(cursor, offset, message, deadlineNanos), consumer);
+    }
+  }
+
+  void pollEnded() {
+    memory.chargeDeferred();
+  }
+
+  /** Settles messages that have left a run. The end is exclusive. */
+  void runAccepted(long from, long to, long messageBytes) {
+    inRuns -= (int) (to - from);
+    subscription.answered();
+    cursor.counters.acknowledged += to - from;
+    memory.releaseRun(to - from, messageBytes);
+    cursor.settleOffsets(from, to);
+    resumeIfFull();
+  }
+
+  /** Adds the entry for a message of a run, whose memory is already counted. */
+  void enterFromRun(UnackedMessage unacked) {
+    inRuns--;
+    unacked.charged = true;
+    enter(unacked);
+  }
+
+  /** Returns the delivered entries, after giving one to each message in a run. */
+  private OffsetMap expanded() {
+    if (inRuns > 0) {
+      subscription.expandRuns();
+    }
+    return unsettled;
   }
 
   // ---- what is to be delivered
@@ -89,36 +128,29 @@ final class UnackedMessages {
    * a message is settled, or when the broker's maintenance finds that others have freed memory.
    */
   boolean isFull() {
-    if (beyondShare) {
-      beyondShare = !budget().isWithinShare(heldBytes);
-    }
-    return beyondShare || lanes.pending() >= MAX_PARKED;
+    return memory.isBeyondShare() || lanes.pending() >= MAX_PARKED;
   }
 
   /** Whether the last {@link #isFull} was for lack of memory. */
   boolean isBeyondShare() {
-    return beyondShare;
-  }
-
-  private MemoryBudget budget() {
-    return subscription.services().budget();
+    return memory.wasBeyondShare();
   }
 
   /** Queues a new message behind its busy key. */
   void park(UnackedMessage unacked, String key) {
-    charge(unacked);
+    memory.charge(unacked);
     lanes.add(unacked, key);
   }
 
   /** Queues a new message that the overflow policy keeps. */
   void hold(UnackedMessage unacked) {
-    charge(unacked);
+    memory.charge(unacked);
     held.add(unacked);
   }
 
   /** Returns the entry of an offset; null if it is settled or unread. */
   @Nullable UnackedMessage find(long offset) {
-    UnackedMessage delivered = unsettled.get(offset);
+    UnackedMessage delivered = expanded().get(offset);
     if (delivered != null) {
       return delivered;
     }
@@ -134,7 +166,7 @@ final class UnackedMessages {
 
   /** Returns the unsettled entry of an offset if it has been delivered; otherwise null. */
   @Nullable UnackedMessage findDelivered(long offset) {
-    return unsettled.get(offset);
+    return expanded().get(offset);
   }
 
   /** Returns the entries of a lane that must be settled before an offset can be delivered. */
@@ -151,11 +183,11 @@ final class UnackedMessages {
 
   /** Returns the unsettled entries that were delivered at least once. */
   List<UnackedMessage> delivered() {
-    return unsettled.between(Long.MIN_VALUE, Long.MAX_VALUE);
+    return expanded().between(Long.MIN_VALUE, Long.MAX_VALUE);
   }
 
   long heldBytes() {
-    return heldBytes;
+    return memory.heldBytes();
   }
 
   int heldCount() {
@@ -413,7 +445,7 @@ final class UnackedMessages {
   private void enter(UnackedMessage unacked) {
     unacked.delivered = true;
     unsettled.add(unacked);
-    charge(unacked);
+    memory.charge(unacked);
   }
 
   /**
@@ -455,7 +487,11 @@ final class UnackedMessages {
 
   /** Applies an action to a consumer's deliveries in an inclusive range; returns to how many. */
   int dispose(ConsumerState consumer, long from, long to, ConsumerState.Disposition disposition) {
-    int done = 0;
+    boolean oneEntry = from == to && unsettled.get(from) != null;
+    int done = oneEntry ? 0 : consumer.runs.dispose(cursor, from, to, disposition);
+    if (unsettled.size() == 0 || (done > 0 && done - 1 == to - from)) {
+      return done;
+    }
     if (to - from >= 0 && to - from < 2L * unsettled.size() + 16) {
       for (long i = 0; i <= to - from; i++) {
         UnackedMessage unacked = unsettled.get(from + i);
@@ -548,6 +584,7 @@ final class UnackedMessages {
 
   /** Returns whether a consumer has this attempt of a message in flight. */
   boolean isInFlight(ConsumerState consumer, long offset, int attempt) {
+    consumer.runs.expand();
     UnackedMessage unacked = unsettled.get(offset);
     return unacked != null
         && unacked.state == UnackedMessage.State.IN_FLIGHT
@@ -698,7 +735,7 @@ final class UnackedMessages {
     if (unacked.history != null && unacked.history.stored) {
       Objects.requireNonNull(subscription.attempts()).settled(cursor, unacked.offset);
     }
-    giveBackMemory(unacked);
+    memory.release(unacked);
     unacked.state = UnackedMessage.State.SETTLED;
     if (leaveAhead(unacked)) {
       cursor.settleAhead(unacked.offset, unacked.offset + 1);
@@ -708,7 +745,12 @@ final class UnackedMessages {
     if (unacked.isSuspect()) {
       subscription.suspectLeftQueue();
     }
-    if (beyondShare || lanes.pending() > 0) {
+    resumeIfFull();
+  }
+
+  /** Checks the cursor again after a settlement, if {@link #isFull} may have stopped it. */
+  private void resumeIfFull() {
+    if (memory.wasBeyondShare() || lanes.pending() > 0) {
       subscription.look(cursor);
     }
   }
@@ -730,7 +772,7 @@ final class UnackedMessages {
    * @param inFlight whether to settle the entries in flight too
    */
   void settleBefore(long offset, boolean inFlight) {
-    for (UnackedMessage unacked : unsettled.between(Long.MIN_VALUE, offset - 1)) {
+    for (UnackedMessage unacked : expanded().between(Long.MIN_VALUE, offset - 1)) {
       boolean delivered = unacked.state == UnackedMessage.State.IN_FLIGHT;
       if (unacked.state != UnackedMessage.State.DEAD && (inFlight || !delivered)) {
         withdraw(unacked, false);
@@ -780,7 +822,7 @@ final class UnackedMessages {
   /** The first offset that is not settled; {@code Long.MAX_VALUE} if there is none. */
   long firstOffset() {
     long first = held.isEmpty() ? Long.MAX_VALUE : held.getFirst().offset;
-    for (UnackedMessage unacked : unsettled.between(Long.MIN_VALUE, first)) {
+    for (UnackedMessage unacked : expanded().between(Long.MIN_VALUE, first)) {
       first = Math.min(first, unacked.offset);
     }
     return Math.min(first, lanes.firstPending());
@@ -849,42 +891,16 @@ final class UnackedMessages {
       }
       unacked.state = UnackedMessage.State.SETTLED;
       unsettled.remove(unacked.offset);
-      giveBackMemory(unacked);
+      memory.release(unacked);
     }
-    lanes.forEachPending(this::giveBackMemory);
-    held.forEach(this::giveBackMemory);
+    lanes.forEachPending(memory::release);
+    held.forEach(memory::release);
     lanes.clear();
     returned.clear();
     ahead = null;
     held.clear();
     subscription.forgetAttempts(cursor);
     subscription.suspectLeftQueue();
-  }
-
-  /** Charges an entry's memory, since it keeps its message alive after the chunk is gone. */
-  private void charge(UnackedMessage unacked) {
-    if (!unacked.charged) {
-      unacked.charged = true;
-      int bytes = bytes(unacked);
-      heldBytes += bytes;
-      budget().hold(unacked.message);
-      beyondShare = !budget().takeShared(bytes - unacked.message.memoryBytes(), heldBytes);
-    }
-  }
-
-  private void giveBackMemory(UnackedMessage unacked) {
-    if (unacked.charged) {
-      unacked.charged = false;
-      int bytes = bytes(unacked);
-      heldBytes -= bytes;
-      budget().release(unacked.message);
-      budget().release(bytes - unacked.message.memoryBytes());
-    }
-  }
-
-  private int bytes(UnackedMessage unacked) {
-    int lane = subscription.laneKey(unacked.message) == null ? 0 : LANE_BYTES;
-    return ENTRY_BYTES + lane + unacked.message.memoryBytes();
   }
 
   /** Returns the offsets of a range whose entries are pending or wait for a backoff. */
@@ -903,9 +919,9 @@ final class UnackedMessages {
     return offsets.subSet(from, to);
   }
 
-  /** Returns the number of entries. */
+  /** Returns the number of messages. */
   long count() {
-    return held.size() + unsettled.size() + lanes.neverDelivered();
+    return held.size() + unsettled.size() + inRuns + lanes.neverDelivered();
   }
 
   /** When the oldest was created, in milliseconds since 1970; 0 if there is none. */

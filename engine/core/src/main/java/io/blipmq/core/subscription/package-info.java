@@ -11,6 +11,8 @@
  *                            ├─ SettlementRecorder ──▶ MessageLog
  *                            └─ KeptLeases ──▶ AttemptStore     who has what, across a restart
  *
+ *   ConsumerState ──▶ InFlightRuns     first deliveries, until they need an UnackedMessage
+ *
  *   Leases ──▶ LeaseOwner (a name, with a ConsumerState) ──▶ Lease
  *                 ▲ polled for by each LeaseWaiter, a blocked client
  *

@@ -105,6 +105,11 @@ public final class MemoryBudget {
     }
   }
 
+  /** Returns whether {@link #hold} charges a message only once for all of its holders. */
+  public static boolean isChargedOnce(Message message) {
+    return message.memoryBytes() >= SHARED_BYTES;
+  }
+
   /** Undoes one {@link #hold}. */
   public void release(Message message) {
     int bytes = message.memoryBytes();
@@ -214,7 +219,16 @@ public final class MemoryBudget {
   }
 
   private boolean isShort(long usedNow) {
-    return usedNow > limit / 4 * 3;
+    return usedNow > shortFrom();
+  }
+
+  /** Returns how much can be charged before memory is short; negative if it already is. */
+  public long bytesUntilShort() {
+    return shortFrom() - used.get();
+  }
+
+  private long shortFrom() {
+    return limit / 4 * 3;
   }
 
   public long usedBytes() {
