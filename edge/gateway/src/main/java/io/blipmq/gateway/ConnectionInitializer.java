@@ -5,7 +5,6 @@ import io.blipmq.gateway.connection.HandshakeTimeout;
 import io.blipmq.gateway.connection.Origin;
 import io.blipmq.gateway.connection.PendingInput;
 import io.blipmq.gateway.connection.Protocol;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelInitializer;
@@ -19,16 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** Admits the connections of one listener, up to the gateway's limit. Called by all event loops. */
 @Sharable
 final class ConnectionInitializer extends ChannelInitializer<Channel> {
-  private static final int SMALLEST_READ = 256;
-  private static final int FIRST_READ = 2_048;
-  private static final int LARGEST_READ = 128 * 1024;
-
-  /**
-   * The most consecutive reads while each fills its buffer. Requests that arrive together should be
-   * answered together; once split, they would continue as two alternating halves.
-   */
-  private static final int MAX_READS = 4;
-
   private static final WriteBufferWaterMark WATER_MARK =
       new WriteBufferWaterMark(128 * 1024, 256 * 1024);
 
@@ -86,13 +75,8 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
     channel.config().setOption(ChannelOption.TCP_NODELAY, true);
     channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
     channel.config().setWriteBufferWaterMark(WATER_MARK);
-    channel
-        .config()
-        .setOption(
-            ChannelOption.RECVBUF_ALLOCATOR,
-            new AdaptiveRecvByteBufAllocator(SMALLEST_READ, FIRST_READ, LARGEST_READ)
-                .maxMessagesPerRead(MAX_READS));
     PendingInput.install(channel);
+    services.buffers().install(channel);
     handlers.accept(
         channel.pipeline().addLast(new HandshakeTimeout(config.helloDeadline(), services.stats())));
   }

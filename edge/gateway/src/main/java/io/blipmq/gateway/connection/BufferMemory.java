@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -28,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * of the kind, input or output, that takes more memory. Otherwise a crowd that does not read would
  * disconnect a publisher in the middle of a large message.
  *
+ * <p>A buffer counts with its capacity, because a partly sent one still holds all of it. Reads and
+ * writes are larger while the memory is {@linkplain #isPlentiful plentiful}.
+ *
  * <p>Buffers of up to {@value #UNCOUNTED_BYTES} bytes are not counted, because the number of
  * connections bounds them.
  */
@@ -35,6 +39,10 @@ public final class BufferMemory {
   private static final long UNCOUNTED_BYTES = 1_024;
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** The limit with a heap of 512 MiB. Up to that heap size, Netty does not pool large buffers. */
+  private static final long SMALL_LIMIT_BYTES = 64 << 20;
+
+  private final WriteBuffers writeBuffers = new WriteBuffers(this);
   private final long limit;
   private final GatewayStats stats;
 
@@ -55,6 +63,12 @@ public final class BufferMemory {
     this.stats = stats;
   }
 
+  /** Makes a new connection size its reads and writes by the state of this memory. */
+  public void install(Channel channel) {
+    channel.config().setRecvByteBufAllocator(new ReadBuffers(channel, this));
+    channel.pipeline().addFirst(writeBuffers);
+  }
+
   /**
    * Returns the account for a connection's unprocessed input.
    *
@@ -72,6 +86,16 @@ public final class BufferMemory {
   /** Whether connections should hold less than usual. */
   boolean isShort() {
     return used > limit / 2;
+  }
+
+  /** Whether connections may hold more than usual: the limit is high and mostly unused. */
+  boolean isPlentiful() {
+    return limit > SMALL_LIMIT_BYTES && used < limit / 8;
+  }
+
+  /** Whether a connection has been chosen for eviction, but still holds its memory. */
+  boolean isEvicting() {
+    return !victims.isEmpty();
   }
 
   /**
@@ -169,6 +193,9 @@ public final class BufferMemory {
     /** The size that was last counted. */
     private long last;
 
+    /** The value of {@link #remaining} when the size was last counted. */
+    private long lastRemaining;
+
     private boolean everCounted;
 
     // Guarded by the BufferMemory.
@@ -193,8 +220,14 @@ public final class BufferMemory {
       return now <= UNCOUNTED_BYTES ? 0 : now;
     }
 
+    /** Returns a figure that falls when the peer makes progress. */
+    long remaining() {
+      return now();
+    }
+
     final void count(long now, boolean progress) {
       last = now;
+      lastRemaining = remaining();
       if (!everCounted) {
         everCounted = true;
         channel.closeFuture().addListener(closed -> BufferMemory.this.count(this, 0, true));
@@ -211,7 +244,7 @@ public final class BufferMemory {
     /** Closes the connection, unless its peer has made progress since it was chosen. */
     private void closeUnlessProgress() {
       long now = now();
-      if (now == 0 || (now < last && used <= 2 * limit)) {
+      if (now == 0 || (remaining() < lastRemaining && used <= 2 * limit)) {
         count(now, true);
         return;
       }
@@ -243,14 +276,25 @@ public final class BufferMemory {
     private boolean paused;
 
     Written(Channel channel) {
-      super(
-          channel,
-          () -> {
-            ChannelOutboundBuffer written = channel.unsafe().outboundBuffer();
-            return written == null
-                ? 0
-                : written.totalPendingWriteBytes() - written.currentProgress();
-          });
+      super(channel, () -> unsentBytes(channel) + otherBytesOfFirstBuffer(channel));
+    }
+
+    private static long unsentBytes(Channel channel) {
+      ChannelOutboundBuffer written = channel.unsafe().outboundBuffer();
+      return written == null ? 0 : written.totalPendingWriteBytes() - written.currentProgress();
+    }
+
+    /** Returns the bytes of the buffer being sent that are unused or have been sent already. */
+    private static long otherBytesOfFirstBuffer(Channel channel) {
+      ChannelOutboundBuffer written = channel.unsafe().outboundBuffer();
+      return written != null && written.current() instanceof ByteBuf first
+          ? first.capacity() - first.readableBytes()
+          : 0;
+    }
+
+    @Override
+    long remaining() {
+      return unsentBytes(channel);
     }
 
     /** A further write implies that the channel was writable, and so counts as progress. */

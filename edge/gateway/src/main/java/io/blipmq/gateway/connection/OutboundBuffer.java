@@ -11,11 +11,15 @@ import org.jspecify.annotations.Nullable;
  * It holds no memory between writes. Used only on the connection's event loop.
  */
 public final class OutboundBuffer {
-  private static final int SMALLEST = 256;
-  private static final int LARGEST = 512 * 1024;
-  private static final int OVERFULL = 1024 * 1024;
-  private static final int ENOUGH = 128 * 1024;
-  private static final int ENOUGH_WHERE_SHORT = 16 * 1024;
+  private static final int MIN_CAPACITY = 256;
+  private static final int MAX_CAPACITY = 512 * 1024;
+  private static final int OVERFULL_BYTES = 1024 * 1024;
+
+  // The size at which the buffer is full, by the state of the BufferMemory. The largest leaves room
+  // for one more message, so that the buffer rarely has to grow by copying.
+  private static final int FULL_BYTES_IF_SHORT = 16 * 1024;
+  private static final int FULL_BYTES = 128 * 1024;
+  private static final int FULL_BYTES_IF_PLENTIFUL = MAX_CAPACITY - 64 * 1024;
 
   private final Channel channel;
   private final ClientConnection connection;
@@ -23,8 +27,8 @@ public final class OutboundBuffer {
   private final BufferMemory memory;
   private final BufferMemory.Buffer unread;
   private @Nullable ByteBuf gathered;
-  private int expectedBytes = SMALLEST;
-  private int enough = ENOUGH;
+  private int expectedBytes = MIN_CAPACITY;
+  private int fullBytes = FULL_BYTES;
   private boolean gone;
 
   public OutboundBuffer(Channel channel, GatewayStats stats, BufferMemory memory) {
@@ -61,17 +65,24 @@ public final class OutboundBuffer {
     assert channel.eventLoop().inEventLoop();
     ByteBuf buffer = gathered;
     if (buffer == null) {
-      enough = memory.isShort() ? ENOUGH_WHERE_SHORT : ENOUGH;
-      int capacity = Math.min(expectedBytes, 2 * enough);
-      buffer = gone ? Unpooled.buffer(SMALLEST) : channel.alloc().ioBuffer(capacity);
+      fullBytes = currentFullBytes();
+      int capacity = Math.min(expectedBytes, 2 * fullBytes);
+      buffer = gone ? Unpooled.buffer(MIN_CAPACITY) : channel.alloc().ioBuffer(capacity);
       gathered = buffer;
     }
     return buffer;
   }
 
+  private int currentFullBytes() {
+    if (memory.isPlentiful()) {
+      return FULL_BYTES_IF_PLENTIFUL;
+    }
+    return memory.isShort() ? FULL_BYTES_IF_SHORT : FULL_BYTES;
+  }
+
   /** Returns whether the buffer should be flushed before more is added. */
   public boolean isFull() {
-    return gatheredBytes() >= enough;
+    return gatheredBytes() >= fullBytes;
   }
 
   private int gatheredBytes() {
@@ -83,12 +94,12 @@ public final class OutboundBuffer {
    * the buffer is large.
    */
   public boolean overfull() {
-    if (gatheredBytes() >= LARGEST) {
+    if (gatheredBytes() >= MAX_CAPACITY) {
       flush();
     }
     // Once the output is closed, answers are discarded, so requests need not wait for them.
     long waiting = channel.bytesBeforeWritable();
-    return waiting > OVERFULL && waiting != Long.MAX_VALUE;
+    return waiting > OVERFULL_BYTES && waiting != Long.MAX_VALUE;
   }
 
   /** Returns whether the socket accepts more. If not, a writability event follows when it does. */
@@ -108,7 +119,7 @@ public final class OutboundBuffer {
       buffer.release();
       return;
     }
-    expectedBytes = Math.clamp(Integer.highestOneBit(bytes) * 2L, SMALLEST, LARGEST);
+    expectedBytes = Math.clamp(Integer.highestOneBit(bytes) * 2L, MIN_CAPACITY, MAX_CAPACITY);
     stats.countFlush(bytes);
     connection.countSent(bytes);
     var ignored = channel.writeAndFlush(buffer, channel.voidPromise());

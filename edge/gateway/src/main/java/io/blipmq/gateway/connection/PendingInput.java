@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  * Keeps a connection open until everything that its peer has sent is handled. A client may send
  * many requests and close at once, while the protocol still waits for a session or a publish.
  *
- * <p>This handler is the first of the pipeline. Neither the end of the input nor a failed write
- * closes the channel: reading goes on to the end of the input, and the channel is closed when the
- * protocol has nothing {@linkplain #pending pending}. Until then the connection and its buffers are
- * counted like any other. On the connection's event loop.
+ * <p>This handler is the first inbound one. Neither the end of the input nor a failed write closes
+ * the channel: reading goes on to the end of the input, and the channel is closed when the protocol
+ * has nothing {@linkplain #pending pending}. Until then the connection and its buffers are counted
+ * like any other. On the connection's event loop.
  */
 public final class PendingInput extends ChannelInboundHandlerAdapter {
   private static final AttributeKey<PendingInput> KEY =

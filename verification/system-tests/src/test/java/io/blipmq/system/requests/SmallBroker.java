@@ -1,5 +1,6 @@
 package io.blipmq.system.requests;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.testkit.daemon.DaemonProcess;
@@ -10,6 +11,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.StringJoiner;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -18,6 +21,10 @@ import tools.jackson.databind.json.JsonMapper;
 /** A real broker with a heap of 128 MB and every {@link Key}, and an administrator's view of it. */
 final class SmallBroker extends DaemonProcess {
   static final Path HOME = Path.of("../../clients/cli/target/blipmq").toAbsolutePath();
+
+  /** The log line before an exception, the exception's message, and its first stack frames. */
+  private static final Pattern EXCEPTION_HEAD =
+      Pattern.compile("(?m)^.*\\R\\S.*\\R(?:\\tat .*\\R){1,12}");
 
   private final int anonymousPort = Ports.reserve();
   private @Nullable Peer http;
@@ -81,14 +88,21 @@ final class SmallBroker extends DaemonProcess {
     String request = HttpDialect.request(List.of(words), Key.ADMIN);
     String response = http.exchange(request, HttpDialect::isComplete);
     assertThat(response)
-        .as(() -> "the answer to %s %s; the log:%n%s".formatted(words[0], words[1], lastOfLog()))
+        .as(() -> "the answer to %s %s; the log:%n%s".formatted(words[0], words[1], logExcerpt()))
         .isNotEmpty();
     return response;
   }
 
-  private String lastOfLog() {
-    String log = output();
-    return log.substring(Math.max(0, log.length() - 2_000));
+  /** Returns the first lines of the first exceptions in the log, and then its last lines. */
+  private String logExcerpt() {
+    String log = output() + errors();
+    return EXCEPTION_HEAD
+            .matcher(log)
+            .results()
+            .limit(3)
+            .map(MatchResult::group)
+            .collect(joining("...\n", "", "...\n"))
+        + log.substring(Math.max(0, log.length() - 2_000));
   }
 
   /** Sends a Redis command, and returns the reply with spaces between its lines. */
