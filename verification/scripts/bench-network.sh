@@ -9,10 +9,10 @@
 #   verification/scripts/bench-network.sh quick             to see that it works: a few minutes
 #   verification/scripts/bench-network.sh [rounds [seconds [workloads]]]
 #
-#   The default is 5 rounds of 5 seconds and all workloads, which takes about 45 minutes. Workload.java in
+#   The default is 5 rounds of 5 seconds and all workloads, which takes about an hour. Workload.java in
 #   verification/benchmarks/src/main/java/io/blipmq/benchmarks/network lists the workloads. QOS1_1_TO_1 and
 #   QOS1_4_TO_4 run for at least 10 seconds, and a second table shows the subscribers' lag in them. A broker
-#   in a JVM warms up for 5 seconds (10 in BUSY_CONNECTIONS), any other for 2.
+#   in a JVM warms up for 10 seconds, any other for 2.
 #   For example: bench-network.sh 5 3 QOS0_1_TO_1,QOS1_4_TO_4
 #   Needs a quiet machine. FOLDER=… for another disk than
 #   /tmp's, where journals and append-only files are. OTHER_MQTT=127.0.0.1:1883 adds an MQTT broker

@@ -24,6 +24,13 @@ import org.openjdk.jmh.runner.options.VerboseMode;
  */
 final class EmbeddedFigures {
   private static final int ITERATIONS = 3;
+  private static final int WARM_UP_ITERATIONS = 9;
+
+  /**
+   * Makes a thread wait while its code is compiled. Otherwise twenty busy threads starve the
+   * compiler on a small machine, and the warm-up would have to be several times as long.
+   */
+  private static final String COMPILE_IN_FOREGROUND = "-Xbatch";
 
   private final Map<Workload, Map<Product, List<Figure>>> figures = new EnumMap<>(Workload.class);
   private final long iterationMillis;
@@ -65,8 +72,8 @@ final class EmbeddedFigures {
             .operationsPerInvocation(workload.deliveries)
             .param("product", product.name())
             .forks(1)
-            .jvmArgsAppend(youngGeneration(workload))
-            .warmupIterations(ITERATIONS)
+            .jvmArgsAppend(youngGeneration(workload), COMPILE_IN_FOREGROUND)
+            .warmupIterations(WARM_UP_ITERATIONS)
             .warmupTime(TimeValue.milliseconds(iterationMillis))
             .measurementIterations(ITERATIONS)
             .measurementTime(TimeValue.milliseconds(iterationMillis))

@@ -26,10 +26,9 @@ final class NetworkFigures {
   private static final int IDLE_CONNECTIONS = 10_000;
   private static final int BUSY_CONNECTIONS = 1_000;
   private static final Duration MIN_LAG_RUN = Duration.ofSeconds(10);
-  private static final Duration JVM_WARM_UP = Duration.ofSeconds(5);
 
-  /** At 10,000 messages a second, a JVM needs longer to compile the code that handles them. */
-  private static final Duration BUSY_JVM_WARM_UP = Duration.ofSeconds(10);
+  /** The compilers share the cores with the broker and the load generator. */
+  private static final Duration JVM_WARM_UP = Duration.ofSeconds(10);
 
   /** The load generator runs in a JVM, so it needs a warm-up even if the broker does not. */
   private static final Duration GENERATOR_WARM_UP = Duration.ofSeconds(2);
@@ -124,7 +123,7 @@ final class NetworkFigures {
                 busy(
                     contender,
                     broker,
-                    new Load(BUSY_CONNECTIONS, 10_000, warmUp(workload, contender), requested));
+                    new Load(BUSY_CONNECTIONS, 10_000, warmUp(contender), requested));
             default -> load(workload, contender, broker);
           };
       figures
@@ -145,7 +144,7 @@ final class NetworkFigures {
     command.addAll(List.of(repository.resolve("blipmq").toString(), "bench", "--json"));
     command.addAll(List.of("--target", contender.scheme + "://127.0.0.1:" + broker.port));
     command.addAll(List.of("--duration", measured(workload).toSeconds() + "s"));
-    command.addAll(List.of("--warmup", warmUp(workload, contender).toSeconds() + "s"));
+    command.addAll(List.of("--warmup", warmUp(contender).toSeconds() + "s"));
     command.addAll(workload.arguments());
     Path errors = broker.folder.resolve("bench.err");
     Process bench = new ProcessBuilder(command).redirectError(errors.toFile()).start();
@@ -164,14 +163,11 @@ final class NetworkFigures {
         Double.NaN);
   }
 
-  private Duration warmUp(Workload workload, Contender contender) {
+  private Duration warmUp(Contender contender) {
     if (requested.equals(TRIAL)) {
       return TRIAL;
     }
-    if (!contender.runsInJvm()) {
-      return GENERATOR_WARM_UP;
-    }
-    return workload == Workload.BUSY_CONNECTIONS ? BUSY_JVM_WARM_UP : JVM_WARM_UP;
+    return contender.runsInJvm() ? JVM_WARM_UP : GENERATOR_WARM_UP;
   }
 
   private Duration measured(Workload workload) {
