@@ -33,6 +33,9 @@ final class SegmentWriter {
   private static final int BUFFER_BYTES = 256 << 10;
   private static final int ZEROS_BYTES = 64 << 10;
 
+  /** The size of the blocks in which a segment is {@linkplain Segment#pad padded}. */
+  private static final int BLOCK_BYTES = 128 << 10;
+
   private final Disk disk;
   private final Syncer syncer;
   private final JournalCounters counters;
@@ -46,6 +49,7 @@ final class SegmentWriter {
   private final CRC32 crc = new CRC32();
   private final ByteBuffer usualBuffer = direct(BUFFER_BYTES);
   private final ByteBuffer zeros = direct(ZEROS_BYTES);
+  private final ByteBuffer block;
   private ByteBuffer buffer = usualBuffer;
   private @Nullable Segment active;
 
@@ -75,6 +79,7 @@ final class SegmentWriter {
     segmentBytes = config.segmentBytes();
     maxBytes = config.maxBytes();
     this.preallocate = preallocate;
+    block = direct(Math.clamp(segmentBytes / 4, 1, BLOCK_BYTES));
   }
 
   /** Continues at the end of a replay. */
@@ -211,10 +216,12 @@ final class SegmentWriter {
   void flush() throws IOException {
     if (buffer.position() > 0 && active != null) {
       buffer.flip();
-      if (preallocate) {
-        active.allocate(active.end() + buffer.remaining(), allocationLimit(active), zeros);
-      }
       int bytes = buffer.remaining();
+      if (preallocate) {
+        active.allocate(active.end() + bytes, allocationLimit(active), zeros);
+      } else if (gainsFromPadding(bytes)) {
+        active.pad(bytes, allocationLimit(active), block);
+      }
       active.write(buffer);
       syncer.wrote(nextId - 1);
       checkpoints.add(bytes);
@@ -224,6 +231,11 @@ final class SegmentWriter {
       buffer = usualBuffer;
       buffer.clear();
     }
+  }
+
+  /** A smaller write rarely needs a new page, and a larger one gets large pages anyway. */
+  private boolean gainsFromPadding(int bytes) {
+    return bytes >= block.capacity() / 32 && bytes <= block.capacity() / 2;
   }
 
   /** Returns how far to preallocate a segment without exceeding the log's size limit. */

@@ -11,6 +11,7 @@ import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.ReadRequest;
 import io.blipmq.journal.disk.FileDisk;
+import io.blipmq.journal.format.SegmentDescriptor;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -108,16 +109,16 @@ final class DiskFaultTest {
   void damageThatAStartFindsIsNamedByTopicAndOffsets() {
     Journal journal = open(disk);
     append(journal, ORDERS);
-    int damagedAt = disk.content("00000000000000000001.wal").length + 40;
+    long damagedAt = 0;
     for (int i = 0; i < 3; i++) {
       append(journal, Records.publish(10 + i, "r" + i));
       if (i == 0) {
-        damagedAt = disk.content("00000000000000000001.wal").length + 40;
+        damagedAt = SegmentDescriptor.HEADER_BYTES + journal.stats().bytes() + 40;
       }
     }
     journal.close();
     byte[] bytes = disk.content("00000000000000000001.wal");
-    bytes[damagedAt] ^= 1;
+    bytes[(int) damagedAt] ^= 1;
     disk.put("00000000000000000001.wal", bytes);
     for (int start = 0; start < 2; start++) {
       Journal next = open(disk);

@@ -1,5 +1,6 @@
 package io.blipmq.journal.segment;
 
+import io.blipmq.journal.disk.DiskFullException;
 import io.blipmq.journal.disk.SegmentFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,8 +14,8 @@ import java.nio.ByteBuffer;
  * help, because its blocks are allocated during the sync.
  *
  * <p>The steps keep starts quick and small journals small. Only the policies that sync before they
- * confirm preallocate; the others would write everything twice for nothing. Reusing reclaimed
- * segments could replace the zeros.
+ * confirm preallocate; the others would write everything to the disk twice. They {@link #pad}
+ * instead.
  */
 public final class Segment {
   private static final long FIRST_STEP_BYTES = 256 << 10;
@@ -80,6 +81,29 @@ public final class Segment {
         allocated += zeros.limit();
       }
       changed();
+    }
+  }
+
+  /**
+   * Prepares for a write of {@code bytes} by extending the file with zeros, one aligned block at a
+   * time. Linux then caches each block as one large page, which is cheaper to fill, sync and free
+   * than the many small pages that unaligned appends get. Records replace nearly all zeros before a
+   * sync, so the disk writes little more.
+   *
+   * <p>Padding is optional: on a full disk, the write itself may still fit.
+   *
+   * @param limit the position at which the zeros must end
+   * @param block a buffer of zeros, whose capacity is the size of a block
+   */
+  public void pad(int bytes, long limit, ByteBuffer block) throws IOException {
+    while (size() < Math.min(end + bytes, limit)) {
+      long from = size();
+      allocated = Math.min(limit, from - from % block.capacity() + block.capacity());
+      try {
+        file.write(block.clear().limit((int) (allocated - from)), from);
+      } catch (DiskFullException e) {
+        return;
+      }
     }
   }
 
