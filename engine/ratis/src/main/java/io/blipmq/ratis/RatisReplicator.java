@@ -282,6 +282,7 @@ final class RatisReplicator implements Replicator {
               add.member().address()
                   + " is a public address; use a private one, or set cluster.tls_ca");
         }
+        refuseOtherAddress(group, add.member());
         Membership.configure(peers, group, Membership.with(Peers.peer(add.member())));
       }
       case Change.Remove remove -> {
@@ -295,6 +296,16 @@ final class RatisReplicator implements Replicator {
       case Change.MoveLeader move ->
           lead(group, move.to().isEmpty() ? mostAdvanced(group) : node(group, move.to()).getId());
       case Change.StepDown() -> stepDown(division().orElseThrow());
+    }
+  }
+
+  /** Ratis would report success, but keep the member's old address. */
+  private static void refuseOtherAddress(RaftGroup group, Member wanted) {
+    RaftPeer known = group.getPeer(RaftPeerId.valueOf(wanted.node()));
+    if (known != null && !known.getAddress().equals(wanted.address())) {
+      throw new Conflict(
+          "%s is already a member, at %s; to move it to %s, remove it first"
+              .formatted(wanted.node(), known.getAddress(), wanted.address()));
     }
   }
 

@@ -189,6 +189,11 @@ class RatisReplicatorIT {
     apply(20);
     assertThatThrownBy(other.replicator.change(new Change.Remove("d"))::join)
         .hasMessageContaining("there is no node d");
+    change(new Change.Add(member));
+    var moved =
+        new Change.Add(new Member(member.node(), members("elsewhere").getFirst().address()));
+    assertThatThrownBy(other.replicator.change(moved)::join)
+        .hasMessageContaining("is already a member, at " + member.address());
     var far = new Change.Add(new Member("d", "192.0.2.1:7900"));
     assertThatThrownBy(other.replicator.change(far)::join).hasMessageContaining("a public address");
   }
