@@ -216,9 +216,10 @@ public final class Journal implements MessageLog {
     // crash would redeliver more messages than the consumer may hold.
     boolean here =
         durability() == Durability.LOG
-            && !(record instanceof LogRecord.Settle)
             && Thread.currentThread() instanceof EventLoopThread loop
-            && loop.afterTasks(writeHere);
+            && (record instanceof LogRecord.Settle
+                ? loop.beforeSending(writeHere)
+                : loop.afterTasks(writeHere));
     Optional<BlipException> refused =
         context.queue().offer(record, (int) payload, synced, listener, here);
     if (refused.isPresent()) {

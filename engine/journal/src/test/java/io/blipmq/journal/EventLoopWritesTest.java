@@ -35,6 +35,7 @@ final class EventLoopWritesTest {
     private final IntConsumer tasks;
     private final IntConsumer afterwards;
     private @Nullable Runnable last;
+    private boolean writesBeforeSending;
 
     Loop(int rounds, IntConsumer tasks, IntConsumer afterwards) {
       this.rounds = rounds;
@@ -46,6 +47,11 @@ final class EventLoopWritesTest {
     public boolean afterTasks(Runnable task) {
       last = task;
       return true;
+    }
+
+    @Override
+    public boolean beforeSending(Runnable task) {
+      return writesBeforeSending && afterTasks(task);
     }
 
     @Override
@@ -118,6 +124,22 @@ final class EventLoopWritesTest {
   void writesNothingWhereConfirmationsWaitForASync() {
     Journal journal = open("always");
     assertThat(written(journal, "a", "b")).isEmpty();
+    journal.close();
+  }
+
+  @Test
+  void writesASettlementOnlyIfThatPrecedesTheNextDelivery() {
+    Journal journal = open("none");
+    assertThat(written(journal, "first of a segment", "a")).containsExactly("a");
+    var settle = new LogRecord.Settle(1, 1, 0, 1, List.of());
+    for (boolean beforeSending : List.of(true, false)) {
+      var answers = new Answers();
+      var loop =
+          new Loop(1, _ -> journal.append(settle, Durability.MEMORY, answers.listener(0)), _ -> {});
+      loop.writesBeforeSending = beforeSending;
+      run(List.of(loop));
+      assertThat(answers.all()).hasSize(beforeSending ? 1 : 0);
+    }
     journal.close();
   }
 

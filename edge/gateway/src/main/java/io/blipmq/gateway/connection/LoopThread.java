@@ -7,8 +7,14 @@ import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /** The thread of an event loop. */
-final class LoopThread extends FastThreadLocalThread implements EventLoopThread {
+public final class LoopThread extends FastThreadLocalThread implements EventLoopThread {
   private @Nullable Runnable last;
+
+  /** Whether {@link #settle} is running. */
+  private boolean settling;
+
+  /** Whether {@link #settle} has to run the scheduled action before it returns. */
+  private boolean urgent;
 
   private LoopThread(ThreadGroup group, Runnable loop, String name) {
     super(group, loop, name);
@@ -30,6 +36,35 @@ final class LoopThread extends FastThreadLocalThread implements EventLoopThread 
     }
     last = task;
     return true;
+  }
+
+  @Override
+  public boolean beforeSending(Runnable action) {
+    boolean scheduled = settling && afterTasks(action);
+    urgent |= scheduled;
+    return scheduled;
+  }
+
+  /**
+   * Runs code that settles messages, and then lets the journal write the settlements on this
+   * thread. That is cheaper than waking the journal's thread, and stores them no later. The code
+   * must send nothing to clients, and the caller must hold no lock.
+   */
+  public static void settle(Runnable settlements) {
+    if (!(Thread.currentThread() instanceof LoopThread thread) || thread.settling) {
+      settlements.run();
+      return;
+    }
+    thread.settling = true;
+    try {
+      settlements.run();
+      if (thread.urgent) {
+        tasksDone();
+      }
+    } finally {
+      thread.settling = false;
+      thread.urgent = false;
+    }
   }
 
   /** Called on this thread before the event loop waits for its sockets. */

@@ -28,4 +28,21 @@ final class LoopThreadTest {
       var _ = loops.shutdownGracefully();
     }
   }
+
+  @Test
+  void anActionIsPromisedBeforeSendingOnlyWhileTheLoopSettles() {
+    List<String> ran = new CopyOnWriteArrayList<>();
+    Runnable write = () -> ran.add("write");
+    EventLoopGroup loops = new EventLoops(1, NioIoHandler.newFactory(), new FewestLoops(1));
+    try {
+      loops.execute(() -> {
+        var thread = (EventLoopThread) Thread.currentThread();
+        LoopThread.settle(() -> ran.add("inside " + thread.beforeSending(write)));
+        ran.add("outside " + thread.beforeSending(write));
+      });
+      await().until(() -> ran.equals(List.of("inside true", "write", "outside false")));
+    } finally {
+      var _ = loops.shutdownGracefully();
+    }
+  }
 }

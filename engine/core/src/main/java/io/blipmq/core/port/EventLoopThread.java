@@ -12,4 +12,14 @@ public interface EventLoopThread {
    * @return false if another action is already scheduled; this one then does not run
    */
   boolean afterTasks(Runnable last);
+
+  /**
+   * Like {@link #afterTasks}, but only if the action is certain to run before this thread sends its
+   * next reply or delivery to any client.
+   *
+   * @return false if that is not certain; the action then does not run
+   */
+  default boolean beforeSending(Runnable action) {
+    return false;
+  }
 }
