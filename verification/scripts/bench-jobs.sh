@@ -13,6 +13,8 @@ peers=${XDG_CACHE_HOME:-$HOME/.cache}/blipmq/job-peers
 [[ -x $peers/bin/rq ]] ||
   micromamba create --yes --quiet --prefix "$peers" --channel conda-forge python=3.12 celery=5.6 rq redis-py
 [[ -d $peers/node_modules/bullmq ]] || npm install --silent --prefix "$peers" bullmq@5
+[[ -d $repository/clients/node/node_modules ]] ||
+  npm ci --silent --prefix "$repository/clients/node" --no-audit --no-fund
 npm run --silent --prefix "$repository/clients/node" prepack
 mkdir -p "$work/node_modules"
 ln -s "$repository/clients/node" "$work/node_modules/blipmq"
@@ -23,20 +25,20 @@ export PYTHONPATH=$repository/clients/python/src:$work PYTHONDONTWRITEBYTECODE=1
 
 blipmq=$repository/blipmq
 start broker
-valkey=$((20000 + RANDOM % 12000))
-valkey-server --bind 127.0.0.1 --port $valkey --save '' --appendonly yes >valkey.log &
+valkey=$(free_port)
+valkey-server --bind 127.0.0.1 --port "$valkey" --save '' --appendonly yes >valkey.log &
 started+=($!)
 timeout 30 sh -c "until valkey-cli -p $valkey ping >/dev/null 2>&1; do sleep 0.1; done"
 
 python=("$peers/bin/python" python_jobs.py)
 for ((round = 1; round <= ${1:-4}; round++)); do
   echo "round $round"
-  echo "  Python: $("${python[@]}" blipmq "$port" 10000), RQ: $("${python[@]}" rq $valkey 200)," \
-    "RQ without forking: $("${python[@]}" rq-simple $valkey 1000)"
+  echo "  Python: $("${python[@]}" blipmq "$port" 10000), RQ: $("${python[@]}" rq "$valkey" 200)," \
+    "RQ without forking: $("${python[@]}" rq-simple "$valkey" 1000)"
   for concurrency in 1 50; do
     echo "  Node.js at concurrency $concurrency: $(node node-jobs.mjs blipmq "$port" 20000 $concurrency)," \
-      "BullMQ: $(node node-jobs.mjs bullmq $valkey 10000 $concurrency)"
+      "BullMQ: $(node node-jobs.mjs bullmq "$valkey" 10000 $concurrency)"
   done
-  echo "  Celery: $("${python[@]}" celery-blipmq "$port" 2000), on Valkey: $("${python[@]}" celery-valkey $valkey 2000)"
+  echo "  Celery: $("${python[@]}" celery-blipmq "$port" 2000), on Valkey: $("${python[@]}" celery-valkey "$valkey" 2000)"
 done
 stop broker
