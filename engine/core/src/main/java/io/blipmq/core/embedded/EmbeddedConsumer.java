@@ -54,7 +54,6 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   private static final int MIN_POLLS = 4;
   private static final int MIN_PAUSE = 8;
   private static final int MAX_PAUSE = 256;
-  private static final int FULL_BATCH = 64;
 
   /** How many more messages {@link #receiveMatching} fetches in one step. */
   private static final int MATCH_BATCH = 64;
@@ -285,13 +284,13 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
 
   /**
    * Adapts the pause. A poll slows the publisher too, because both touch the same memory. So the
-   * pause grows while it yields several messages but not yet many. It shrinks if it yields one,
+   * pause grows while it yields several messages but not a full poll. It shrinks if it yields one,
    * because that publisher may be waiting for a reply.
    */
   private void adapt(int arrived) {
     if (arrived == 1) {
       pause = Math.max(MIN_PAUSE, pause / 2);
-    } else if (arrived < FULL_BATCH) {
+    } else if (arrived < MAX_PREFETCH) {
       pause = Math.min(MAX_PAUSE, pause * 2);
     }
   }
