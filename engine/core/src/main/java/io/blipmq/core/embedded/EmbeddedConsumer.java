@@ -48,7 +48,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   /** Spinning helps only if another processor can run the publisher meanwhile. */
   private static final boolean SPINS = Runtime.getRuntime().availableProcessors() > 1;
 
-  /** Spin-wait hints, of about 20 ns each, before a receiver parks; more if its polls are few. */
+  /** Spin-wait hints, of about 20 ns each, before a receiver parks; more if the pause is long. */
   private static final int MAX_SPINS = 384;
 
   private static final int MIN_POLLS = 4;
@@ -77,7 +77,10 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   /** How many more messages the current poll must accept; any beyond those are prefetched. */
   private int wanted;
 
-  /** Whether the engine will not signal new messages, because the last poll was full or lingers. */
+  /**
+   * Whether messages may be available without a signal from the engine. That is so after a full
+   * poll, and after a poll by a spinning receiver, which asks for no signal.
+   */
   private boolean mayHaveMore;
 
   /**
