@@ -10,6 +10,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.SizeLimit;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.LoopThread;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.PendingInput;
 import io.blipmq.gateway.connection.ProtocolViolation;
@@ -278,7 +279,7 @@ final class RedisConnection extends StreamConnection implements Client {
     outbound().flush();
     ChannelOutboundBuffer rest = context().channel().unsafe().outboundBuffer();
     if (rest != null && rest.isEmpty() && context().channel().isActive()) {
-      due.forEach(listener -> listener.done(true));
+      LoopThread.settle(() -> due.forEach(listener -> listener.done(true)));
     } else {
       context()
           .writeAndFlush(Unpooled.EMPTY_BUFFER)
