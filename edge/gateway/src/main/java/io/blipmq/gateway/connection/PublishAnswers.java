@@ -8,11 +8,11 @@ import io.blipmq.api.Routing;
 import io.blipmq.core.access.PublishBatcher;
 import io.blipmq.core.topic.BatchListener;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.connection.config.Limits;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -152,6 +152,16 @@ public final class PublishAnswers {
     }
   }
 
+  /**
+   * Adds a publish that the protocol answers itself; see {@link PublishBatcher#addAll}. It does not
+   * count as unanswered here.
+   */
+  public void batch(
+      BrokerTopic topic, List<Message> unit, PublishListener listener, boolean inTransaction) {
+    batcher.addAll(topic, unit, listener, inTransaction);
+    publishing = false;
+  }
+
   /** Publishes the current batch. */
   public void flush() {
     publishing = true;
@@ -185,18 +195,6 @@ public final class PublishAnswers {
     begin(answer);
     try {
       topic.publish(publication, listener);
-    } catch (BlipException e) {
-      listener.refused(e.code(), String.valueOf(e.getMessage()));
-    }
-    end();
-  }
-
-  /** Publishes messages in a partition. The listener must forward the outcome to the answer. */
-  public void publish(
-      Partition partition, Publication publication, Answer answer, PublishListener listener) {
-    begin(answer);
-    try {
-      partition.topic().publish(partition, publication, listener);
     } catch (BlipException e) {
       listener.refused(e.code(), String.valueOf(e.getMessage()));
     }

@@ -3,11 +3,9 @@ package io.blipmq.gateway.connection;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
-import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.connection.auth.Login;
 import io.blipmq.gateway.connection.auth.Principal;
@@ -227,12 +225,11 @@ public abstract class StreamConnection extends Connection {
       answers.refuse(new Answer(0, refused), new BlipException.TooLarge(text));
       return;
     }
-    Partition partition = topic.partition(message, Routing.byKey());
-    if (answers.isEmpty() && topic.publishAtOnce(partition, message) >= 0) {
+    if (answers.isEmpty() && topic.publishAtOnce(message)) {
       refused.accept(Optional.empty());
     } else {
       Answer answer = new Answer(message.size(), refused);
-      answers.publish(partition, Publication.of(List.of(message)), answer, answer);
+      answers.publish(topic, Publication.of(List.of(message)), answer, answer);
     }
   }
 

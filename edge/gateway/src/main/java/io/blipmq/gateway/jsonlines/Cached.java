@@ -9,7 +9,6 @@ import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Partition;
 
 /**
  * Finds the start of a topic's cache, by scanning the engine's recent messages and counting those
@@ -47,9 +46,8 @@ final class Cached implements DeliverySink {
    * @param most the size of the cache
    */
   static long start(Broker broker, SingleDeliveries singles, BrokerTopic topic, int most) {
-    Partition partition = topic.partitions().getFirst();
-    long end = partition.visible();
-    long kept = Math.max(partition.firstInMemory(), singles.cacheBegin(topic.id()));
+    long end = topic.endOffset(0);
+    long kept = Math.max(topic.firstInMemory(0), singles.cacheBegin(topic.id()));
     long from = Math.max(kept, end - (long) most * LOOK_FACTOR);
     if (from >= end || most == 0 || topic.partitions().size() > 1) {
       return end;

@@ -176,7 +176,7 @@ final class JsonLinesConnection extends StreamConnection {
       scheduler().finish(before);
       leave(before);
     }
-    long end = topic.partitions().getFirst().visible();
+    long end = topic.endOffset(0);
     long start = end;
     if (command.cache() && command.lastSeen() < end) {
       start = Math.min(end, Math.max(cacheStart(topic), command.lastSeen() + 1));

@@ -1,11 +1,13 @@
 package io.blipmq.gateway.redis;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.auth.Permissions;
@@ -80,9 +82,9 @@ final class DetachedClient implements Client {
   @Override
   public Reply append(BrokerTopic topic, List<Message> messages, Appended appended) {
     PendingReply reply = pending();
-    var batch = new AppendBatch(topic, done -> done.read(), () -> {});
-    batch.add(messages, appended, reply);
-    batch.publish();
+    topic.publish(
+        new Publication(messages, Durability.MEMORY, Publication.DEADLINE_NANOS, 0, 0, AppendReply.ROUTING),
+        new AppendReply(appended, reply, done -> done.read()));
     return reply;
   }
 

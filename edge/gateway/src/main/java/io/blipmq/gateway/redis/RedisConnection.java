@@ -1,12 +1,14 @@
 package io.blipmq.gateway.redis;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.SizeLimit;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
@@ -65,7 +67,6 @@ final class RedisConnection extends StreamConnection implements Client {
   private final List<Written> unwritten = new ArrayList<>();
 
   private int buffered;
-  private @Nullable AppendBatch batch;
   private @Nullable Subscriber subscriber;
   private @Nullable ProtocolViolation violation;
   private boolean begun;
@@ -177,7 +178,7 @@ final class RedisConnection extends StreamConnection implements Client {
     stalled = false;
     advance();
     if (isClosing()) {
-      publishBatch();
+      answers().flush();
     }
     resume();
   }
@@ -226,7 +227,7 @@ final class RedisConnection extends StreamConnection implements Client {
       return;
     }
     advance();
-    publishBatch();
+    answers().flush();
     deliver();
     flushReplies();
     boolean blocked = blocking.isBlocked();
@@ -296,17 +297,9 @@ final class RedisConnection extends StreamConnection implements Client {
     };
   }
 
-  private void publishBatch() {
-    AppendBatch full = batch;
-    if (full != null) {
-      batch = null;
-      full.publish();
-    }
-  }
-
   @Override
   protected void closed() {
-    publishBatch();
+    answers().flush();
     if (pipeline.isWithinExec()) {
       wake();
     } else {
@@ -350,14 +343,10 @@ final class RedisConnection extends StreamConnection implements Client {
         throw new BlipException.TooLarge(limit.refusal(message));
       }
     }
-    AppendBatch open = batch;
-    if (open == null || !open.takes(topic, pipeline.isWithinExec())) {
-      publishBatch();
-      open = new AppendBatch(topic, mailbox()::post, this::goOn);
-      batch = open;
-    }
-    PendingReply reply = new PendingReply(() -> {});
-    open.add(messages, appended, reply);
+    PendingReply reply = pending();
+    var listener = new AppendReply(appended, reply, mailbox()::post);
+    answers().batchOptions(Durability.MEMORY, Publication.DEADLINE_NANOS, AppendReply.ROUTING);
+    answers().batch(topic, messages, listener, pipeline.isWithinExec());
     return reply;
   }
 

@@ -5,7 +5,7 @@
  *   RedisProtocol ──▶ RedisConnection ──▶ Pipeline ──▶ CommandTable ─┬─ ConnectionCommands
  *                          │                 ├─ Request               ├─ ServerCommands
  *                          │                 └─ Blocking              ├─ KeyCommands
- *                          └─ AppendBatch                             └─ list, stream, channel
+ *                          └─ AppendReply                             └─ list, stream, channel
  * </pre>
  *
  * <p>A connection runs entirely on its event loop. Other threads complete a reply or wake a wait,

@@ -108,6 +108,16 @@ public final class BrokerTopic implements TopicEntry {
     return partitions;
   }
 
+  /** Returns the offset after a partition's last readable message. */
+  public long endOffset(int partition) {
+    return partitions.get(partition).visible();
+  }
+
+  /** Returns a partition's oldest offset that can be read without waiting for the log. */
+  public long firstInMemory(int partition) {
+    return partitions.get(partition).firstInMemory();
+  }
+
   /** Whether a subscription reads it, connected or not. Takes no lock. */
   public boolean isSubscribed() {
     for (Partition partition : partitions) {
