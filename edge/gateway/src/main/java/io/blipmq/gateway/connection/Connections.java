@@ -13,6 +13,7 @@ import java.util.Set;
 /** The connections of all listeners, the oldest first. Any thread. */
 public final class Connections {
   private final Set<Channel> open = new LinkedHashSet<>();
+  private final Pacing pacing = new Pacing();
   private final int most;
   private final boolean evictsOldest;
   private final GatewayStats stats;
@@ -23,6 +24,10 @@ public final class Connections {
     this.most = most;
     this.evictsOldest = evictsOldest;
     this.stats = stats;
+  }
+
+  Pacing pacing() {
+    return pacing;
   }
 
   /** Returns whether there is room for the connection. If so, counts it until it is closed. */

@@ -6,8 +6,11 @@ import io.blipmq.api.QoS;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
+import io.blipmq.core.topic.BrokerTopic;
 import io.netty.buffer.ByteBuf;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +30,12 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
   private boolean unlimited;
   private int unlimitedUsed;
   private Polled polled = Polled.WAITS;
+
+  /** The cursor of the last message that the current poll has offered. */
+  private @Nullable Cursor lastCursor;
+
+  /** The topics whose confirmations wait for this feed; null unless it is starved. */
+  private @Nullable Set<BrokerTopic> starvedTopics;
 
   /** Whether it may be polled, which is from its start until its removal. */
   boolean started;
@@ -93,7 +102,6 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
 
   @Override
   protected final void read() {
-
     scheduler.activate(this);
   }
 
@@ -129,6 +137,31 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
     return taken == 0 && consumer.ended().isPresent() ? Polled.ENDED : polled;
   }
 
+  /**
+   * Updates {@link Pacing} after a poll.
+   *
+   * @param starved whether messages are left, and the client would accept them now
+   */
+  final void pace(boolean starved) {
+    Cursor cursor = lastCursor;
+    lastCursor = null;
+    if (starved && cursor != null && cursor.readsFromMemory()) {
+      starvedOn(cursor.brokerTopic());
+    } else if (starvedTopics != null) {
+      starvedTopics.forEach(scheduler.pacing()::served);
+      starvedTopics = null;
+    }
+  }
+
+  private void starvedOn(BrokerTopic topic) {
+    if (starvedTopics == null) {
+      starvedTopics = new HashSet<>();
+    }
+    if (starvedTopics.add(topic)) {
+      scheduler.pacing().starved(topic);
+    }
+  }
+
   private void refill(int taken) {
     unlimitedUsed += taken;
     if (unlimitedUsed >= UNLIMITED / 2) {
@@ -139,6 +172,12 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
 
   @Override
   public final boolean accept(Cursor cursor, long offset, int attempt, QoS qos, Message message) {
+    if (cursor != lastCursor) {
+      lastCursor = cursor;
+      if (starvedTopics != null && cursor.readsFromMemory()) {
+        starvedOn(cursor.brokerTopic());
+      }
+    }
     if (scheduler.outbound().isFull()) {
       polled = Polled.MORE;
       return false;

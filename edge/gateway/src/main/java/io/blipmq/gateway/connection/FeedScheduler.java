@@ -76,6 +76,10 @@ public final class FeedScheduler {
     return outbound;
   }
 
+  Pacing pacing() {
+    return services.connections().pacing();
+  }
+
   /** Queues a feed, to be polled after the mailbox has been read. */
   void activate(Feed feed) {
     if (!feed.active && feed.started) {
@@ -86,13 +90,16 @@ public final class FeedScheduler {
 
   /** Resumes the blocked feeds. */
   public void unblock() {
-    blocked.forEach(this::activate);
-    blocked.clear();
+    if (!blocked.isEmpty()) {
+      blocked.forEach(this::activate);
+      blocked.clear();
+    }
   }
 
   /** Stops polling a feed, and closes its consumer. */
   public void remove(Feed feed) {
     feed.started = false;
+    feed.pace(false);
     if (feed.active) {
       feed.active = false;
       active.remove(feed);
@@ -123,6 +130,9 @@ public final class FeedScheduler {
     } finally {
       delivering = false;
     }
+    if (!outbound.writable()) {
+      active.forEach(feed -> feed.pace(false));
+    }
   }
 
   private void deliverWhileWritable() {
@@ -149,6 +159,7 @@ public final class FeedScheduler {
     }
     Feed.Polled polled = feed.poll();
     feed.active = polled == Feed.Polled.MORE;
+    feed.pace(feed.active);
     switch (polled) {
       case WAITS -> {}
       case MORE -> active.addLast(feed);

@@ -10,7 +10,6 @@ import io.blipmq.core.topic.BatchListener;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
-import io.blipmq.gateway.connection.config.Limits;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
@@ -26,10 +25,12 @@ import org.jspecify.annotations.Nullable;
  * before it handles another kind of request, and when it has read all its input.
  *
  * <p>It provides backpressure: reading stops while the unanswered publishes exceed the limits.
+ * {@link Pacing} may delay a confirmation.
  */
 public final class PublishAnswers {
   private final Mailbox mailbox;
   private final ReadGate gate;
+  private final Pacing.Publisher pacing;
   private final long maxBytes;
   private final int maxCount;
   private final ArrayDeque<Answer> unanswered = new ArrayDeque<>(2);
@@ -46,10 +47,16 @@ public final class PublishAnswers {
    * @param mailbox its owner must call {@link #write} after reading letters
    * @param maxCount how many publishes may be unanswered before reading stops
    */
-  PublishAnswers(Limits limits, ReadGate gate, Mailbox mailbox, int maxCount) {
+  PublishAnswers(
+      GatewayServices services,
+      ReadGate gate,
+      Mailbox mailbox,
+      ChannelExecutor executor,
+      int maxCount) {
+    this.pacing = services.connections().pacing().publisher(mailbox, executor);
     this.mailbox = mailbox;
     this.gate = gate;
-    this.maxBytes = limits.maxUnconfirmedBytes();
+    this.maxBytes = services.limits().maxUnconfirmedBytes();
     this.maxCount = maxCount;
   }
 
@@ -61,6 +68,7 @@ public final class PublishAnswers {
     private final PublishAnswers answers;
     private final int bytes;
     private final boolean inTurn;
+    private @Nullable BrokerTopic topic;
     private boolean known;
     private @Nullable ErrorCode refusal;
     private String text = "";
@@ -148,6 +156,7 @@ public final class PublishAnswers {
       publishing = false;
     }
     if (answer != null) {
+      answer.topic = topic;
       track(answer);
     }
   }
@@ -192,6 +201,7 @@ public final class PublishAnswers {
   /** Publishes messages. The listener must forward the outcome to the answer. */
   public void publish(
       BrokerTopic topic, Publication publication, Answer answer, PublishListener listener) {
+    answer.topic = topic;
     begin(answer);
     try {
       topic.publish(publication, listener);
@@ -204,6 +214,7 @@ public final class PublishAnswers {
   /** Publishes a batch that the engine may accept in part. */
   public <A extends Answer & BatchListener> void publishBatch(
       BrokerTopic topic, Publication batch, boolean unit, A answer) {
+    ((Answer) answer).topic = topic;
     begin(answer);
     try {
       topic.publishBatch(batch, unit, answer);
@@ -274,11 +285,20 @@ public final class PublishAnswers {
   /** Writes the answers that are ready and next in order. */
   public void write() {
     Answer answer = unanswered.peekFirst();
+    BrokerTopic allowed = null;
     while (answer != null && answer.known) {
+      BrokerTopic topic = answer.topic;
+      if (topic != null && topic != allowed && answer.refusal == null) {
+        if (pacing.holds(topic)) {
+          break;
+        }
+        allowed = topic;
+      }
       unanswered.removeFirst();
       write(answer);
       answer = unanswered.peekFirst();
     }
+    pacing.written();
     if (bytes <= maxBytes / 2 && unanswered.size() <= maxCount / 2) {
       gate.open(ReadGate.Reason.UNCONFIRMED);
     }

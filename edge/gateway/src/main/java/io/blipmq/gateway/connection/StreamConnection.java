@@ -354,7 +354,7 @@ public abstract class StreamConnection extends Connection {
     inbound = new InboundBuffer(outbound, gate, this::takeSome, this::begunBytes);
     // Feeding alone would clear the pending mark of a protocol that still has commands to run.
     outbound.input().resumeWith(this::proceed);
-    answers = new PublishAnswers(services.limits(), gate, mailbox(), maxUnanswered);
+    answers = new PublishAnswers(services, gate, mailbox(), executor(), maxUnanswered);
     scheduler = new FeedScheduler(services, outbound, mailbox());
     client().countSubscriptions(scheduler::size);
   }

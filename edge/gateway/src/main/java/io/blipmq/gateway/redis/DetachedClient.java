@@ -83,7 +83,8 @@ final class DetachedClient implements Client {
   public Reply append(BrokerTopic topic, List<Message> messages, Appended appended) {
     PendingReply reply = pending();
     topic.publish(
-        new Publication(messages, Durability.MEMORY, Publication.DEADLINE_NANOS, 0, 0, AppendReply.ROUTING),
+        new Publication(
+            messages, Durability.MEMORY, Publication.DEADLINE_NANOS, 0, 0, AppendReply.ROUTING),
         new AppendReply(appended, reply, done -> done.read()));
     return reply;
   }

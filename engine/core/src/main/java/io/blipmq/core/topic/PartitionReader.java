@@ -44,6 +44,11 @@ public abstract class PartitionReader {
    */
   protected abstract @Nullable Chunk chunk();
 
+  /** Whether it is close enough to the end that its next message is in memory. Any thread. */
+  public final boolean readsFromMemory() {
+    return chunk() != null;
+  }
+
   /** The offset it will read next. Any thread. */
   protected abstract long position();
 

@@ -1,0 +1,142 @@
+package io.blipmq.gateway.connection;
+
+import io.blipmq.core.topic.BrokerTopic;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps publishers in step with the subscribers that wait only for the broker. Any thread.
+ *
+ * <p>Accepting a message costs less than delivering it to several subscribers. So publishers can
+ * outrun subscribers that read and acknowledge at once, especially from another event loop. These
+ * would end up reading from the journal, which costs even more, and stay behind.
+ *
+ * <p>A {@link Feed} is <em>starved</em> while it has messages left in memory after a poll, and its
+ * client has credit and a writable socket. While a topic has a starved feed, its confirmations wait
+ * for up to {@value #MAX_DELAY_MILLIS} ms. The messages themselves are stored and visible as usual.
+ * A subscriber that stops reading or acknowledging, or that reads from the journal, is not starved.
+ */
+final class Pacing {
+  static final long MAX_DELAY_MILLIS = 10;
+
+  /** A value is used only within the map's compute methods, which lock it. */
+  private final Map<BrokerTopic, Starvation> topics = new ConcurrentHashMap<>();
+
+  private static final class Starvation {
+    final Set<Publisher> waiting = new HashSet<>(0);
+    int feeds;
+  }
+
+  /** Counts a starved feed of a topic, until {@link #served}. */
+  void starved(BrokerTopic topic) {
+    topics.compute(
+        topic,
+        (ignored, known) -> {
+          Starvation starvation = known == null ? new Starvation() : known;
+          starvation.feeds++;
+          return starvation;
+        });
+  }
+
+  /** Stops counting a feed, and wakes the topic's publishers if it was the last one. */
+  void served(BrokerTopic topic) {
+    topics.computeIfPresent(
+        topic,
+        (ignored, starvation) -> {
+          if (--starvation.feeds > 0) {
+            return starvation;
+          }
+          starvation.waiting.forEach(Publisher::wake);
+          return null;
+        });
+  }
+
+  /** Creates the state of a connection that writes its due answers after it has read its mail. */
+  Publisher publisher(Mailbox mailbox, ChannelExecutor executor) {
+    return new Publisher(mailbox, executor);
+  }
+
+  /** The pacing of one connection's confirmations. Used on its event loop. */
+  final class Publisher extends Mailbox.Letter {
+    private final Mailbox mailbox;
+    private final ChannelExecutor executor;
+
+    /** The topic that it has last waited for. */
+    private @Nullable BrokerTopic awaited;
+
+    /** The timer is never cancelled, so one timer bounds all delays that begin while it runs. */
+    private boolean timerRuns;
+
+    private boolean overdue;
+
+    private Publisher(Mailbox mailbox, ChannelExecutor executor) {
+      this.mailbox = mailbox;
+      this.executor = executor;
+    }
+
+    /** Returns whether a topic's confirmations must wait. If so, the mailbox is notified later. */
+    boolean holds(BrokerTopic topic) {
+      if (overdue || !topics.containsKey(topic)) {
+        return false;
+      }
+      if (topic != awaited) {
+        stopWaiting();
+        awaited = topic;
+      }
+      if (!setWaiting(topic, true)) {
+        return false;
+      }
+      if (!timerRuns) {
+        timerRuns = true;
+        var ignored = executor.schedule(this::expire, MAX_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+      }
+      return true;
+    }
+
+    /** Called after the connection has written all answers that may be written now. */
+    void written() {
+      overdue = false;
+    }
+
+    private void expire() {
+      timerRuns = false;
+      overdue = true;
+      stopWaiting();
+      wake();
+    }
+
+    private void stopWaiting() {
+      if (awaited != null) {
+        setWaiting(awaited, false);
+        awaited = null;
+      }
+    }
+
+    /** Returns false if the topic has no starved feed. */
+    private boolean setWaiting(BrokerTopic topic, boolean waits) {
+      Starvation found =
+          topics.computeIfPresent(
+              topic,
+              (ignored, starvation) -> {
+                if (waits) {
+                  starvation.waiting.add(this);
+                } else {
+                  starvation.waiting.remove(this);
+                }
+                return starvation;
+              });
+      return found != null;
+    }
+
+    private void wake() {
+      mailbox.postOnce(this);
+    }
+
+    @Override
+    protected void read() {}
+  }
+}
