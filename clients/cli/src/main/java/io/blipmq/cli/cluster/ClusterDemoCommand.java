@@ -37,7 +37,14 @@ import picocli.CommandLine.Option;
     })
 public final class ClusterDemoCommand implements Callable<Integer> {
   private static final Duration PAUSE = Duration.ofSeconds(10);
-  private static final List<String> HEAP = List.of("-Xms56m", "-Xmx512m");
+
+  /**
+   * Raft entries live for some tenths of a second. Large survivor spaces let them die young;
+   * otherwise they fill the old generation, and the heap doubles under load.
+   */
+  private static final List<String> HEAP =
+      List.of(
+          "-Xms56m", "-Xmx512m", "-Xmn48m", "-XX:SurvivorRatio=1", "-XX:TargetSurvivorRatio=100");
 
   private final Blipmq blipmq;
 
