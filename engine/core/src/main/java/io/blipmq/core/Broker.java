@@ -132,7 +132,7 @@ public final class Broker implements AutoCloseable {
     long share = Math.max(1, config.memoryLimitBytes() / 32);
     return new RegistryConfig(
         config.subscriptions(),
-        new Retention(config.historyMessages(), Math.min(share, MAX_HISTORY_BYTES), Duration.ZERO),
+        config.history(Math.min(share, MAX_HISTORY_BYTES)),
         config.historyAge(),
         new Retention(config.maxDeadLetters(), journaled ? 0 : share, Duration.ZERO),
         config.defaultTtl(),

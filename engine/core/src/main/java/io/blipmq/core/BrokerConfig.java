@@ -3,7 +3,9 @@ package io.blipmq.core;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.Retention;
 import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.topic.TopicRules;
 import java.time.Duration;
 
 /**
@@ -11,7 +13,7 @@ import java.time.Duration;
  *
  * @param subscriptions the default settings of subscriptions
  * @param historyMessages how many messages a topic without its own retention keeps in memory for
- *     late subscribers
+ *     late subscribers; 0 to limit only their bytes, or {@link #NO_HISTORY}
  * @param historyAge how long the journal keeps the messages of such a topic; zero for as long as
  *     there is space
  * @param maxDeadLetters the most dead letters kept for a group and topic; 0 for no limit, except
@@ -38,10 +40,13 @@ public record BrokerConfig(
 
   public static final Duration DEFAULT_HISTORY_AGE = Duration.ofDays(7);
 
+  /** The value of {@code historyMessages} that keeps no history in memory. */
+  public static final int NO_HISTORY = Integer.MIN_VALUE;
+
   private static final long USUAL_STATE_BYTES = 256L << 20;
 
   public BrokerConfig {
-    if (historyMessages < 0 || maxMessageBytes < 1 || memoryLimitBytes < 1) {
+    if ((historyMessages < 0 && historyMessages != NO_HISTORY) || maxMessageBytes < 1 || memoryLimitBytes < 1) {
       throw new BlipException.InvalidRequest(
           "history of "
               + historyMessages
@@ -95,6 +100,13 @@ public record BrokerConfig(
         memoryLimitBytes,
         createTopics,
         Math.max(0, most - memoryLimitBytes / 2));
+  }
+
+  /** Returns what a partition without its own retention keeps in memory. */
+  Retention history(long maxBytes) {
+    return historyMessages == NO_HISTORY
+        ? TopicRules.NO_HISTORY
+        : new Retention(historyMessages, maxBytes, Duration.ZERO);
   }
 
   /** Returns the documented defaults with this memory limit. */

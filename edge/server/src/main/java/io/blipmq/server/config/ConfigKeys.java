@@ -200,7 +200,15 @@ final class ConfigKeys {
           "queues.topic_capacity",
           integer(0, 1 << 30),
           1_024,
-          "The number of recent messages that a topic keeps in memory for future subscriptions.");
+          "The number of recent messages that a topic keeps in memory for future subscriptions."
+              + " 0 leaves only the [limit in bytes](semantics.md#history).");
+  static final ConfigKey<Boolean> HISTORY_IN_MEMORY =
+      key(
+          "queues.history_in_memory",
+          truth(),
+          true,
+          "If false, `topic_capacity` is ignored, and new subscriptions can rely only on the"
+              + " journal's history and a topic's own retention.");
   static final ConfigKey<Integer> SUBSCRIBER_CAPACITY =
       key(
           "queues.subscriber_capacity",

@@ -340,7 +340,7 @@ final class ConfigLoader {
                 get(DEAD_LETTERS) == DeadLetterPolicy.TOPIC,
                 get(ConfigKeys.MAX_LOST_WORKERS),
                 get(ConfigKeys.NEW_GROUPS_START) == GroupStart.LATEST),
-            get(TOPIC_CAPACITY),
+            get(ConfigKeys.HISTORY_IN_MEMORY) ? get(TOPIC_CAPACITY) : BrokerConfig.NO_HISTORY,
             Duration.ofMillis(get(HISTORY_AGE_MS)),
             get(MAX_DEAD_LETTERS),
             Duration.ofMillis(get(DEFAULT_TTL_MS)),

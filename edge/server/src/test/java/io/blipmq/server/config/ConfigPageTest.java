@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /**
- * That docs/configuration.md says what the table of keys says. With {@code -Dblipmq.docs=write} it
- * writes that part of the page anew instead.
+ * Checks that docs/configuration.md matches the table of keys. With {@code -Dblipmq.docs=write}, it
+ * rewrites that part of the page instead.
  */
 final class ConfigPageTest {
   private static final Path PAGE = Path.of("../../docs/configuration.md");
@@ -43,18 +43,21 @@ final class ConfigPageTest {
 
   private static void add(StringBuilder text, ConfigKey<?> key) {
     text.append("\n### ").append(key.name()).append("\n\n").append(key.doc()).append("\n\n");
-    String expected = key.type().expected();
-    text.append("- takes: ").append(expected.replace("\" or \"", "\", \"")).append('\n');
+    // The page says once how lists and booleans are written.
+    String expected = key.type().expected().replace(" (in the environment, separated by commas)", "");
+    if (!expected.equals("true or false")) {
+      text.append("- takes: ").append(expected.replace("\" or \"", "\", \"")).append('\n');
+    }
     text.append("- default: `").append(key.defaultText()).append("`\n");
     key.otherPaths().stream()
         .filter(path -> path.startsWith(key.table() + "."))
         .map(path -> path.substring(key.table().length() + 1))
         .forEach(name -> text.append("- also called: `").append(name).append("`\n"));
     text.append("- environment: `")
-        .append(String.join("` or `", key.environmentNames()))
+        .append(String.join("`, `", key.environmentNames()))
         .append('`');
     if (!key.flatName().isEmpty()) {
-      text.append(" or `").append(key.shortEnvironmentName()).append("`\n");
+      text.append(", `").append(key.shortEnvironmentName()).append("`\n");
       text.append("- in a file without tables: `").append(key.flatName()).append('`');
     }
     text.append('\n');

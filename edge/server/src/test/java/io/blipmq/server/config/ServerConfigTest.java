@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.OverflowPolicy;
+import io.blipmq.core.BrokerConfig;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.journal.JournalConfig;
 import java.net.InetAddress;
@@ -78,6 +79,13 @@ final class ServerConfigTest {
     assertThat(config.keys().find("dev-key-1")).isPresent();
     assertThat(config.keys().find("dev-key-2")).isPresent();
     assertThat(config.keys().find("dev-key-3")).isEmpty();
+  }
+
+  @Test
+  void onlyItsOwnKeyTurnsHistoryInMemoryOff() throws Exception {
+    assertThat(load("a.toml", "[queues]\nhistory_in_memory = false").broker().historyMessages())
+        .isEqualTo(BrokerConfig.NO_HISTORY);
+    assertThat(load("b.toml", "[queues]\ntopic_capacity = 0").broker().historyMessages()).isZero();
   }
 
   @Test

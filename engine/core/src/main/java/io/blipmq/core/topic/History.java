@@ -156,7 +156,7 @@ final class History {
       return;
     }
     if (retention.messages() > 0) {
-      moveTo(visible - retention.messages());
+      moveTo(visible - keptMessages());
     }
     if (retention.bytes() > 0) {
       trimBytes(visible, bytesAppended);
@@ -164,6 +164,10 @@ final class History {
     if (!retention.age().isZero()) {
       trimAge(visible, topic.olderThan(retention.age().toMillis()));
     }
+  }
+
+  private long keptMessages() {
+    return !exact && retention.equals(TopicRules.NO_HISTORY) ? 0 : retention.messages();
   }
 
   /** The bytes before the first kept message; slightly less if that message is only in the log. */
@@ -189,7 +193,7 @@ final class History {
   }
 
   private void trimMemory(long visible, long bytesAppended) {
-    long recent = retention.messages() == 0 ? 0 : visible - retention.messages();
+    long recent = retention.messages() == 0 ? 0 : visible - keptMessages();
     leaveChunks(visible, recent, bytesAppended - retention.bytes());
     if (sparseIndex.isEmpty() && !head.loggable) {
       firstKept = Math.max(firstKept, Math.min(recent, head.end));

@@ -3,6 +3,7 @@ package io.blipmq.core.topic;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.core.port.LogNeeds;
+import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -29,6 +30,12 @@ public record TopicRules(
     Retainer retainer,
     BooleanSupplier shuttingDown,
     Function<String, BrokerTopic> successor) {
+
+  /**
+   * The default retention that keeps no history in memory. It is a marker, because a limit of 0 in
+   * a {@link Retention} means no limit.
+   */
+  public static final Retention NO_HISTORY = new Retention(1, 1, Duration.ZERO);
 
   /** Keeps the retained message of each topic. Any thread. */
   public interface Retainer {
