@@ -46,7 +46,9 @@ public record BrokerConfig(
   private static final long USUAL_STATE_BYTES = 256L << 20;
 
   public BrokerConfig {
-    if ((historyMessages < 0 && historyMessages != NO_HISTORY) || maxMessageBytes < 1 || memoryLimitBytes < 1) {
+    if ((historyMessages < 0 && historyMessages != NO_HISTORY)
+        || maxMessageBytes < 1
+        || memoryLimitBytes < 1) {
       throw new BlipException.InvalidRequest(
           "history of "
               + historyMessages

@@ -6,7 +6,6 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -18,7 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A broker that keeps no history in memory. */
 final class NoHistoryTest {
   private static final SubscribeOptions GROUP = SubscribeOptions.group("g").withPrefetch(2_000);
-  private static final List<String> TEXTS = IntStream.range(0, 1_500).mapToObj(i -> "m" + i).toList();
+  private static final List<String> TEXTS =
+      IntStream.range(0, 1_500).mapToObj(i -> "m" + i).toList();
 
   private static Engine engine(int historyMessages, boolean journaled) {
     BrokerConfig config = Engine.defaults().withHistoryMessages(historyMessages);
@@ -47,14 +47,18 @@ final class NoHistoryTest {
     Engine engine = engine(BrokerConfig.NO_HISTORY, true);
     publish(engine, Message::of);
     var late = engine.reader("t", GROUP);
-    List<String> texts = IntStream.range(0, 20).mapToObj(i -> late.texts()).flatMap(List::stream).toList();
+    List<String> texts =
+        IntStream.range(0, 20).mapToObj(i -> late.texts()).flatMap(List::stream).toList();
     assertThat(texts).isEqualTo(TEXTS);
   }
 
   @Test
   void aTopicsOwnRetentionStillApplies() {
     Engine engine = engine(BrokerConfig.NO_HISTORY, false);
-    engine.broker.admin().create("t", TopicOptions.defaults().withRetention(Retention.ofMessages(1)));
+    engine
+        .broker
+        .admin()
+        .create("t", TopicOptions.defaults().withRetention(Retention.ofMessages(1)));
     publish(engine, Engine::qos0);
     assertThat(engine.reader("t", GROUP).texts()).containsExactly(TEXTS.getLast());
   }

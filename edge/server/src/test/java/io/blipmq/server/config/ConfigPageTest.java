@@ -44,7 +44,8 @@ final class ConfigPageTest {
   private static void add(StringBuilder text, ConfigKey<?> key) {
     text.append("\n### ").append(key.name()).append("\n\n").append(key.doc()).append("\n\n");
     // The page says once how lists and booleans are written.
-    String expected = key.type().expected().replace(" (in the environment, separated by commas)", "");
+    String expected =
+        key.type().expected().replace(" (in the environment, separated by commas)", "");
     if (!expected.equals("true or false")) {
       text.append("- takes: ").append(expected.replace("\" or \"", "\", \"")).append('\n');
     }
@@ -53,9 +54,7 @@ final class ConfigPageTest {
         .filter(path -> path.startsWith(key.table() + "."))
         .map(path -> path.substring(key.table().length() + 1))
         .forEach(name -> text.append("- also called: `").append(name).append("`\n"));
-    text.append("- environment: `")
-        .append(String.join("`, `", key.environmentNames()))
-        .append('`');
+    text.append("- environment: `").append(String.join("`, `", key.environmentNames())).append('`');
     if (!key.flatName().isEmpty()) {
       text.append(", `").append(key.shortEnvironmentName()).append("`\n");
       text.append("- in a file without tables: `").append(key.flatName()).append('`');
