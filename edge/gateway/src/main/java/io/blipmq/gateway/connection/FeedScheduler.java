@@ -9,13 +9,13 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * Delivers to one connection by polling its ready feeds in turn into the outbound buffer. The
+ * Delivers to one connection by polling its ready feeds round-robin into the outbound buffer. The
  * buffer is flushed when it is full or the flush interval has passed. Polling stops while the
  * socket is unwritable, so a client that does not read holds only the socket's buffer and the last
  * write. A blocked feed is skipped until {@link #unblock}. Used on the connection's event loop.
  */
 public final class FeedScheduler {
-  /** The number of flushes before the event loop's other connections get a turn. */
+  /** The number of flushes before it yields to the event loop's other connections. */
   private static final int MAX_WRITES = 16;
 
   private final GatewayServices services;
@@ -30,7 +30,7 @@ public final class FeedScheduler {
   /** Prevents reentry, since a write during a poll can report that the socket is writable. */
   private boolean delivering;
 
-  /** Posted to continue after the other connections have had their turn. */
+  /** Posted to continue after it has yielded to the other connections. */
   private final Mailbox.Letter next =
       new Mailbox.Letter() {
         @Override

@@ -38,13 +38,13 @@ public final class PublishAnswers {
   private @Nullable BiFunction<BrokerTopic, Message, Answer> lateAnswers;
   private long bytes;
 
-  /** Whether a publish call is on the stack. An outcome known by then needs no letter. */
+  /** Whether a publish call is on the stack. An outcome known by then skips the mailbox. */
   private boolean publishing;
 
   /**
    * Creates the tracker.
    *
-   * @param mailbox its owner must call {@link #write} after reading letters
+   * @param mailbox its owner must call {@link #write} after reading it
    * @param maxCount how many publishes may be unanswered before reading stops
    */
   PublishAnswers(
@@ -61,8 +61,8 @@ public final class PublishAnswers {
   }
 
   /**
-   * The answer to one publish. It is first the engine's listener, and then a letter to the
-   * connection, which writes it in turn. The mailbox makes the outcome visible to the event loop.
+   * The answer to one publish. The engine reports the outcome to it on any thread. It then passes
+   * through the mailbox to the event loop, which writes it after the earlier answers.
    */
   public abstract static class Answer extends Mailbox.Letter implements PublishListener {
     private final PublishAnswers answers;

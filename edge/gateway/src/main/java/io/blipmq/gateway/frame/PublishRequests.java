@@ -73,7 +73,7 @@ final class PublishRequests {
   }
 
   /**
-   * A publish that must not wait for room is answered out of turn, since earlier ones may be
+   * A publish that must not wait for room is answered out of order, since earlier ones may be
    * waiting.
    */
   private PublishAnswer answer(long correlationId, int bytes, boolean inTurn) {
