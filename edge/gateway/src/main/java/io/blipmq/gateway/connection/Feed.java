@@ -11,6 +11,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,14 +26,24 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
   /** The credit if the client sets no limit. It is refilled before it runs out. */
   private static final int UNLIMITED = 1 << 30;
 
+  /** Of two iterations of an event loop, the second reads its sockets after the first has begun. */
+  private static final int GRACE_ITERATIONS = 2;
+
   private final FeedScheduler scheduler;
   private @Nullable ConsumerState attached;
   private boolean unlimited;
   private int unlimitedUsed;
   private Polled polled = Polled.WAITS;
 
-  /** The cursor of the last message that the current poll has offered. */
+  /** The last message that was offered. The cursor is kept after a poll only while starved. */
   private @Nullable Cursor lastCursor;
+
+  private long lastOffset;
+
+  /** The event loop's iterations until a starved feed with a full window counts as slow, or 0. */
+  private int graceLeft;
+
+  private boolean graceScheduled;
 
   /** The topics whose confirmations wait for this feed; null unless it is starved. */
   private @Nullable Set<BrokerTopic> starvedTopics;
@@ -137,19 +148,48 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
     return taken == 0 && consumer.ended().isPresent() ? Polled.ENDED : polled;
   }
 
-  /**
-   * Updates {@link Pacing} after a poll.
-   *
-   * @param starved whether messages are left, and the client would accept them now
-   */
-  final void pace(boolean starved) {
+  /** Updates {@link Pacing} after a poll; {@code more} says whether the client accepts more. */
+  final void pace(boolean more) {
     Cursor cursor = lastCursor;
-    lastCursor = null;
-    if (starved && cursor != null && cursor.readsFromMemory()) {
+    if (cursor == null || !(more || starvedTopics != null) || !cursor.readsFromMemory()) {
+      stopPacing();
+    } else if (more) {
+      graceLeft = 0;
       starvedOn(cursor.brokerTopic());
-    } else if (starvedTopics != null) {
+    } else if (lastOffset + 1 >= cursor.brokerTopic().endOffset(cursor.partitionIndex())) {
+      stopPacing();
+    } else if (graceLeft == 0) {
+      // The window is full, but the acknowledgements may arrive before the broker can read them.
+      graceLeft = GRACE_ITERATIONS;
+      scheduleGrace();
+    }
+  }
+
+  final void stopPacing() {
+    lastCursor = null;
+    graceLeft = 0;
+    if (starvedTopics != null) {
       starvedTopics.forEach(scheduler.pacing()::served);
       starvedTopics = null;
+    }
+  }
+
+  /** A scheduled task waits for the loop's next read of its sockets; an ordinary task does not. */
+  private void scheduleGrace() {
+    if (!graceScheduled) {
+      graceScheduled = true;
+      var ignored =
+          scheduler.mailbox().executor().schedule(this::countGrace, 0, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void countGrace() {
+    graceScheduled = false;
+    if (graceLeft == 1) {
+      stopPacing();
+    } else if (graceLeft > 1) {
+      graceLeft--;
+      scheduleGrace();
     }
   }
 
@@ -172,6 +212,7 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
 
   @Override
   public final boolean accept(Cursor cursor, long offset, int attempt, QoS qos, Message message) {
+    lastOffset = offset;
     if (cursor != lastCursor) {
       lastCursor = cursor;
       if (starvedTopics != null && cursor.readsFromMemory()) {

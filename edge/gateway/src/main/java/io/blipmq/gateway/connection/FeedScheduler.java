@@ -99,7 +99,7 @@ public final class FeedScheduler {
   /** Stops polling a feed, and closes its consumer. */
   public void remove(Feed feed) {
     feed.started = false;
-    feed.pace(false);
+    feed.stopPacing();
     if (feed.active) {
       feed.active = false;
       active.remove(feed);
@@ -131,7 +131,7 @@ public final class FeedScheduler {
       delivering = false;
     }
     if (!outbound.writable()) {
-      active.forEach(feed -> feed.pace(false));
+      active.forEach(Feed::stopPacing);
     }
   }
 

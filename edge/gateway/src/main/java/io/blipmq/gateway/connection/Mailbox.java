@@ -53,6 +53,10 @@ public final class Mailbox {
     }
   }
 
+  ChannelExecutor executor() {
+    return executor;
+  }
+
   /** Whether the caller is on the event loop that reads the letters. */
   boolean inEventLoop() {
     return executor.inEventLoop();

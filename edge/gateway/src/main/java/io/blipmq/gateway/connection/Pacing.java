@@ -16,9 +16,11 @@ import org.jspecify.annotations.Nullable;
  * would end up reading from the journal, which costs even more, and stay behind.
  *
  * <p>A {@link Feed} is <em>starved</em> while it has messages left in memory after a poll, and its
- * client has credit and a writable socket. While a topic has a starved feed, its confirmations wait
- * for up to {@value #MAX_DELAY_MILLIS} ms. The messages themselves are stored and visible as usual.
- * A subscriber that stops reading or acknowledging, or that reads from the journal, is not starved.
+ * client has credit and a writable socket. If the credit then runs out, the feed stays starved
+ * until its event loop has read its sockets once more, because a busy loop leaves acknowledgements
+ * unread. While a topic has a starved feed, its confirmations wait for up to {@value
+ * #MAX_DELAY_MILLIS} ms. The messages themselves are stored and visible as usual. A subscriber that
+ * stops reading or acknowledging, or that reads from the journal, is not starved.
  */
 final class Pacing {
   static final long MAX_DELAY_MILLIS = 10;

@@ -147,7 +147,43 @@ final class PacingTest {
         });
   }
 
+  @Test
+  void aSubscriberStaysStarvedIfItsAcknowledgementsWaitForTheBroker() {
+    feed.window = 520;
+    deliverBacklog(Integer.MAX_VALUE, () -> publish("t", "first"));
+    assertThat(confirmedAfter(0)).isEmpty();
+
+    acknowledgeUpTo(1_100);
+    assertThat(confirmedAfter(0)).isEmpty();
+    acknowledgeUpTo(2_000);
+    assertThat(confirmedAfter(0)).containsExactly("first");
+  }
+
+  @Test
+  void aSubscriberThatAcknowledgesSlowlyDelaysNothing() {
+    feed.window = 600;
+    deliverBacklog(Integer.MAX_VALUE, () -> {});
+    readSubscriberSocket();
+
+    acknowledgeUpTo(610);
+    publish("t", "first");
+    assertThat(feed.delivered).isEqualTo(610);
+    assertThat(confirmed).containsExactly("first");
+  }
+
+  private void acknowledgeUpTo(int window) {
+    feed.window = window;
+    scheduler.unblock();
+    scheduler.deliver();
+  }
+
+  /** Runs the subscriber's event loop, which finds nothing to read. No time passes. */
+  private void readSubscriberSocket() {
+    subscriber.runPendingTasks();
+  }
+
   private void assertConfirmsAtOnce() {
+    readSubscriberSocket();
     assertThat(feed.delivered).isLessThan(BACKLOG);
     assertThat(confirmedAfter(0)).containsExactly("first");
     publish("t", "second");
@@ -156,6 +192,7 @@ final class PacingTest {
 
   private void deliverBacklog(int credit, Runnable duringSecondPoll) {
     publisher.freezeTime();
+    subscriber.freezeTime();
     var options = SubscribeOptions.unnamed().withCapacity(2 * BACKLOG);
     feed.attach(broker.subscribe("t", options, feed::ready));
     scheduler.add(feed);
