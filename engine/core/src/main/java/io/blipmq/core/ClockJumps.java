@@ -32,7 +32,10 @@ final class ClockJumps {
     this.table = registry.tables().table(TABLE);
   }
 
-  /** Replays the log, which brings the jumps only after the messages that they concern. */
+  /**
+   * Replays the log. A jump is stored after the messages that it affects, so their deadlines are
+   * corrected at the end.
+   */
   void replay(MessageLog log, MessageLog.Reader recovery) {
     clock.replaying(true);
     log.replay(
@@ -68,7 +71,7 @@ final class ClockJumps {
     clock.replaying(false);
   }
 
-  /** Handles the jumps since the last call. */
+  /** Handles the clock jumps that were detected since the last call. */
   synchronized void round() {
     long jumps = clock.check();
     if (jumps == handled) {
@@ -88,7 +91,10 @@ final class ClockJumps {
         .map(Partition::recovery);
   }
 
-  /** Returns true once after delayed messages got due times that only a checkpoint stores. */
+  /**
+   * Returns and clears the request for a checkpoint. A clock jump requests one when it changes the
+   * due times of delayed messages, because only a checkpoint stores the new times.
+   */
   boolean takeCheckpointRequest() {
     return dueTimesChanged.getAndSet(false);
   }

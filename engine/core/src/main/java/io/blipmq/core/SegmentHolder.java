@@ -17,7 +17,10 @@ import java.util.Set;
 public record SegmentHolder(long segment, String topic, Optional<String> group) {
   private static final int MAX_GROUPS = 16;
 
-  /** Returns the holders of some segments as of the last round; a sample if there are many. */
+  /**
+   * Returns the holders of these segments, as of the log's last attempt to free space. Returns a
+   * sample if there are many.
+   */
   static Set<SegmentHolder> find(EngineNeeds needs, Set<Long> segments) {
     Set<SegmentHolder> holders = new LinkedHashSet<>();
     for (LogNeeds.Pin pin : needs.pins().get()) {

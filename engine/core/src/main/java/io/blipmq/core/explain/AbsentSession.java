@@ -3,7 +3,7 @@ package io.blipmq.core.explain;
 import java.time.Duration;
 
 /**
- * An MQTT session that holds segments of the journal while its client is offline.
+ * An MQTT session that keeps journal segments from being deleted while its client is offline.
  *
  * @param heldBytes the size of those segments
  * @param lag how many messages wait for the client

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 
 /** Checks whether an MQTT session whose client is away fills the journal. */
 record AbsentSessionCheck(EngineView engine) implements Check {
-  /** A session is reported when it holds the journal's limit divided by this number. */
+  /** A session is reported once it holds 1/SHARE of the journal's size limit. */
   private static final int SHARE = 10;
 
   private static final long BYTES_WITHOUT_LIMIT = 1L << 30;
@@ -35,7 +35,7 @@ record AbsentSessionCheck(EngineView engine) implements Check {
         .forEach(one -> found.accept(finding(one, limit)));
   }
 
-  /** Returns the sessions as of the journal's last round, heaviest first. */
+  /** Returns the offline sessions as of the journal's last cleanup, those that hold most first. */
   List<AbsentSession> sessions() {
     Map<Integer, List<LogNeeds.Pin>> byTopic =
         engine.services().pins().get().stream().collect(Collectors.groupingBy(LogNeeds.Pin::topic));

@@ -5,10 +5,10 @@ import java.util.function.Consumer;
 
 /** Looks for one kind of problem. For threads that may be busy for milliseconds. */
 public interface Check {
-  /** Returns its name for the list of checks, such as {@code memory}. */
+  /** Returns the name shown in the list of checks, such as {@code memory}. */
   String name();
 
-  /** Reports its findings; a healthy broker has none. */
+  /** Reports the check's findings; a healthy broker has none. */
   void run(Consumer<Finding> found);
 
   /** Reports what it finds about one topic. */

@@ -34,7 +34,7 @@ final class DeadLetterCauses {
     WORKER_LOST(
         "was running when its worker died",
         "Find out why these messages crash the worker; it may be running out of memory."),
-    /** A letter of an earlier release. */
+    /** A dead letter from an earlier release, which did not record the cause. */
     UNKNOWN("failed or passed its deadline", "Fix the cause.");
 
     final String text;
@@ -59,7 +59,7 @@ final class DeadLetterCauses {
     }
   }
 
-  /** The causes of the oldest pending letters with their counts, the most frequent one first. */
+  /** Counts the causes of the oldest pending dead letters; the most frequent cause comes first. */
   static List<Map.Entry<Cause, Long>> ofPending(Partition letters, PendingDeadLetters pending) {
     return read(letters, pending.first(letters)).entrySet().stream()
         .filter(letter -> pending.count(letters, letter.getKey(), letter.getKey() + 1) > 0)
@@ -72,7 +72,7 @@ final class DeadLetterCauses {
         .toList();
   }
 
-  /** The headers of a few letters from an offset on. */
+  /** Reads the headers of a few dead letters, starting at an offset. */
   private static NavigableMap<Long, Headers> read(Partition letters, long from) {
     NavigableMap<Long, Headers> found = new TreeMap<>();
     long[] bytes = {0};

@@ -25,7 +25,7 @@ public final class Explainer {
         throw new BlipException.InvalidRequest("this broker has no journal segments");
       };
 
-  /** Creates one for a view with live collections. */
+  /** Creates an explainer. The view's collections must reflect later changes of the engine. */
   public Explainer(EngineView engine) {
     this.engine = engine;
     this.finder = new MessageFinder(engine.services().budget());
@@ -41,7 +41,7 @@ public final class Explainer {
                 new AbsentSessionCheck(engine)));
   }
 
-  /** Returns what the checks see. */
+  /** Returns the view of the engine that the checks use. */
   public EngineView engine() {
     return engine;
   }
@@ -128,9 +128,7 @@ public final class Explainer {
     return Report.of("segment", segments.apply(file));
   }
 
-  /**
-   * MQTT sessions that hold segments of the journal while their clients are away, heaviest first.
-   */
+  /** Returns the offline MQTT sessions that hold journal segments, those that hold most first. */
   public List<AbsentSession> absentSessions() {
     return new AbsentSessionCheck(engine).sessions();
   }

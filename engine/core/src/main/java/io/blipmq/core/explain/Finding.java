@@ -26,7 +26,7 @@ public record Finding(
     actions = List.copyOf(actions);
   }
 
-  /** Creates one that is not about a topic. */
+  /** Creates a finding that is not about a topic. */
   public Finding(String code, Severity severity, String title, String why, String remedy) {
     this(code, severity, title, why, remedy, List.of(), "", "");
   }

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 
 /** Checks whether every group with a backlog makes progress. */
 record GroupCheck(EngineView engine) implements Check {
-  /** Allows for consumers that restart, or poll over HTTP only now and then. */
+  /** The grace period, which allows for consumers that restart or poll over HTTP only rarely. */
   static final Duration PATIENCE = Duration.ofMinutes(1);
 
   /** A message that has failed this often would be a dead letter under the default settings. */
@@ -43,7 +43,10 @@ record GroupCheck(EngineView engine) implements Check {
     }
   }
 
-  /** Returns whether a group is unattended. MQTT sessions never are: their clients can be away. */
+  /**
+   * Whether a group has been without consumers for too long. Never true for an MQTT session, whose
+   * client may be offline.
+   */
   private static boolean isLeft(Subscription subscription, Progress progress) {
     return subscription.named()
         && !subscription.pattern().isEmpty()
@@ -79,13 +82,13 @@ record GroupCheck(EngineView engine) implements Check {
         .with(new Action.ExplainGroup(subscription.pattern(), subscription.name()));
   }
 
-  /** Returns a finding if waiting for retries is the main thing that the group does. */
+  /** Returns a finding if the group is mainly waiting for retries. */
   static Optional<Finding> retrying(Subscription subscription, Progress progress) {
     if (progress.lag() == progress.inFlight()) {
       return Optional.empty();
     }
     Retries retries = subscription.retries();
-    // Between two requests nothing is in flight, however well the other messages are moving.
+    // A group polled over HTTP has nothing in flight between requests, so use its lag instead.
     long others = progress.polled() ? progress.lag() - retries.messages() : progress.inFlight();
     if (retries.messages() <= others) {
       return Optional.empty();

@@ -16,7 +16,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
   private static final int MAX_CONSUMERS = 10;
   private static final int MAX_LETTER_TOPICS = 10;
 
-  /** The cause first, then its dead letters, then what each consumer does. */
+  /** Returns the findings: the main cause, then the dead letters, then each consumer's activity. */
   List<Finding> explain() {
     List<Finding> found = new ArrayList<>();
     found.add(about(withoutLinkToThisReport(cause())));
@@ -40,7 +40,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
     return found;
   }
 
-  /** Returns its pending dead letters, for each of its topics that has some. */
+  /** Returns the group's pending dead letters, for each of its topics that has some. */
   private Stream<PendingDeadLetters.Count> letters() {
     String group = DeadLetters.owner(subscription);
     return subscription.partitions().stream()
@@ -69,7 +69,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
             .toArray(Action[]::new));
   }
 
-  /** Returns the main reason for its current state. */
+  /** Returns the main reason for the group's current state. */
   Finding cause() {
     Progress progress = subscription.progress();
     if (subscription.isPaused()) {
@@ -109,7 +109,10 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
     return GroupCheck.retrying(subscription, progress).orElseGet(() -> moving(progress));
   }
 
-  /** A worker that hangs while it extends its deadline looks just like one with a long job. */
+  /**
+   * Reports a long-held message as information only: a worker that hangs while it extends its
+   * deadline cannot be told from one with a long job.
+   */
   private Finding slow(Progress progress, Duration oldest) {
     return new Finding(
         "group-busy",
@@ -133,8 +136,8 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
   }
 
   /**
-   * Polling requests are consumers only while they hold messages, so their number and credit mean
-   * nothing.
+   * Describes a group that is polled over HTTP. Requests are consumers only while they hold
+   * messages, so their number and credit mean nothing.
    */
   private Finding polled(Progress progress) {
     return new Finding(

@@ -25,7 +25,7 @@ record LogCheck(EngineView engine) implements Check {
     }
   }
 
-  /** The health's reason has two parts: the problem, then the remedy. */
+  /** Builds a finding from the health's reason, which has the form {@code problem; remedy}. */
   private Finding finding(String code, Severity severity, String title, MessageLog.Health health) {
     String[] parts = health.reason().split("; ", 2);
     String remedy = parts.length > 1 ? sentence(parts[1]) : "";

@@ -138,7 +138,7 @@ record MessageExplainer(
     return finding.about(partition.topic().name(), subscription.name());
   }
 
-  /** The message has not been delivered, so the group's own obstacle applies to it. */
+  /** Explains an undelivered message with whatever holds up its group. */
   private Finding waits(Subscription subscription, String where) {
     Finding cause = new GroupExplainer(engine, subscription).cause();
     return finding(
@@ -205,7 +205,7 @@ record MessageExplainer(
     };
   }
 
-  /** The group no longer knows how the message ended, but a dead letter of it would say. */
+  /** Explains a settled message whose outcome the group has forgotten; checks for a dead letter. */
   private Finding forgotten(Subscription subscription) {
     boolean hasAllLetters =
         subscription.keepsDeadLetters()

@@ -21,7 +21,7 @@ public record Report(List<Finding> findings, int more, List<String> checked) {
     return new Report(found, checks.stream().map(Check::name).distinct().toList());
   }
 
-  /** Creates the report on one object, whose first finding is the cause. */
+  /** Creates the report on one topic, group or other subject; its first finding is the cause. */
   static Report of(String what, List<Finding> findings) {
     return new Report(findings, 0, List.of(what));
   }

@@ -1,6 +1,7 @@
 /**
- * Why something does not work, and what to do about it: for the HTTP API, the command line and the
- * console alike. Reads the engine's state when asked, changes nothing, and costs nothing otherwise.
+ * Explains why something does not work and what to do about it, for the HTTP API, the command line
+ * and the console. Reads the engine's state when asked, changes nothing, and costs nothing
+ * otherwise.
  *
  * <pre>
  *   Explainer ──▶ Check: GroupCheck, PublisherCheck, MissedMessageCheck, … ──▶ Finding ──▶ Action

@@ -9,8 +9,8 @@ import java.util.random.RandomGenerator;
  * repeatably.
  *
  * @param nanos the monotonic clock; all waiting is measured with it
- * @param wall the wall clock; only for what people and other machines read
- * @param random jitter and numbers; must be safe for use by several threads
+ * @param wall the wall clock; only for times that people and other machines read
+ * @param random the source of jitter and random numbers; must be thread-safe
  * @param manual whether timers run only when {@code Broker.runTimers} is called; else the broker
  *     has a thread for them
  * @param inStep whether both clocks run at the same rate, so that a difference means that the wall
@@ -22,19 +22,19 @@ public record Environment(
     RandomGenerator random,
     boolean manual,
     boolean inStep) {
-  /** Creates one for a test whose clocks run independently; the engine looks for no jumps. */
+  /** Creates an environment for a test whose clocks run independently; jumps are not detected. */
   public Environment(
       LongSupplier nanos, InstantSource wall, RandomGenerator random, boolean manual) {
     this(nanos, wall, random, manual, false);
   }
 
-  /** The machine's own. */
+  /** Returns the environment with the machine's real clocks. */
   public static Environment system() {
     return new Environment(
         System::nanoTime, InstantSource.system(), new SharedRandom(), false, true);
   }
 
-  /** {@link java.util.concurrent.ThreadLocalRandom}, whichever thread asks. */
+  /** Delegates to the calling thread's {@link java.util.concurrent.ThreadLocalRandom}. */
   private static final class SharedRandom implements RandomGenerator {
     @Override
     public long nextLong() {

@@ -32,37 +32,38 @@ public interface LogNeeds {
 
   /**
    * Asks the engine to give up a partition's history up to and including an offset, because space
-   * is short. The engine appends a record that says so; once the log has it, the messages are not
-   * needed.
+   * is short. The engine appends a record that says so; once that record is stored, the messages
+   * are not needed.
    */
   void evict(int topic, int partition, long last);
 
   /**
-   * Reports which segments are required, and for which partitions. Called at the end of each round.
+   * Reports which segments are required, and for which partitions. Called each time that the log
+   * has finished freeing space.
    */
   void pinned(List<Pin> pins);
 
   /**
-   * Names the holder of most of those segments, for a message to publishers; empty if there is
-   * none.
+   * Names the topic or group that holds most of these segments, for an error message to publishers;
+   * empty if there is none.
    */
   String heaviest(List<Pin> pins);
 
   /** Why messages are kept, from the least to the most important. */
   enum Need {
-    /** They are not needed. */
+    /** The messages are not needed. */
     NONE,
-    /** For groups that come later; somebody has read them. */
+    /** The messages are kept for future groups, and have been read at least once. */
     HISTORY,
-    /** For groups that come later; nobody has read them yet. */
+    /** The messages are kept for future groups, and nobody has read them yet. */
     UNREAD_HISTORY,
     /** A group has not settled them, or a configured retention keeps them. */
     REQUIRED
   }
 
   /**
-   * A segment holds messages of that partition between two offsets, both included, and some of them
-   * are needed.
+   * A segment that must be kept because some of its messages are needed. It holds this partition's
+   * messages from {@code firstOffset} to {@code lastOffset}, inclusive.
    *
    * @param segment the segment's first record
    * @param bytes what the segment takes on disk

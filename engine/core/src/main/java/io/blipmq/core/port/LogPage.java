@@ -20,11 +20,12 @@ public final class LogPage {
    * A page of the first {@code size} elements.
    *
    * @param arrivals as {@link LogRecord.Publish#arrival}; missing elements count as 0
-   * @param nextOffset everything the log has below it, from where the reading began, is in the page
+   * @param nextOffset the page has every stored message from the start of the read to just before
+   *     this offset
    * @param place where the next page begins, for {@link ReadRequest#place}
-   * @param lost what could not be read: from (inclusive), to (exclusive), from, to, …
+   * @param lost the unreadable ranges, as pairs of from (inclusive) and to (exclusive)
    */
-  // style: three arrays side by side, so that a message needs no object around it
+  // style: three parallel arrays, so that a message needs no wrapper object
   public LogPage(
       long[] offsets,
       Message[] messages,
@@ -48,14 +49,14 @@ public final class LogPage {
     this(offsets, messages, new long[0], size, nextOffset, place, lost);
   }
 
-  /** Chooses the instance that stands for a message. */
+  /** Replaces a message with an equal instance, so that readers can share one copy. */
   @FunctionalInterface
   public interface Replacement {
     /** Returns the message, or one with the same content. */
     Message of(long offset, Message message);
   }
 
-  /** Returns a page with the chosen instances; this page if they are all its own. */
+  /** Returns a page with the replaced messages, or this page if none was replaced. */
   @SuppressWarnings("ReferenceEquality") // the identity of the instances is the point
   public LogPage replacing(Replacement replacement) {
     Message[] chosen = messages;

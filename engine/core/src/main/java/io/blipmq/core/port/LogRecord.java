@@ -14,11 +14,11 @@ public sealed interface LogRecord {
   /**
    * Messages published as a unit, at contiguous offsets.
    *
-   * @param producer who sent it, 0 if it did not say; with {@code sequence} it lets the broker
-   *     recognize what is sent again after a reconnect
-   * @param sequence the producer's number of this publish, rising
+   * @param producer the sender's id, or 0 if it gave none; with {@code sequence} it lets the broker
+   *     recognize a resend after a reconnect
+   * @param sequence the producer's increasing number for this publish
    * @param dedupMillis when the window of their deduplication ids began, in milliseconds since
-   *     1970; 0 if they have none that count
+   *     1970; 0 if they are not deduplicated
    * @param arrival orders them among the messages of other partitions; 0 if no reader needed that
    */
   record Publish(
@@ -37,12 +37,12 @@ public sealed interface LogRecord {
     /** The header that names the only group to receive a resent dead letter. */
     public static final String ONLY_FOR = "blip-only-for";
 
-    /** Whether a schedule has published it; the message's headers say which, and for what time. */
+    /** Whether a schedule published the message; its headers name the schedule and the due time. */
     public boolean isScheduled() {
       return producer == 0 && sequence == SCHEDULED;
     }
 
-    /** Whether it holds a resent dead letter; publishers cannot set that header. */
+    /** Whether the record holds a resent dead letter; publishers cannot set {@link #ONLY_FOR}. */
     public boolean isResent() {
       return messages.size() == 1 && messages.getFirst().headers().getOrNull(ONLY_FOR) != null;
     }
@@ -62,9 +62,9 @@ public sealed interface LogRecord {
   /**
    * A message that becomes visible later; has no offset yet.
    *
-   * @param delayed its number, never used again
-   * @param dueMillis when, in milliseconds since 1970
-   * @param partition where it goes then; {@link #BY_KEY} if its key decides
+   * @param delayed the delayed message's id, which is never reused
+   * @param dueMillis when it becomes visible, in milliseconds since 1970
+   * @param partition its target partition; {@link #BY_KEY} if its key decides
    */
   record Delay(
       int topic,
@@ -81,8 +81,8 @@ public sealed interface LogRecord {
     private static final long AGAIN = -1;
 
     /**
-     * Repeats a delayed message in a checkpoint. The log must accept it, as it does all broker
-     * state.
+     * Creates the record that repeats a delayed message in a checkpoint. The log must accept it, as
+     * it accepts all records of broker state.
      */
     public static Delay again(
         int topic, int partition, long delayed, long dueMillis, Message message) {
@@ -125,9 +125,9 @@ public sealed interface LogRecord {
   enum TopicOrigin {
     /** The record comes from a release that did not store the origin. */
     UNKNOWN,
-    /** Somebody has created it, or set its options. */
+    /** A user created the topic explicitly, or set its options. */
     DECLARED,
-    /** Its first use has created it. */
+    /** The topic was created automatically by its first use. */
     IMPLICIT
   }
 
@@ -208,11 +208,11 @@ public sealed interface LogRecord {
   /** A named subscription's own settings were replaced. */
   record SubscriptionAltered(int subscription, Map<String, String> settings) implements LogRecord {}
 
-  /** A named subscription is gone. */
+  /** A named subscription was deleted. */
   record SubscriptionClosed(int subscription) implements LogRecord {}
 
   /**
-   * Begins a checkpoint and a segment: a start needs no earlier record to rebuild the broker's
+   * Begins a checkpoint and a segment: a restart needs no earlier record to rebuild the broker's
    * state. Up to the {@link CheckpointEnd}, and mixed with other records, the log repeats topics,
    * partitions, delayed messages, producers, subscriptions and their settlements, each as it is
    * when its record is appended.
@@ -249,7 +249,7 @@ public sealed interface LogRecord {
   record Stamped(int topic, int partition, long fromOffset, long lastMillis) implements LogRecord {}
 
   /**
-   * The history that a partition without its own retention keeps for later groups. Written when
+   * The history that a partition without its own retention keeps for future groups. Written when
    * part of it is evicted, and in each checkpoint.
    *
    * @param first the first offset that is kept
@@ -260,8 +260,8 @@ public sealed interface LogRecord {
 
   /**
    * The next {@code count} records are the last records of an entry in the cluster's log. If an
-   * entry has a {@link CheckpointBegin} in the middle, this record is repeated after it, because a
-   * start begins to read there.
+   * entry has a {@link CheckpointBegin} in the middle, this record is repeated after it, because
+   * replay begins at the checkpoint.
    *
    * @param term the term of the leader that proposed the entry
    * @param index the entry's number
@@ -284,8 +284,8 @@ public sealed interface LogRecord {
   record ProducerState(long producer, long allBelow, List<Long> stored) implements LogRecord {}
 
   /**
-   * Deduplication ids that are within their window, in a checkpoint. An empty one confirms a
-   * duplicate: when it is durable, so is the original before it.
+   * Deduplication ids that are within their window, in a checkpoint. An empty record is also used
+   * to confirm a duplicate: once it is durable, so is the original message before it.
    *
    * @param ids three numbers for each: both halves of its hash, and when its window began, in
    *     milliseconds since 1970

@@ -9,9 +9,9 @@ package io.blipmq.core.port;
  * @param syncMaxNanos the longest sync
  * @param storedBytes the log's size on disk
  * @param maxBytes its size limit; 0 if there is none
- * @param historyBytes the part that is kept only for later groups
- * @param unneededBytes the part that only a start would read; two checkpoints free it
- * @param sinceCheckpointBytes how much a start would read after the last checkpoint
+ * @param historyBytes the part that is kept only for future groups
+ * @param unneededBytes the part that is kept only for replay at startup; two checkpoints free it
+ * @param sinceCheckpointBytes how much a restart would replay after the last checkpoint
  * @param checkpointDue whether it is time for another checkpoint
  */
 public record LogStats(
@@ -25,7 +25,7 @@ public record LogStats(
     long unneededBytes,
     long sinceCheckpointBytes,
     boolean checkpointDue) {
-  /** A log that has done nothing. */
+  /** The counters of an unused log: all zero. */
   public static final LogStats NONE = new LogStats(0, 0, 0, 0, 0, 0, 0, 0, 0, false);
 
   /** Returns a copy with another {@link #sinceCheckpointBytes}. */

@@ -1,7 +1,8 @@
 package io.blipmq.core.port;
 
 /**
- * The thread that answers a log's appends. It must not wait for an answer, which only it can give.
+ * The thread that confirms a log's appends. It must never wait for a confirmation, because it would
+ * be waiting for itself.
  */
 public final class LogThread extends Thread {
   /** Creates a daemon thread, without starting it. */

@@ -9,22 +9,22 @@ import io.blipmq.api.Durability;
  * <p>{@link #replay} is called once, before the first append, by the thread that opens the broker.
  * {@link #append} may be called by any thread and never waits for the disk; records are stored in
  * the order of the calls, and listeners are called in that order, by the log's own thread or by an
- * {@link EventLoopThread} after its tasks; only a record that is refused at once may be answered
- * within the call.
+ * {@link EventLoopThread} after its tasks; only if a record is refused at once may its listener be
+ * called from within {@code append}.
  */
 public interface MessageLog extends AutoCloseable {
   /**
    * Passes every record of the log to the reader, in order.
    *
    * @throws BlipException.StorageFailed if the log is damaged, and its recovery policy does not
-   *     allow a start without the lost records
+   *     allow starting without the lost records
    */
   void replay(Reader reader);
 
   /**
-   * Appends a record, makes it as durable as the policy or {@code atLeast} asks, whichever is more,
-   * and then tells the listener. After a failure, this and all later appends fail until the log has
-   * recovered.
+   * Appends a record, makes it as durable as the stricter of the policy and {@code atLeast}
+   * requires, and then calls the listener. After a failure, this and all later appends fail until
+   * the log has recovered.
    */
   void append(LogRecord record, Durability atLeast, AppendListener listener);
 
@@ -35,8 +35,8 @@ public interface MessageLog extends AutoCloseable {
   void read(ReadRequest request, PageListener listener);
 
   /**
-   * Frees space that nobody needs, asynchronously. Keeps everything that a start from either of the
-   * last two checkpoints would read. Any thread.
+   * Frees space that nobody needs, asynchronously. Keeps everything that recovery from either of
+   * the last two checkpoints would read. Any thread.
    */
   void reclaim(LogNeeds needs);
 
@@ -60,9 +60,7 @@ public interface MessageLog extends AutoCloseable {
   /** Counters since the log was opened. Any thread, does not block. */
   LogStats stats();
 
-  /**
-   * Takes no further appends, finishes those it has, syncs, and releases the storage. Idempotent.
-   */
+  /** Refuses new appends, finishes pending ones, syncs, and releases the storage. Idempotent. */
   @Override
   void close();
 
@@ -82,26 +80,30 @@ public interface MessageLog extends AutoCloseable {
      * Lets the reader free memory that it no longer needs. A log that replays for a long time,
      * because it follows another engine, calls this between two records, about once a second.
      *
-     * @return the log's needed parts, valid until the next call; for any thread
+     * @return which parts of the log are still needed; valid until the next call, for any thread
      */
     default LogNeeds pause() {
       return LogNeeds.EVERYTHING;
     }
   }
 
-  /** Learns how an append ended; called exactly once, must not block. */
+  /** Receives the outcome of an append. Called exactly once; must not block. */
   interface AppendListener {
     /** The record is stored with this durability. */
     void appended(Durability durability);
 
-    /** Not stored: {@link BlipException.StorageFull}, {@link BlipException.StorageFailed}, … */
+    /**
+     * The record was not stored: {@link BlipException.StorageFull}, {@link
+     * BlipException.StorageFailed}, …
+     */
     void failed(BlipException reason);
   }
 
-  /** Learns how a read ended; called exactly once, must not block. */
+  /** Receives the outcome of a read. Called exactly once; must not block. */
   interface PageListener {
     /**
-     * The page; empty with {@code nextOffset} at the request's end if the log has nothing there.
+     * Receives the page. If the log has no messages in the range, the page is empty and its {@code
+     * nextOffset} is the end of the request.
      */
     void read(LogPage page);
 

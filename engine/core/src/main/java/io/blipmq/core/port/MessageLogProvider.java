@@ -6,9 +6,9 @@ import java.util.OptionalLong;
 /** Opens the log of an embedded broker; found with {@link java.util.ServiceLoader}. */
 public interface MessageLogProvider {
   /**
-   * Opens the log in a folder, which is made if it is missing, and locks it.
+   * Opens the log in a folder, which is created if it is missing, and locks it.
    *
-   * @param maxBytes what it may take on disk; 0 for no limit, empty for the log's default
+   * @param maxBytes the size limit on disk; 0 for no limit, empty for the log's default
    * @throws io.blipmq.api.BlipException.StorageFailed if that fails, or another process holds it
    */
   MessageLog open(String folder, FsyncPolicy policy, OptionalLong maxBytes);

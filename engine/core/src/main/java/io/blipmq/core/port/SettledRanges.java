@@ -13,10 +13,13 @@ import java.util.TreeMap;
 public final class SettledRanges {
   private long floor;
 
-  /** From (inclusive) to to (exclusive); they neither touch one another nor the floor. */
+  /**
+   * Maps the start of each range (inclusive) to its end (exclusive). No range touches another or
+   * the floor.
+   */
   private final TreeMap<Long, Long> ranges = new TreeMap<>();
 
-  /** How many offsets the ranges have. */
+  /** The total number of offsets in the ranges. */
   private long covered;
 
   /** Starts with everything below an offset settled. */
@@ -66,7 +69,7 @@ public final class SettledRanges {
     return next == null ? Long.MAX_VALUE : next;
   }
 
-  /** Like {@link #missing}, but looks only at the ranges outside. */
+  /** Like {@link #missing}, but faster if most settled ranges lie between the two offsets. */
   public long missingOfTail(long from, long to) {
     long end = Math.max(to, end());
     return end - floor - covered - missing(floor, from) - missing(to, end);
@@ -157,8 +160,8 @@ public final class SettledRanges {
 
   /** Applies a journal record. */
   public void add(LogRecord.Settle record) {
-    // A lower floor means a seek back whose own record was damaged. The messages that the seek
-    // wanted redelivered must not count as settled.
+    // A lower floor means that the group was moved back, and the record of that seek was damaged.
+    // The messages that the seek should redeliver must not count as settled.
     if (record.whole() || record.floor() < floor) {
       floor = record.floor();
       ranges.clear();

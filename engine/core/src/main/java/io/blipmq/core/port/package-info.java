@@ -1,11 +1,11 @@
 /**
- * What the engine asks of the world: a durable log. Implementations live elsewhere.
+ * The interfaces that the engine depends on, chiefly a durable log. Implementations live elsewhere.
  *
  * <pre>
  *   core ──▶ MessageLog ◀── blipmq-journal   segments on a local disk
  *                 ▲     ◀── blipmq-cluster   replicated
  *                 │
- *             LogRecord    what is in it: the broker's state is what one gets by reading the
+ *             LogRecord    the log's contents: the broker's state is the result of reading the
  *                          records in order; nothing else is authoritative
  * </pre>
  *

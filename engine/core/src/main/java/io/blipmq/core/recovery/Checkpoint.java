@@ -22,12 +22,12 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Periodically writes the broker's state to the log, so that a start need not read older records.
+ * Periodically writes the broker's state to the log, so that a restart need not read older records.
  * Runs on the timer's thread, a slice at a time, while the broker keeps working.
  *
  * <p>Each part is appended under the same lock as its subject's own records, so the log has both in
  * the right order. A reader that starts at the checkpoint, and skips records about subjects that it
- * does not know yet, therefore rebuilds the broker's state. This takes three rules:
+ * does not know yet, therefore rebuilds the broker's state. Three rules make this work:
  *
  * <ul>
  *   <li>The parts begin only once the first record is confirmed. By then, producers, deduplication
@@ -38,8 +38,8 @@ import java.util.function.Predicate;
  * </ul>
  *
  * <p>The end follows when all parts are confirmed. A delayed message whose release is on its way to
- * the log gets another turn before that, because it still exists if the release is refused. If the
- * log refuses a part, the checkpoint has no end, and another one begins later.
+ * the log is visited again before the end, because it still exists if the release is refused. If
+ * the log refuses a part, the checkpoint has no end, and another one begins later.
  *
  * <p>Every checkpoint repeats delayed messages, tables and deduplication ids, so they keep no
  * segment on disk.
@@ -66,7 +66,7 @@ public final class Checkpoint extends Timeout {
 
   private final Queue<Consumer<Consumer<LogRecord>>> rest = new ArrayDeque<>();
 
-  /** Delayed messages that have another turn. */
+  /** The parts of delayed messages that were being released, and must be tried again. */
   private final Queue<Consumer<Consumer<LogRecord>>> releasing = new ArrayDeque<>();
 
   private Phase phase = Phase.TOPICS;
@@ -150,7 +150,7 @@ public final class Checkpoint extends Timeout {
     switch (phase) {
       case TOPICS -> {
         if (topics.isEmpty()) {
-          // A topic whose record precedes the beginning may be unlisted until the lock is free.
+          // Take the lock: a topic that was logged before the checkpoint may not be listed yet.
           topics.addAll(registry.locked(this::topicParts));
         }
         drain(topics, log);
@@ -219,7 +219,8 @@ public final class Checkpoint extends Timeout {
         registry.locked(() -> List.copyOf(registry.subscriptions().all()))) {
       parts.add(log -> locked(() -> registry.subscriptions().checkpoint(subscription, log)));
     }
-    // Write the partitions again: a start cannot use the settlements since their first part.
+    // Write the read marks of dead-letter topics again. Recovery ignores the settlements between a
+    // topic's part and its group's part, because it does not know the group yet.
     for (BrokerTopic topic : registry.topics().all()) {
       if (topic.hasDeadLetters()) {
         parts.add(log -> topic.partitions().forEach(partition -> partition.checkpointRead(log)));

@@ -42,7 +42,7 @@ public record EngineNeeds(
         entry instanceof DormantTopic dormant
             ? dormant.need(last)
             : partition(entry, partition).map(one -> one.need(first, last)).orElse(Need.NONE);
-    // A topic that has just become dormant needs nothing in its old form.
+    // If the topic has just become dormant, the old entry needs nothing, so ask the new one.
     boolean changed = need == Need.NONE && !Objects.equals(topics.entry(topic), entry);
     return changed ? need(topic, partition, first, last) : need;
   }
@@ -53,7 +53,7 @@ public record EngineNeeds(
         : Optional.empty();
   }
 
-  /** Returns the topic of that number, unless it is dormant or gone. */
+  /** Returns the topic with this id, unless it is dormant or deleted. */
   public Optional<BrokerTopic> awake(int id) {
     return topics.entry(id) instanceof BrokerTopic topic ? Optional.of(topic) : Optional.empty();
   }

@@ -4,9 +4,9 @@ import io.blipmq.core.port.LogNeeds;
 import java.util.List;
 
 /**
- * The needs of an engine that is still reading the log. The log is ahead of the engine, so an
- * unknown topic may be a future one. Only the leader evicts history, and its record arrives here in
- * turn.
+ * Tells the log which messages a follower's engine needs while it is still reading the log. The log
+ * is ahead of the engine, so an unknown topic may be one that the engine has not reached yet. Only
+ * the leader evicts history, and the follower learns of that from the leader's record.
  *
  * @param needs the needs of the records read so far
  * @param lastTopic the largest topic number in those records

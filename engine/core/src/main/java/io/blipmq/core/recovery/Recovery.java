@@ -36,10 +36,10 @@ import java.util.Optional;
  *
  * <p>On a follower, time decides only the age of a configured retention and of deduplication ids.
  * Everything else that expires or becomes due arrives as a record of the leader. {@code
- * FollowerPropertyTest} compares a follower with a start from the same log.
+ * FollowerPropertyTest} compares a follower with a broker restarted from the same log.
  */
 public final class Recovery implements MessageLog.Reader {
-  /** Memory is reclaimed again once its use has grown by the last figure divided by this. */
+  /** Memory is reclaimed again once its use exceeds {@code leftBytes} by 1/GROWTH. */
   private static final int GROWTH = 8;
 
   private final TopicRegistry topics;
@@ -132,7 +132,7 @@ public final class Recovery implements MessageLog.Reader {
 
   /**
    * Evicts messages that do not fit in memory; they stay in the log. Each pass visits every topic,
-   * so the next one waits until it can free something.
+   * so the next pass waits until memory use has grown enough to be worth it.
    */
   private void findMemory() {
     MemoryBudget budget = services.budget();

@@ -1,5 +1,5 @@
 /**
- * The broker's state in the log: reading it at a start, writing checkpoints, and telling the log
+ * The broker's state in the log: reading it at startup, writing checkpoints, and telling the log
  * which segments are still needed.
  *
  * <pre>

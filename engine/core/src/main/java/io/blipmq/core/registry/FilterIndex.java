@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * or pattern, or those that its session adds and removes. Changes require the registry lock.
  */
 final class FilterIndex {
-  /** The overhead of a filter in bytes, here and in its session together. */
+  /** The overhead of a filter in bytes, in this index and in its session together. */
   private static final long FILTER_BYTES = 320;
 
   private final MemoryBudget budget;
@@ -69,7 +69,7 @@ final class FilterIndex {
     filters.remove(subscription);
   }
 
-  /** Whether one of its filters matches a topic. */
+  /** Whether one of the subscription's filters matches the topic. */
   boolean reads(Subscription subscription, String topic) {
     return shapes.candidates(topic).stream().anyMatch(of(subscription)::contains);
   }

@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * Finds the filters that match a topic without trying each of them. Any thread.
  *
  * <p>The shape of a filter is where its wildcards stand: {@code home/+/lamp} and {@code
- * shop/+/till} have the same one. Only one filter of a shape can match a given topic, so the owner
- * looks that one up in its own map. Thousands of filters usually have a handful of shapes.
+ * shop/+/till} have the same one. Only one filter of a shape can match a given topic, so the caller
+ * looks that filter up in its own map. Thousands of filters usually have a handful of shapes.
  */
 public final class FilterShapes {
   /** How many filters have each shape; filters without wildcards are not counted. */
@@ -51,21 +51,21 @@ public final class FilterShapes {
     }
   }
 
-  /** Counts a filter that the owner has added. */
+  /** Counts a filter that the caller has added to its map. */
   public void add(String filter) {
     if (TopicName.isPattern(filter)) {
       shapes.merge(Shape.of(filter), 1, Integer::sum);
     }
   }
 
-  /** Stops counting a filter that the owner has removed. */
+  /** Stops counting a filter that the caller has removed from its map. */
   public void remove(String filter) {
     if (TopicName.isPattern(filter)) {
       shapes.computeIfPresent(Shape.of(filter), (shape, count) -> count == 1 ? null : count - 1);
     }
   }
 
-  /** Returns distinct filters that match a topic, including every matching one of the owner's. */
+  /** Returns distinct filters that match a topic, including every added filter that matches it. */
   public List<String> candidates(String topic) {
     if (shapes.isEmpty()) {
       return List.of(topic);

@@ -7,14 +7,14 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
- * Remembers how far the automatically removed topics had come, so that a new topic of the same name
- * continues from there. A reader that keeps offsets would otherwise skip its first messages.
- * Guarded by the registry lock.
+ * Remembers the end offset of each automatically deleted topic, so that a new topic with the same
+ * name continues from this <i>floor</i>. A reader that keeps offsets would otherwise skip its first
+ * messages. Guarded by the registry lock.
  *
- * <p>It takes bounded memory for any number of names. Each name has three of {@value #SLOTS} slots,
- * a slot has the largest offset of its names, and a name's floor is the smallest of its slots. So a
- * floor is never too low, but a name that was never used can have one above 0. The hashes of the
- * last {@value #MAX_NAMES} names tell those apart.
+ * <p>It takes bounded memory for any number of names. Each name hashes to three of {@value #SLOTS}
+ * slots, a slot holds the largest offset of its names, and a name's floor is the smallest of its
+ * slots. So a floor is never too low, but a name that was never used can have one above 0. The
+ * hashes of the last {@value #MAX_NAMES} names tell used names from unused ones.
  *
  * <p>Once a name has been forgotten, an unknown name may or may not have been used. A topic that
  * its first use creates then starts at the floor. An explicitly created one starts at 0, unless its
@@ -36,7 +36,7 @@ public final class OffsetFloors {
 
   private static final int ENTRY_BYTES = Short.BYTES + Long.BYTES;
 
-  /** The kinds of entries with a negative offset, which earlier releases ignore. */
+  /** The entry types in a checkpoint. Their offset is negative, so earlier releases ignore them. */
   private static final short TWO_NAMES = 0;
 
   private static final short NONE_FORGOTTEN = 1;
@@ -84,7 +84,7 @@ public final class OffsetFloors {
     for (int i = 0; i < SLOTS_PER_NAME; i++) {
       raise(slot(name, i), nextOffset);
     }
-    // Skipping duplicates only delays the first forgotten name, so it is pointless afterwards.
+    // A known name is skipped only to keep the ring from overflowing; afterwards, always add it.
     if (forgotten || !knows(hash(name))) {
       remember(hash(name));
     }
@@ -106,7 +106,7 @@ public final class OffsetFloors {
     return (int) (mixed >>> (Long.SIZE - SLOT_BITS * (index + 1))) & (SLOTS - 1);
   }
 
-  /** Has its highest bit set, which makes an entry that begins with it negative. */
+  /** Hashes a name. The highest bit is set, so an entry that begins with the hash is negative. */
   private static int hash(String name) {
     return name.hashCode() | Integer.MIN_VALUE;
   }

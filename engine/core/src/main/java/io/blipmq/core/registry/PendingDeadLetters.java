@@ -24,18 +24,22 @@ import java.util.function.ToLongFunction;
 /**
  * Tracks which dead letters are pending: stored, and neither resent nor discarded. Any thread.
  *
- * <p>The broker's own group {@link DeadLetters#RESENDING} consumes nothing, and settles the letters
- * that are no longer pending. The journal keeps every pending letter. It may ask for the space of
- * those that another group has acknowledged, because a program that archives dead letters must not
- * fill the journal. Such letters are discarded and logged first, so no list shows them afterwards.
+ * <p>The broker's own group {@link DeadLetters#RESENDING} consumes nothing, and settles the dead
+ * letters that are no longer pending. The journal keeps every pending dead letter. It may reclaim
+ * the space of those that another group has acknowledged, because a program that archives dead
+ * letters must not fill the journal. Such dead letters are discarded and logged first, so no list
+ * shows them afterwards.
  *
- * <p>A resend that stops halfway has to be repeated, often because the journal is full. So no
- * letters of a group are given up for an hour after a resend, even across a restart.
+ * <p>A resend that stops halfway has to be repeated, often because the journal is full. So none of
+ * a group's dead letters are evicted for an hour after a resend, even across a restart.
  */
 public final class PendingDeadLetters implements TopicRules.DeadLetterRetention {
   private static final Logger LOG = Logger.of(PendingDeadLetters.class);
 
-  /** By dead-letter topic, an empty message that was created at the last resend. */
+  /**
+   * The table of last resends. The key is the dead-letter topic, and the value is an empty message
+   * whose creation time is the time of the resend.
+   */
   private static final String RESENDS = "dead-letters/resends";
 
   private static final long HOLD_MILLIS = Duration.ofHours(1).toMillis();
@@ -44,7 +48,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
   private final Registry registry;
   private final Table resends;
 
-  /** The offsets before which the journal wants the space of acknowledged letters. */
+  /** For each partition, the offset before which acknowledged dead letters must be evicted. */
   private final Map<Partition, Long> evictions = new ConcurrentHashMap<>();
 
   PendingDeadLetters(Registry registry) {
@@ -53,8 +57,8 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
   }
 
   /**
-   * The pending letters of one group from one topic. Where both names together are too long for a
-   * topic's, they are the hashes that {@link DeadLetters#topic} has put in their place.
+   * The number of a group's pending dead letters from one topic. If the two names together are too
+   * long for a topic name, they are the hashes that {@link DeadLetters#topic} uses instead.
    */
   public record Count(String topic, String group, long letters) {}
 
@@ -75,29 +79,29 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
     return counts;
   }
 
-  /** Returns the number of a group's pending letters from one topic. Does not read the journal. */
+  /** Counts a group's pending dead letters from one topic. Does not read the journal. */
   public long count(String topic, String group) {
     return registry.topics().entry(DeadLetters.topic(topic, group)) instanceof BrokerTopic letters
         ? count(letters.partitions().getFirst())
         : 0;
   }
 
-  /** Returns the number of pending letters in the partition of a dead-letter topic. */
+  /** Counts the pending dead letters in the partition of a dead-letter topic. */
   public long count(Partition letters) {
     return count(letters, letters.firstKept(), letters.visible());
   }
 
-  /** Returns the number of pending letters from one offset (inclusive) to another (exclusive). */
+  /** Counts the pending dead letters from one offset (inclusive) to another (exclusive). */
   public long count(Partition letters, long from, long to) {
     return from >= to ? 0 : ask(letters, group -> group.unsettled(letters, from, to), to - from);
   }
 
-  /** Returns how many pending letters a group has acknowledged. */
+  /** Counts the pending dead letters that a group has acknowledged. */
   public long countAcknowledged(Partition letters) {
     return count(letters, letters.eviction().readRanges(letters.visible()));
   }
 
-  /** Returns an offset before which no letter is pending. */
+  /** Returns an offset before which no dead letter is pending. */
   public long first(Partition letters) {
     return Math.max(letters.firstKept(), ask(letters, group -> group.committed(letters), 0));
   }
@@ -110,12 +114,12 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
           .map(question::applyAsLong)
           .orElse(withoutGroup);
     } catch (BlipException e) {
-      // The group has no cursor there: it is being created, or the topic deleted.
+      // The group has no cursor here: the group is being created, or the topic is being deleted.
       return withoutGroup;
     }
   }
 
-  /** Attaches a consumer to the broker's own group; the caller unsubscribes it. */
+  /** Attaches a consumer to the {@link DeadLetters#RESENDING} group; the caller unsubscribes it. */
   public ConsumerState attach(Partition letters) {
     return registry.subscribe(
         letters.topic().name(),
@@ -127,7 +131,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
   }
 
   /**
-   * Discards letters without waiting for the journal, and returns how many were pending.
+   * Discards dead letters without waiting for the journal, and returns how many were pending.
    *
    * @param ranges pairs of offsets: from (inclusive), to (exclusive)
    */
@@ -156,7 +160,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
     return count;
   }
 
-  /** Keeps all pending letters of a topic for the next hour, because a resend begins. */
+  /** Protects a topic's pending dead letters from eviction for an hour, because a resend begins. */
   public void hold(Partition letters) {
     String name = letters.topic().name();
     long now = registry.services().millis();
@@ -171,7 +175,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
     return registry.services().clock().ageMillis(resend.createdMillis());
   }
 
-  /** Whether the topic has pending letters that a recent resend keeps. */
+  /** Whether a recent resend protects pending dead letters of this topic from eviction. */
   boolean holdsAny(BrokerTopic topic) {
     return isHeld(topic.name()) && count(topic.partitions().getFirst()) > 0;
   }
@@ -187,7 +191,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
           ? LogNeeds.Need.REQUIRED
           : LogNeeds.Need.NONE;
     }
-    // An eviction takes all earlier letters too, so they count as well.
+    // An eviction removes all earlier dead letters too, so they count as well.
     return count(letters, letters.eviction().readRanges(last + 1)) > 0
         ? LogNeeds.Need.UNREAD_HISTORY
         : LogNeeds.Need.NONE;
@@ -198,7 +202,10 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
     evictions.merge(letters, before, Math::max);
   }
 
-  /** Ends the holds that are over, and frees what the journal has asked for. The timer's thread. */
+  /**
+   * Ends expired resend protections, and evicts the dead letters whose space the journal has asked
+   * for. Runs on the timer thread.
+   */
   public void round() {
     resends
         .entries()
@@ -224,11 +231,11 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
                   : discard(letters, letters.eviction().readRanges(before)));
       logEviction(letters, count, "the journal needs their space");
     } catch (BlipException.QueueFull | BlipException.StorageFull e) {
-      // There is no room for the broker's group yet. The letters stay, and the journal asks again.
+      // No space for the tracking group yet. The dead letters stay, and the journal asks again.
     }
   }
 
-  /** Logs that pending letters are gone which a group has acknowledged. */
+  /** Logs the eviction of pending dead letters that a group had acknowledged. */
   static void logEviction(Partition letters, long count, String reason) {
     if (count > 0) {
       LOG.warn(

@@ -17,7 +17,7 @@ public final class RecordedFuture extends CompletableFuture<Void>
     this(0);
   }
 
-  /** Creates one for a settlement in which this many deliveries were not in flight. */
+  /** Creates the future of a settlement; {@code unknown} of its deliveries were not in flight. */
   public RecordedFuture(int unknown) {
     this.unknown = unknown;
   }
@@ -46,7 +46,7 @@ public final class RecordedFuture extends CompletableFuture<Void>
     completeExceptionally(reason);
   }
 
-  /** Waits for the log; throws its refusal. */
+  /** Waits for the log, and throws if it refused the change. */
   public void await() {
     await(this);
   }

@@ -51,9 +51,9 @@ public final class Registry {
   private volatile boolean shuttingDown;
 
   /**
-   * Creates an empty one.
+   * Creates an empty registry.
    *
-   * @param creatingTopic run before each topic is created
+   * @param creatingTopic runs before each topic is created
    */
   public Registry(
       RegistryConfig config,
@@ -161,7 +161,7 @@ public final class Registry {
     }
   }
 
-  /** Returns a topic of the broker's own; creates it if it is missing. */
+  /** Returns a topic that is reserved for the broker; creates it if it is missing. */
   public BrokerTopic ownTopic(String name) {
     BrokerTopic topic = topics.find(name);
     return topic != null ? topic : firstUse(name, true);
@@ -182,7 +182,7 @@ public final class Registry {
     });
   }
 
-  /** Whether a publish creates the topic; only the broker itself publishes to its own. */
+  /** Whether a publish may create the topic. Only the broker creates its reserved topics. */
   boolean mayCreate(String name) {
     return config.createTopics() || name.startsWith("$");
   }
@@ -215,7 +215,8 @@ public final class Registry {
   }
 
   /**
-   * Admits a topic's first reader even if state is full, because reading lets topics be deleted.
+   * Creates a subscription. A topic's first reader is admitted even if the memory for state is
+   * full, because a topic can be deleted once it has been read.
    */
   private Subscription createSubscription(
       String pattern,
@@ -239,7 +240,8 @@ public final class Registry {
   }
 
   /**
-   * Only a group creates the topic. Others wait for it, so a misspelt name leaves nothing behind.
+   * Creates the topic for a group. An unnamed subscription waits for the topic instead, so a
+   * misspelt name leaves nothing behind.
    */
   private void makeTopic(String pattern, boolean group, SubscribeOptions options) {
     boolean own = pattern.startsWith("$") && !pattern.startsWith(DeadLetters.PREFIX);
@@ -325,17 +327,17 @@ public final class Registry {
 
   // ---- the log
 
-  /** Calls the listener when the log has the last change of a topic. */
+  /** Calls the listener once the log has stored the topic's latest change. */
   public void afterRecorded(String topic, ConsumerState.RecordedListener listener) {
     afterRecorded(RetryingLog.Subject.topic(topic), listener);
   }
 
-  /** Calls the listener when the log has the last change of a group. */
+  /** Calls the listener once the log has stored the group's latest change. */
   public void afterRecorded(String pattern, String group, ConsumerState.RecordedListener listener) {
     afterRecorded(new RetryingLog.Subject(pattern, Optional.of(group)), listener);
   }
 
-  /** Calls the listener when the log has a consumer's new group, and where it starts. */
+  /** Calls the listener once the log has stored a consumer's new group and its start position. */
   public void afterRecorded(ConsumerState consumer, ConsumerState.RecordedListener listener) {
     state.ifPresentOrElse(log -> log.afterRecorded(consumer, listener), listener::recorded);
   }
@@ -344,7 +346,7 @@ public final class Registry {
     state.ifPresentOrElse(log -> log.afterRecorded(subject, listener), listener::recorded);
   }
 
-  // ---- the lock and the end
+  // ---- locking and shutdown
 
   /** Refuses publishes from now on. */
   public void beginShutdown() {

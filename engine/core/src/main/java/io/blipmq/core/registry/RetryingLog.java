@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A topic or subscription exists as soon as it is created, and later records follow the record
  * of its creation. If a full disk refuses that record, it is kept here and retried every second.
- * Until the log has it, every other append is refused for the same reason: a message for a topic
- * that the log does not know would be lost at the next start.
+ * Until it is stored, every other append is refused for the same reason: a message for a topic that
+ * the log does not know would be lost at the next restart.
  *
  * <p>When the log refuses a record, it also refuses all records appended before it reported that.
- * Every later append finds {@code owed} set.
+ * Every append after the report finds {@code owed} set, and is refused here.
  *
  * <p>The caller of a change waits for the log with {@link #afterRecorded}. On a full disk, a
  * creation fails. A deletion or alteration succeeds, because it may be what frees space.
@@ -51,13 +51,13 @@ public final class RetryingLog extends Timeout implements MessageLog {
   private final LongSupplier nanos;
   private final SharedReads sharedReads = new SharedReads();
 
-  /** The last change of each topic and group, until the log has it. Guarded by this. */
+  /** The latest change of each topic and group, until it is stored. Guarded by this. */
   private final Map<Subject, Change> unrecorded = new HashMap<>();
 
   /** The changes that the log has refused, in order. Guarded by this. */
   private final ArrayDeque<Change> refused = new ArrayDeque<>();
 
-  /** The number of retries in progress, and those that were refused again. Guarded by this. */
+  /** The number of retries in progress, and the retries refused again. Guarded by this. */
   private int underWay;
 
   private final ArrayDeque<Change> cameBack = new ArrayDeque<>();
@@ -65,7 +65,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
   /** The reason for refusing all other appends; null if no change awaits a retry. */
   private volatile @Nullable BlipException owed;
 
-  /** Whether appends are refused for good. Guarded by this. */
+  /** Whether appends are refused permanently. Guarded by this. */
   private boolean abandoned;
 
   public RetryingLog(MessageLog log, TimerWheel timers, LongSupplier nanos) {
@@ -109,7 +109,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
     log.append(record, Durability.MEMORY, change);
   }
 
-  /** Calls the listener when the log has the last change of a topic or group, or at once. */
+  /** Calls the listener once the latest change of a topic or group is stored; maybe at once. */
   void afterRecorded(Subject subject, ConsumerState.RecordedListener listener) {
     Change change;
     synchronized (this) {
@@ -126,7 +126,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
     }
   }
 
-  /** Calls the listener when the log has a consumer's new group and its start position. */
+  /** Calls the listener once the log has stored a consumer's new group and its start position. */
   void afterRecorded(ConsumerState consumer, ConsumerState.RecordedListener listener) {
     Subject group = Subject.group(consumer.subscription());
     boolean known;
@@ -250,13 +250,13 @@ public final class RetryingLog extends Timeout implements MessageLog {
     timers.schedule(this, nanos.getAsLong() + RETRY_NANOS);
   }
 
-  /** A change on its way to the log. Its fields are guarded by the log's monitor. */
+  /** A change that the log has not stored yet. Its fields are guarded by the log's monitor. */
   private final class Change implements AppendListener {
     private final Subject subject;
     private final LogRecord record;
     private final List<ConsumerState.RecordedListener> listeners = new ArrayList<>(1);
 
-    /** Why it was refused last; null on the first try. */
+    /** Why the log last refused the change; null on the first attempt. */
     private volatile @Nullable BlipException refusal;
 
     Change(Subject subject, LogRecord record) {

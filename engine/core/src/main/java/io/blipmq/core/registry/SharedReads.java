@@ -28,7 +28,7 @@ final class SharedReads {
 
   private record Entry(Place place, WeakReference<Message> message) {}
 
-  /** Returns a listener that hands on the page with shared messages in it. */
+  /** Returns a listener that replaces a page's large messages with the shared copies. */
   MessageLog.PageListener around(ReadRequest request, MessageLog.PageListener listener) {
     return new MessageLog.PageListener() {
       @Override

@@ -25,7 +25,7 @@ public final class SubscriptionRegistry {
   /** The memory of a subscription without its cursors and texts, in bytes. */
   private static final long SUBSCRIPTION_BYTES = 1_200;
 
-  /** A filter is kept as it was written, and in parts. */
+  /** A filter is stored twice: as text, and parsed into parts. */
   private static final int FILTER_COPIES = 2;
 
   private record Name(String pattern, String group) {}
@@ -66,7 +66,7 @@ public final class SubscriptionRegistry {
     return Optional.ofNullable(named.get(new Name(pattern, group)));
   }
 
-  /** Returns the refusal for a group that does not exist, with the pattern that may be meant. */
+  /** Returns the error for a missing group, with the pattern that the caller may have meant. */
   public BlipException noGroup(String pattern, String group) {
     String advice =
         reading(pattern).stream()
@@ -163,7 +163,7 @@ public final class SubscriptionRegistry {
     more.forEach(topic -> subscription.addTopic(topic, start));
   }
 
-  /** The topics that match a filter and none of the subscription's own. */
+  /** Returns the topics that match this filter and that the subscription does not read yet. */
   private List<BrokerTopic> unread(Subscription subscription, String filter) {
     return topics.readBy(filter).stream()
         .filter(topic -> !filters.reads(subscription, topic.name()))
@@ -192,20 +192,20 @@ public final class SubscriptionRegistry {
     return had;
   }
 
-  /** Forgets a subscription, and tells the journal; the caller ends it. */
+  /** Removes a subscription, and records that in the journal; the caller ends it. */
   public void remove(Subscription subscription) {
     if (forget(subscription)) {
       record(subscription, new LogRecord.SubscriptionClosed(subscription.id()));
     }
   }
 
-  /** Pauses or resumes a subscription, and tells the journal. */
+  /** Pauses or resumes a subscription, and records that in the journal. */
   public void pause(Subscription subscription, boolean pause) {
     subscription.pause(pause);
     record(subscription, new LogRecord.SubscriptionPaused(subscription.id(), pause));
   }
 
-  /** Changes the settings of a subscription, and tells the journal if that makes a difference. */
+  /** Changes a subscription's settings, and records them in the journal if they differ. */
   public void alter(Subscription subscription, GroupSettings changes) {
     GroupSettings altered = subscription.ownSettings().with(changes);
     if (!altered.equals(subscription.ownSettings())) {
@@ -214,7 +214,7 @@ public final class SubscriptionRegistry {
     }
   }
 
-  /** Applies the settings of a consumer's options; a preset fills in what the group lacks. */
+  /** Applies the settings in a consumer's options. The jobs preset only fills unset settings. */
   void alter(Subscription subscription, SubscribeOptions options) {
     GroupSettings preset = options.isForJobs() ? GroupSettings.jobs() : GroupSettings.unchanged();
     alter(subscription, preset.with(subscription.ownSettings()).with(GroupSettings.of(options)));
@@ -248,7 +248,7 @@ public final class SubscriptionRegistry {
     return lastId;
   }
 
-  /** Marks the numbers up to this one as used. */
+  /** Notes that the subscription ids up to this one are in use. */
   public void recoverLast(int number) {
     lastId = Math.max(lastId, number);
   }
@@ -287,7 +287,7 @@ public final class SubscriptionRegistry {
     return filters.reading(topic);
   }
 
-  /** Returns the subscriptions of exactly this topic, which end with it. */
+  /** Returns the subscriptions that name this topic without a pattern; they are deleted with it. */
   public List<Subscription> of(String topic) {
     return reading(topic).stream().filter(one -> one.pattern().equals(topic)).toList();
   }

@@ -28,8 +28,9 @@ import java.util.function.Supplier;
  * Deletes automatically created topics once they are no longer needed. Guarded by the registry
  * lock, except for {@link #round} and {@link #evict}.
  *
- * <p>Topics take turns in a queue. A topic that has received a message since its last turn is
- * skipped, so publishing needs no clock. What happens to the others depends on their contents:
+ * <p>Topics are checked round-robin from a queue; one check of a topic is its <i>turn</i>. A topic
+ * that has received a message since its last turn is skipped, so publishing needs no clock. What
+ * happens to the others depends on their contents:
  *
  * <pre>
  *                  normally                         when memory for state is short
@@ -42,7 +43,7 @@ import java.util.function.Supplier;
  * topic is deleted only when memory for state is full.
  *
  * <p>A topic is closed before it is deleted, which fails if a publish has come in between. A
- * publisher that finds it closed continues with the next topic of that name.
+ * publisher that finds it closed publishes to a new topic with the same name.
  */
 public final class TopicExpiry {
   private static final long QUIET_MILLIS = 60_000;
@@ -52,10 +53,10 @@ public final class TopicExpiry {
   /** After a search through all topics has freed nothing, the next one waits this long. */
   private static final long SEARCH_PAUSE_MILLIS = 100;
 
-  /** This many deleted topics justify a checkpoint, because a start has to replay them all. */
+  /** This many deleted topics justify a checkpoint, because a restart has to replay them all. */
   private static final long REMOVALS_PER_CHECKPOINT = 50_000;
 
-  /** The shortage of memory for state. The greater it is, the sooner idle topics are deleted. */
+  /** How short the memory for state is. The shorter, the sooner idle topics are deleted. */
   private enum Urgency {
     NONE,
     SHORT,
@@ -71,7 +72,7 @@ public final class TopicExpiry {
   private final Queue<Watched> watched = new ArrayDeque<>();
   private final Queue<DormantTopic> dormant = new ArrayDeque<>();
 
-  /** The offsets before which the log wants dormant topics to give up their messages. */
+  /** By dormant topic's id, the offset before which the log has asked to evict messages. */
   private final Map<Integer, Long> evictions = new ConcurrentHashMap<>();
 
   /** During replay no topic is deleted: only the engine that wrote the log decides that. */
@@ -80,10 +81,13 @@ public final class TopicExpiry {
   private long nextSearchMillis = Long.MIN_VALUE;
   private long removals;
 
-  /** The checkpoints of earlier releases do not say which topic a deduplication id belongs to. */
+  /**
+   * Topics of unknown origin are kept until this time, because they may have live deduplication
+   * ids: checkpoints of earlier releases do not say which topic an id belongs to.
+   */
   private long unknownStayUntilMillis;
 
-  /** A topic in the queue, with its end offset at its last turn and when that last changed. */
+  /** A queued topic, with its end offset at the last check and the time of that offset's change. */
   private static final class Watched {
     final BrokerTopic topic;
     long end = -1;
@@ -128,21 +132,21 @@ public final class TopicExpiry {
         && topic.options().equals(TopicOptions.defaults());
   }
 
-  @SuppressWarnings("ReferenceEquality") // an equal one has its own place in the queue
+  @SuppressWarnings("ReferenceEquality") // identity matters: an equal entry is queued separately
   private boolean isCurrent(TopicEntry entry) {
     return topics.entry(entry.id()) == entry;
   }
 
   // ---- when memory is short
 
-  /** Keeps some memory for state free, with little work; called before state is added. */
+  /** Frees a little memory for state if it is short. Cheap; called before state is added. */
   public void makeRoom() {
     for (int i = 0; i < TURNS_PER_NEW_TOPIC && budget.isStateShort(); i++) {
       turn(Urgency.SHORT);
     }
   }
 
-  /** Adds state. If there is no memory for it, removes topics for as long as that may help. */
+  /** Runs an action that adds state. If memory is short, deletes idle topics and retries. */
   <T> T withRoom(Supplier<T> add) {
     makeRoom();
     while (true) {
@@ -151,7 +155,7 @@ public final class TopicExpiry {
       try {
         return add.get();
       } catch (BlipException.QueueFull e) {
-        // Undoing what the failed attempt has created or woken is no progress.
+        // Retry only if the search freed more than the failed attempt itself had created or woken.
         if (budget.stateRefusals() == refusals
             || !search(before)
             || budget.stateBytes() >= before) {
@@ -162,8 +166,9 @@ public final class TopicExpiry {
   }
 
   /**
-   * Like {@link #withRoom}, for a subscription, whose cursors may take all the memory that was kept
-   * free. Tables cannot make room themselves, because they are written under other locks.
+   * Like {@link #withRoom}, but frees memory again afterwards, because a subscription's cursors may
+   * use up the reserve. Tables rely on that reserve: they are written under other locks, so they
+   * cannot free memory themselves.
    */
   <T> T withRoomToSpare(Supplier<T> add) {
     T added = withRoom(add);
@@ -175,8 +180,8 @@ public final class TopicExpiry {
   }
 
   /**
-   * Frees what a failed attempt has taken, and up to an eighth of the memory for state beyond that.
-   * Returns whether it has freed any.
+   * Checks idle topics until the state is an eighth of its limit below both {@code before} and its
+   * current size. Returns whether any topic was deleted or became dormant.
    */
   private boolean search(long before) {
     if (millis() < nextSearchMillis) {
@@ -193,9 +198,7 @@ public final class TopicExpiry {
 
   // ---- the regular round
 
-  /**
-   * Gives some topics their turn. Runs on the timer thread, and takes the lock for one at a time.
-   */
+  /** Checks the next topics in the queue. Runs on the timer thread, and locks once per topic. */
   public void round() {
     for (Integer id : evictions.keySet()) {
       registry.locked(() -> evictNow(id));
@@ -224,9 +227,9 @@ public final class TopicExpiry {
     removals = 0;
   }
 
-  // ---- turns
+  // ---- checking one topic
 
-  /** Gives the next topic its turn; returns whether it was deleted or became dormant. */
+  /** Checks the next topic in the queue; returns whether it was deleted or became dormant. */
   private boolean turn(Urgency urgency) {
     Watched next = watched.poll();
     if (next == null || !mayGo(next.topic)) {
@@ -262,7 +265,7 @@ public final class TopicExpiry {
             && (urgency != Urgency.FULL || millis() < unknownStayUntilMillis))) {
       return false;
     }
-    // System topics include the audit trail, which no client may push out.
+    // System topics never go early: they include the audit trail, which no client may push out.
     boolean sooner =
         (urgency != Urgency.NONE || budget.isStateShort())
             && !topic.name().startsWith(TopicRegistry.SYSTEM);
@@ -317,7 +320,7 @@ public final class TopicExpiry {
     return !registry.mayCreate(name) || retained.get(name) != null;
   }
 
-  /** The broker's own group, which has settled the dead letters that were resent or discarded. */
+  /** Whether this is the broker's group for tracking pending dead letters, without consumers. */
   private static boolean isIdleDeadLetterGroup(Subscription group) {
     return group.pattern().startsWith(DeadLetters.PREFIX)
         && group.name().equals(DeadLetters.RESENDING)
@@ -325,7 +328,7 @@ public final class TopicExpiry {
   }
 
   private boolean sleep(BrokerTopic topic, long end) {
-    // A topic that must stay would wake permanently when its history is evicted.
+    // A topic that must stay is not made dormant: evicting its history would wake it for good.
     if (topic.origin() != TopicOrigin.IMPLICIT || (!recovering && mustStay(topic.name()))) {
       return false;
     }
@@ -342,7 +345,7 @@ public final class TopicExpiry {
     return true;
   }
 
-  /** Whether it can seek or resume from the log; all can, except unnamed sets of filters. */
+  /** Whether a subscription can seek or resume from the log; only unnamed filter sets cannot. */
   static boolean mayReadHistory(Subscription subscription) {
     return subscription.named() || !subscription.pattern().isEmpty();
   }
@@ -361,7 +364,7 @@ public final class TopicExpiry {
     return isCurrent(next) && dormant.add(next);
   }
 
-  /** Requests the eviction of the messages before an offset, for the log's space. Any thread. */
+  /** Requests the eviction of the messages before an offset, to free log space. Any thread. */
   public void evict(DormantTopic topic, long before) {
     if (before > topic.first()) {
       evictions.merge(topic.id(), before, Math::max);
@@ -389,7 +392,7 @@ public final class TopicExpiry {
     return true;
   }
 
-  /** A topic with default options has one partition. */
+  /** Returns the topic's only partition; only topics with default options expire. */
   private static Partition partition(BrokerTopic topic) {
     return topic.partitions().getFirst();
   }

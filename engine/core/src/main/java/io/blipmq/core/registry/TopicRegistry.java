@@ -40,7 +40,7 @@ public final class TopicRegistry {
   /** The memory of an empty partition, including its share of the topic, in bytes. */
   private static final long PARTITION_BYTES = 1_024;
 
-  /** The memory of a dormant topic without its name, here and in the log together. */
+  /** The memory of a dormant topic without its name, in this registry and the log together. */
   private static final long DORMANT_BYTES = 208;
 
   /** The prefix of system topics. */
@@ -57,7 +57,7 @@ public final class TopicRegistry {
   private final TopicRules rules;
   private int lastId;
 
-  /** The messages published to deleted topics. Guarded by this, as is a topic's removal. */
+  /** The number of messages published to deleted topics. Guarded by this, as is topic removal. */
   private long publishedToGone;
 
   TopicRegistry(Registry registry, Optional<RetryingLog> log, TopicRules rules) {
@@ -76,8 +76,9 @@ public final class TopicRegistry {
   }
 
   /**
-   * A topic may wake although the memory for state is full, because only then can it be read or
-   * deleted. The overdraft is bounded, because the topic may never become dormant again.
+   * Refuses to wake a dormant topic if state exceeds its limit plus the overdraft. Waking must be
+   * possible when the memory for state is full, because only then can the topic be read or deleted.
+   * The overdraft is bounded, because the topic may never become dormant again.
    */
   private @Nullable TopicEntry refuseIfOverdrawn(@Nullable TopicEntry entry) {
     MemoryBudget budget = services.budget();
@@ -211,7 +212,7 @@ public final class TopicRegistry {
    *
    * @throws BlipException.QueueFull if the memory limit leaves no room for another topic
    * @throws BlipException.StorageFull if an earlier change of topics or subscriptions still awaits
-   *     a retry; storage failed is possible too
+   *     a retry; {@code StorageFailed} is possible too
    */
   BrokerTopic create(String name, TopicOptions options, TopicOrigin origin) {
     TopicName.check(name);
@@ -272,8 +273,8 @@ public final class TopicRegistry {
   }
 
   /**
-   * Deletes a topic, so that the next one of its name continues at an offset. Requires the registry
-   * lock.
+   * Deletes a topic, and notes the offset at which a new topic with its name continues. Requires
+   * the registry lock.
    */
   void retire(TopicEntry entry, long nextOffset) {
     floors.raise(entry.name(), nextOffset);
@@ -308,7 +309,7 @@ public final class TopicRegistry {
     }
   }
 
-  /** Whether there is a topic of that name that has messages and no reader. */
+  /** Whether the named topic exists, has messages and has no reader. */
   boolean awaitsReader(String name) {
     TopicEntry entry = sorted.get(name);
     return entry instanceof BrokerTopic topic
@@ -337,7 +338,7 @@ public final class TopicRegistry {
     };
   }
 
-  /** Existing subscriptions that match a dormant topic receive only its future messages. */
+  /** Wakes a dormant topic. Existing subscriptions that match it receive only new messages. */
   private BrokerTopic wake(DormantTopic dormant) {
     BrokerTopic topic = new BrokerTopic(dormant.created(), rules);
     topic.partitions().getFirst().recover(dormant.state());
@@ -381,7 +382,7 @@ public final class TopicRegistry {
     forget(entry);
   }
 
-  /** Adds a topic, or replaces its other form; a lookup by id always finds one of the two. */
+  /** Adds a topic, or swaps its awake and dormant forms; a lookup by id always finds one form. */
   private void put(TopicEntry entry) {
     services.budget().takeState(bytes(entry));
     system.addAndGet(entry.name().startsWith(SYSTEM) ? 1 : 0);

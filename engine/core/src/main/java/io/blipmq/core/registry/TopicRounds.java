@@ -6,7 +6,7 @@ import java.util.Iterator;
 import java.util.function.Consumer;
 
 /**
- * Visits every topic in turn, a bounded number at a time, so that a hundred thousand idle topics
+ * Visits all topics round-robin, a bounded number at a time, so that a hundred thousand idle topics
  * cost no more than a thousand. One thread.
  */
 public final class TopicRounds {

@@ -4,7 +4,7 @@
  * <pre>
  *   Registry ──▶ TopicRegistry          name ▶ topic.BrokerTopic
  *       ├──────▶ SubscriptionRegistry   name ▶ subscription.Subscription, FilterIndex
- *       ├──────▶ TopicExpiry            implicit topics go by themselves
+ *       ├──────▶ TopicExpiry            deletes idle implicit topics
  *       ├──────▶ PendingDeadLetters     which dead letters can still be resent
  *       └──────▶ RetryingLog ──▶ port.MessageLog
  * </pre>

@@ -28,7 +28,7 @@ final class RunningSchedule extends Timeout {
   private static final Logger LOG = Logger.of(RunningSchedule.class);
   private static final long RETRY_MILLIS = 1_000;
 
-  /** Timers go by the monotonic clock, so this bounds how late a changed wall clock is noticed. */
+  /** Timers use the monotonic clock, so this bounds how late a wall clock change is noticed. */
   private static final long MAX_SLEEP_MILLIS = 5_000;
 
   private final EngineServices services;
@@ -38,7 +38,7 @@ final class RunningSchedule extends Timeout {
   private Definition definition;
   private @Nullable Instant last;
 
-  /** The first due time without a message. */
+  /** The first due time for which no message has been published yet. */
   private Instant next;
 
   private @Nullable String problem;
@@ -68,7 +68,7 @@ final class RunningSchedule extends Timeout {
     return definition;
   }
 
-  /** Starts the timer, with a definition that the log has. */
+  /** Starts the timer for a definition that is already stored in the log. */
   synchronized void run(Definition stored) {
     definition = stored;
     next = firstOpen(definition, last);
@@ -124,7 +124,7 @@ final class RunningSchedule extends Timeout {
     return new Attempt(schedule, next, due.isAfter(now) ? latest(schedule, next, now) : due);
   }
 
-  /** The last due time up to now. Searches by halves, because a clock may jump by decades. */
+  /** Returns the last due time up to now, by binary search: a clock may jump by decades. */
   private static Instant latest(Schedule schedule, Instant first, Instant now) {
     Instant found = first;
     long none = now.getEpochSecond();
@@ -151,7 +151,7 @@ final class RunningSchedule extends Timeout {
     sleep(next.toEpochMilli() - services.millis());
   }
 
-  /** Returns whether the attempt before this one succeeded. */
+  /** Notes a failure and schedules a retry; returns false if the previous attempt failed too. */
   private synchronized boolean failed(String reason) {
     boolean first = problem == null;
     publishing = false;
@@ -189,7 +189,7 @@ final class RunningSchedule extends Timeout {
         .build();
   }
 
-  /** The message of one due time on its way into the topic. */
+  /** One attempt to publish the message for a due time. */
   private final class Attempt implements PublishListener {
     private final Schedule schedule;
     private final Instant firstOpen;

@@ -13,7 +13,7 @@ import java.util.Optional;
  * How schedules are kept in three tables, by name. Part of the journal's format. Any thread.
  *
  * @param definitions the schedule's message, with the rest of the schedule in headers
- * @param progress the last due time that has its message, as text
+ * @param progress the last due time for which a message was published, as text
  * @param paused an empty entry for each paused schedule
  */
 record ScheduleStore(Table definitions, Table progress, Table paused) {
@@ -69,7 +69,10 @@ record ScheduleStore(Table definitions, Table progress, Table paused) {
     return Optional.ofNullable(progress.get(name)).map(entry -> Instant.parse(entry.text()));
   }
 
-  /** Notes a due time that has its message. If the log refuses this, it still has the message. */
+  /**
+   * Records that the message for a due time was published. If the log refuses this entry, recovery
+   * still finds the time in the message itself.
+   */
   void published(String name, Instant due) {
     progress.putBack(name, Message.of(due.toString()), Table.NOBODY);
   }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class Scheduler {
   private static final Logger LOG = Logger.of(Scheduler.class);
 
-  /** What a running schedule takes beside its entries in the tables, in bytes. */
+  /** The memory of a running schedule without its table entries, in bytes. */
   private static final long RUNNING_BYTES = 512;
 
   private final EngineServices services;
@@ -43,12 +43,12 @@ public final class Scheduler {
   private final NavigableMap<String, RunningSchedule> running = new ConcurrentSkipListMap<>();
   private final ReentrantLock changing = new ReentrantLock();
 
-  /** The last due time of each schedule that a message in the log has. Used by recovery only. */
+  /** For each schedule, the latest due time found in a replayed message. Used only in recovery. */
   private final Map<String, Instant> replayed = new HashMap<>();
 
-  /** Makes a change, and waits until the log has answered the listener that it is given. */
+  /** Runs a change with a listener, and waits until the log calls that listener. */
   public interface Recorder {
-    /** Throws the exception with which the log refused the change. */
+    /** Runs the change and waits; throws if the log refuses it. */
     void await(Consumer<AppendListener> change);
   }
 
@@ -91,7 +91,10 @@ public final class Scheduler {
     }
   }
 
-  /** A schedule whose times are unchanged still owes the ones that it has missed. */
+  /**
+   * Returns the time from which a declared schedule counts. If its expression and zone are
+   * unchanged, it keeps the earlier time, so that it still catches up on missed due times.
+   */
   private Instant since(@Nullable Definition before, Schedule schedule) {
     return before != null
             && before.schedule().cron().equals(schedule.cron())
@@ -144,7 +147,7 @@ public final class Scheduler {
       if (paused) {
         change(store.paused(), name, Message.of(""), recorder);
       } else {
-        // The new start is stored first, so that a crash never catches up on the pause.
+        // Store the new start first, so that a crash cannot make it catch up on the paused time.
         definition = new Definition(definition.schedule(), Instant.ofEpochMilli(services.millis()));
         change(store.definitions(), name, ScheduleStore.encode(definition), recorder);
         change(store.paused(), name, null, recorder);
@@ -214,7 +217,7 @@ public final class Scheduler {
     }
   }
 
-  /** Starts the schedules that the log has, once it has been read. */
+  /** Starts the stored schedules, once the log has been replayed. */
   public void start() {
     for (Table table : List.of(store.progress(), store.paused())) {
       for (String name : List.copyOf(table.entries().keySet())) {
@@ -235,7 +238,7 @@ public final class Scheduler {
     try {
       run(name, entry);
     } catch (BlipException.InvalidRequest e) {
-      // An older Java runtime may not know the zone. The entry stays for one that does.
+      // An older Java runtime may not know the zone. Keep the entry for a runtime that does.
       LOG.error(
           "event=schedule_not_started schedule={} reason=\"{}\"",
           Printable.value(name),

@@ -9,8 +9,8 @@
  *
  * <p>A due time gives exactly one message because one record holds both the message and the
  * progress: the record is marked as scheduled, and the message's headers name the schedule and the
- * time. A crash keeps both or neither. The progress reaches its table before the log answers the
- * next record, so a checkpoint has every time that was stored before it began, and a start reads
+ * time. A crash keeps both or neither. The progress reaches its table before the log confirms the
+ * next record, so a checkpoint has every time that was stored before it began, and recovery reads
  * the later ones from their messages.
  */
 @NullMarked

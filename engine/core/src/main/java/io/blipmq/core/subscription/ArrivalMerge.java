@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Every cursor that has a message is in {@code heads}, under a lower bound for the {@link
  * ArrivalClock} number of its next one. Only the first cursor delivers, and only up to the bound of
  * the second. While the first cannot be read, because the journal has not confirmed its message or
- * a page is on its way, the others wait. Redeliveries have the bound 0.
+ * a page is still being read, the others wait. Redeliveries have the bound 0.
  *
  * <p>A cursor with nothing stored is not in {@code heads}. Its partition puts it into {@code
  * arrived} before it numbers the next publication. A poll reads the clock first, then empties
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * smaller number is represented in {@code heads}.
  */
 final class ArrivalMerge {
-  /** The limit of a cursor that may deliver nothing new. */
+  /** The {@code limit} of a cursor that may deliver no new message. */
   private static final long NOTHING = -1;
 
   private final ArrivalClock clock;
@@ -40,14 +40,14 @@ final class ArrivalMerge {
     private boolean readable;
     private boolean forgotten;
 
-    /** The largest arrival that the cursor may deliver now. */
+    /** The highest arrival number that the cursor may deliver now. */
     long limit = NOTHING;
 
     private Head(Cursor cursor) {
       this.cursor = cursor;
     }
 
-    /** The cursor's partition is storing a publication. Any thread; takes no lock. */
+    /** Notes that the cursor's partition is storing a publication. Any thread; takes no lock. */
     void arrived() {
       arrived.add(this);
     }
@@ -59,7 +59,7 @@ final class ArrivalMerge {
     }
   }
 
-  /** Adds a cursor; the caller must then {@link #look} at it. */
+  /** Adds a cursor; the caller must then call {@link #look} for it. */
   void add(Cursor cursor) {
     cursor.head = new Head(cursor);
     cursor.partition().order(cursor);
@@ -120,7 +120,7 @@ final class ArrivalMerge {
     return taken;
   }
 
-  /** Returns an arrival up to which {@code heads} is complete. */
+  /** Returns an arrival number such that {@code heads} covers every message up to it. */
   private long horizon() {
     long horizon = clock.last();
     placeArrived(null);

@@ -3,42 +3,43 @@ package io.blipmq.core.subscription;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has gone wrong with a message so far. Most messages never have one. Guarded by the
- * subscription's lock.
+ * The failure history of a message. Most messages never need one. Guarded by the subscription's
+ * lock.
  *
- * <p>The broker cannot see which of a dead worker's messages killed it. So a message that was with
- * {@value #LOSSES_OF_A_SUSPECT} lost workers becomes a <i>suspect</i>, and is delivered alone from
- * then on. Only a worker that is lost with a suspect is blamed on the message.
+ * <p>The broker cannot see which of a dead worker's messages killed it. So a message that was held
+ * by {@value #LOSSES_OF_A_SUSPECT} workers when they were lost becomes a <i>suspect</i>, and is
+ * delivered alone from then on. A lost worker counts against a message only if the message was
+ * already a suspect.
  */
 final class Attempts {
   private static final int LOSSES_OF_A_SUSPECT = 2;
 
-  /** Negative acknowledgements and passed deadlines: what the group's retries count. */
+  /** Negative acknowledgements and missed deadlines; these count against the retry limit. */
   int failures;
 
-  /** Workers that were lost while they had the message. */
+  /** How many workers were lost while they held the message. */
   int losses;
 
-  /** Workers that were lost while they had the message as a suspect. */
+  /** How many workers were lost while they held only this message, as a suspect. */
   int blames;
 
-  /** Whether a deadline has passed, so that an acknowledgement may still come. */
+  /** Whether an ack deadline has passed, so that a late acknowledgement may still arrive. */
   boolean overdue;
 
-  /** The time that a consumer has asked for, on the monotonic clock; null if it has not. */
+  /** The end of the extension that a consumer asked for, on the monotonic clock; null if none. */
   @Nullable Long extendedToNanos;
 
   /** Whether the journal says that an embedded consumer is running the message. */
   boolean running;
 
-  /** Whether the journal has an entry. */
+  /** Whether {@link AttemptStore} has an entry for the message. */
   boolean stored;
 
   boolean isSuspect() {
     return losses >= LOSSES_OF_A_SUSPECT;
   }
 
-  /** A worker was lost while it had the message, alone as a suspect or not. */
+  /** Counts a worker that was lost with the message; {@code alone} if it ran as a suspect. */
   void workerLost(boolean alone) {
     blames += alone ? 1 : 0;
     losses++;

@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
  * without a page waits, and a reader whose cursor has not moved for a second releases its pages.
  *
  * <p>The cursors of an {@link ArrivalMerge} all need their next message at once. The more of them
- * are behind, the smaller their pages are, and a reader gives up its turn as soon as its page
- * arrives.
+ * are behind, the smaller their pages are, and a reader frees its turn (its slot in {@link
+ * BacklogScheduler}) as soon as its page arrives.
  */
 final class BacklogReader extends Timeout implements MessageLog.PageListener {
   private static final Logger LOG = Logger.of(BacklogReader.class);
   private static final int SMALLEST_PAGE = 16 << 10;
   private static final int SMALLEST_MERGED_PAGE = 1 << 10;
 
-  /** One merge aims to use the budget for pages divided by this. */
+  /** The readers of one {@link ArrivalMerge} aim to use 1/MERGE_SHARE of the page budget. */
   private static final int MERGE_SHARE = 4;
 
   private static final int LARGEST_PAGE = 1 << 20;
@@ -49,10 +49,10 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   private final Subscription subscription;
   private final Partition partition;
 
-  /** Whether it waits for its turn; for {@link BacklogScheduler}. */
+  /** Whether this reader is queued in {@link BacklogScheduler}, waiting to read. */
   boolean queued;
 
-  /** The arrival of the next message, if its page was given up to make room. */
+  /** The arrival number of the next message, if its page was released to free memory. */
   long shelvedArrival = Backlog.UNREADABLE;
 
   private @Nullable Page current;
@@ -72,7 +72,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   private boolean closed;
   private boolean failing;
 
-  /** Where the cursor stood when the timer last fired. */
+  /** The cursor's position when the timer last fired. */
   private long restingAt = -1;
 
   private record Page(Chunk chunks, long nextOffset, int charged) {}
@@ -84,7 +84,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     this.next = from;
   }
 
-  /** Returns whether it has reached the chunks in memory, or is no longer needed. */
+  /** Returns whether this reader has reached the chunks in memory, or is no longer needed. */
   boolean isClosed() {
     return closed;
   }
@@ -131,12 +131,12 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     return cursor.topic().equals(topic);
   }
 
-  /** Whether the cursor has nothing to deliver until the page that is on its way has come. */
+  /** Whether the cursor has nothing to deliver until the requested page arrives. */
   boolean awaitsPage() {
     return asked > 0 && current == null && ahead == null && !failing;
   }
 
-  /** Queues for a turn, unless it has a page or has requested one. */
+  /** Queues this reader in {@link BacklogScheduler}, unless it has or has requested a page. */
   void want() {
     if (asked == 0 && ahead == null) {
       subscription.backlogs().want(this);
@@ -222,8 +222,8 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     }
     next = page.nextOffset();
     place = page.place();
-    // Small messages take more memory than log space, and a large one may exceed the requested
-    // size.
+    // Charge the real size: small messages take more memory than log space, and a large one may
+    // exceed the requested size.
     int taken = memoryBytes(page);
     charge(taken);
     watch();
@@ -234,7 +234,10 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     subscription.look(cursor);
   }
 
-  /** The log may answer at once, in the middle of a poll; the action then follows that poll. */
+  /**
+   * Runs an action under the lock, but only after any current poll has ended. The log may answer a
+   * read at once, in the middle of a poll.
+   */
   private void whenFree(Runnable action) {
     subscription.lock.later(() -> subscription.lock.run(action));
   }
@@ -256,7 +259,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
       restingAt = cursor.position();
       if (idle && pages.usedBytes() > pages.limitBytes()) {
         dropPages();
-        // If the cursor is ready, only the next poll asks for its page again.
+        // If the cursor is still ready, its page is not requested again until the next poll.
         subscription.look(cursor);
         return;
       }
@@ -276,7 +279,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     }
   }
 
-  /** Returns whether other readers' pages leave no memory; then the timer asks again. */
+  /** Returns whether other readers' pages leave no memory; if so, the timer retries later. */
   private boolean waitsForMemory() {
     MemoryBudget pages = subscription.services().pages();
     if (cursor.head != null
@@ -290,7 +293,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     return true;
   }
 
-  /** Releases its pages because there is no consumer, and queues to continue from here later. */
+  /** Releases the pages because there is no consumer, and queues to continue from here later. */
   void rest() {
     dropPages();
     subscription.backlogs().want(this);
@@ -302,7 +305,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     return subscription.backlogs().holdsMany() && pages.usedBytes() > pages.limitBytes();
   }
 
-  /** Releases its pages until the cursor has to deliver the message with that arrival number. */
+  /** Releases the pages until the message with this arrival number is the next to be delivered. */
   void shelve(long arrival) {
     dropPages();
     shelvedArrival = arrival;

@@ -8,11 +8,13 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Limits how many cursors of a subscription read from the log at once. They take turns, and read
- * only while there is a consumer. Guarded by the subscription's lock.
+ * Limits how many cursors of a subscription read from the log at once. A reader's <i>turn</i> is
+ * its permission to read; the other readers queue for one. Nothing is read while there is no
+ * consumer. Guarded by the subscription's lock.
  *
- * <p>A worker that takes leases is no consumer between two requests. So the pages stay for a while
- * after such a worker has left; otherwise each of its requests would find the topics on disk empty.
+ * <p>A worker that takes leases is not attached as a consumer between its requests. So the pages
+ * stay for a while after such a worker has left; otherwise each of its requests would find the
+ * topics on disk empty.
  */
 final class BacklogScheduler extends Timeout {
   private static final int MAX_READERS = 4;
@@ -22,7 +24,7 @@ final class BacklogScheduler extends Timeout {
   private final ArrayDeque<BacklogReader> waiting = new ArrayDeque<>(1);
   private final Set<BacklogReader> reading = new LinkedHashSet<>();
 
-  /** Readers of a merge that have a page, and need no turn to keep it. */
+  /** Readers in an {@link ArrivalMerge} that hold a page but do not count as reading. */
   private final Set<BacklogReader> holding = new LinkedHashSet<>();
 
   private boolean consumers;
@@ -32,7 +34,7 @@ final class BacklogScheduler extends Timeout {
     this.subscription = subscription;
   }
 
-  /** Returns whether the next message of a topic is being read; gives its readers a turn now. */
+  /** Lets a topic's readers skip the queue; returns whether its next message is being read. */
   boolean expedite(String topic) {
     if (waiting.isEmpty() && reading.isEmpty()) {
       return false;
@@ -48,17 +50,17 @@ final class BacklogScheduler extends Timeout {
     return reading.stream().anyMatch(reader -> reader.reads(topic) && reader.awaitsPage());
   }
 
-  /** Whether a reader has its turn. */
+  /** Whether this reader is currently allowed to read. */
   boolean has(BacklogReader reader) {
     return reading.contains(reader);
   }
 
-  /** Whether others wait for a turn. */
+  /** Whether other readers are queued. */
   boolean isWanted() {
     return !waiting.isEmpty();
   }
 
-  /** Queues a reader, which requests its page when its turn comes. */
+  /** Queues a reader, which requests its page once it is allowed to read. */
   void want(BacklogReader reader) {
     if (!reader.queued && !reading.contains(reader)) {
       reader.queued = true;
@@ -67,23 +69,23 @@ final class BacklogScheduler extends Timeout {
     }
   }
 
-  /** Returns how many readers have a turn, wait for one, or hold a page. */
+  /** Returns how many readers are reading, queued, or holding a page. */
   int readers() {
     return waiting.size() + reading.size() + holding.size();
   }
 
-  /** Whether more readers hold a page than could have a turn. */
+  /** Whether more readers hold a page than may read at once. */
   boolean holdsMany() {
     return holding.size() > MAX_READERS;
   }
 
-  /** Ends a reader's turn, and lets it keep its page. */
+  /** Frees a reader's slot for another reader, but lets it keep its page. */
   void hold(BacklogReader reader) {
     leave(reader);
     holding.add(reader);
   }
 
-  /** Ends a reader's turn, or removes it from the queue. */
+  /** Frees a reader's slot, or removes the reader from the queue. */
   void leave(BacklogReader reader) {
     holding.remove(reader);
     if (reader.queued) {

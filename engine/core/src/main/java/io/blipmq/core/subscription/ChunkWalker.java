@@ -19,7 +19,7 @@ final class ChunkWalker {
     offset = at;
   }
 
-  /** Advances over gaps; returns whether it then stands before {@code end}. */
+  /** Advances over gaps; returns whether the position is then before {@code end}. */
   boolean before(long end) {
     while (offset < end) {
       if (offset < chunk.end()) {

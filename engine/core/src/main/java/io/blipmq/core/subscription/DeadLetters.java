@@ -19,9 +19,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Where messages go that a subscription has given up on: the topic {@code $dlq/<topic>/<group>},
- * with headers that say why, where, when and how often. All unnamed subscriptions of a topic share
- * one.
+ * Builds dead letters: the messages that a subscription has given up on. They go to the topic
+ * {@code $dlq/<topic>/<group>}, with headers for the reason, origin, time and attempts. All unnamed
+ * subscriptions of a topic share one dead-letter topic.
  */
 public final class DeadLetters {
   private static final Logger LOG = Logger.of(DeadLetters.class);
@@ -79,7 +79,7 @@ public final class DeadLetters {
       return text;
     }
 
-    /** Returns the worker's text, cut to its limit, or what the broker knows; may be empty. */
+    /** Returns the worker's text, truncated, or else the broker's own description; may be empty. */
     String detail(String given, UnackedMessage unacked) {
       if (!given.isBlank()) {
         int end = Math.min(given.length(), io.blipmq.api.Consumer.MAX_REASON_LENGTH);
@@ -169,7 +169,7 @@ public final class DeadLetters {
     return all;
   }
 
-  /** Receives the dead-letter topic's answer, and settles or keeps the message accordingly. */
+  /** Receives the outcome of publishing a dead letter, and settles or keeps the original. */
   record Sent(UnackedMessage entry, CompletableFuture<Void> stored) implements PublishListener {
     /** Unwraps the failure of {@link #stored}, or of a future that depends on it. */
     static BlipException refusal(Throwable failure) {

@@ -12,17 +12,19 @@ import org.jspecify.annotations.Nullable;
  * A subscription's lock. Everything that runs under it goes through {@link #call}, so every change
  * is followed by the same final step.
  *
- * <p>Calls to the outside are put off with {@link #later}: the thread that held the lock makes them
- * once it is free. So no foreign code ever runs under it, and no two locks are taken in two orders.
+ * <p>Calls to other components are deferred with {@link #later}: the thread that held the lock
+ * makes them once it is free. So no foreign code ever runs under it, and no two locks are taken in
+ * two orders.
  *
  * <p>A thread that need not wait can {@link #leave} an action to the holder. It checks whether the
  * lock is free after it has left the action, and the holder checks for actions after it has
  * unlocked, so one of them finds it.
  *
- * <p>Publishers leave the overflow policy this way, because a consumer holds the lock for a whole
- * batch and waiting for it halves the throughput. A subscription can therefore exceed its capacity
- * while one batch is read, so nobody may hold the lock for long. Skipping the policy when the lock
- * is taken would never drop anything for a busy consumer, and spinning did not help.
+ * <p>Publishers hand over the work of the overflow policy this way, because a consumer holds the
+ * lock for a whole batch and waiting for it halves the throughput. A subscription can therefore
+ * exceed its capacity while one batch is read, so nobody may hold the lock for long. Skipping the
+ * policy when the lock is taken would never drop anything for a busy consumer, and spinning did not
+ * help.
  */
 final class DeferringLock {
   private final ReentrantLock lock = new ReentrantLock();
@@ -30,12 +32,12 @@ final class DeferringLock {
   private final Queue<Runnable> left = new ConcurrentLinkedQueue<>();
   private final Runnable afterEach;
 
-  /** Takes the step that follows each action, still under the lock. */
+  /** Creates a lock that runs {@code afterEach} after every action, before unlocking. */
   DeferringLock(Runnable afterEach) {
     this.afterEach = afterEach;
   }
 
-  /** Runs an action under the lock and returns its result; then makes the calls that it put off. */
+  /** Runs an action under the lock and returns its result; then makes the deferred calls. */
   <T extends @Nullable Object> T call(Supplier<T> action) {
     lock.lock();
     try {
@@ -141,7 +143,7 @@ final class DeferringLock {
     }
   }
 
-  /** Whether the calling thread holds it. */
+  /** Whether the calling thread holds this lock. */
   boolean isHeld() {
     return lock.isHeldByCurrentThread();
   }

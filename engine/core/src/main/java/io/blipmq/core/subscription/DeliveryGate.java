@@ -7,10 +7,10 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * Holds a connection's deliveries back until the journal knows of them, for {@link KeptLeases}. A
- * poll takes a round of messages, which are then in flight but not sent. The consumer is signalled
- * when the journal has the round, and its next polls send it. So no protocol has to wait for the
- * journal itself. Guarded by the subscription's lock.
+ * Holds a connection's deliveries back until the journal has recorded them, for {@link KeptLeases}.
+ * A poll takes a batch of messages, called a round, which are then in flight but not sent. The
+ * consumer is signalled when the journal has recorded the round, and its next polls send it. So no
+ * protocol has to wait for the journal itself. Guarded by the subscription's lock.
  */
 final class DeliveryGate implements ConsumerState.RecordedListener {
   private static final int MAX_ROUND = 256;
@@ -31,7 +31,7 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
     this.subscription = consumer.subscription;
   }
 
-  /** Sends what the journal has, then takes the next round; returns how many it has sent. */
+  /** Sends the recorded messages, then takes the next batch; returns how many it has sent. */
   int poll(DeliverySink sink, int max) {
     if (recording) {
       return 0;
@@ -54,8 +54,8 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
   }
 
   /**
-   * The client is busy, so the rest of the round is for other workers. The consumer polls again by
-   * itself when it has room; a signal before that would only start another futile round.
+   * Returns the unsent messages to the group, because the client has no room. The consumer polls
+   * again by itself when it has room; an earlier signal would only take another batch in vain.
    */
   private void refused() {
     round = Math.max(1, sent);
@@ -88,14 +88,14 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
     }
   }
 
-  /** A message has gone into flight with the consumer. */
+  /** Notes that a message is now in flight with the consumer. */
   void added(UnackedMessage unacked) {
     if (taking) {
       unsent.add(unacked);
     }
   }
 
-  /** A message has left the consumer. Returns true if its client has never heard of it. */
+  /** Notes that a message has left the consumer; returns true if the client never got it. */
   boolean withdraw(UnackedMessage unacked) {
     if (unsent.isEmpty() || !unsent.remove(unacked)) {
       return false;
@@ -132,7 +132,7 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
     });
   }
 
-  /** The round goes out all the same: workers have to drain a full disk. */
+  /** Sends the messages although they were not recorded, so that workers can drain a full disk. */
   @Override
   public void failed(BlipException reason) {
     recorded();

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p>{@code ready} has the cursors that may have a message for any consumer, and {@code waiting}
  * the consumers that have credit and found nothing. A cursor that becomes ready takes one consumer
  * out of {@code waiting} and signals it, and so does each poll that leaves messages behind. A
- * cursor whose messages are bound to one consumer by their key is in that consumer's {@code owed}.
+ * cursor whose messages are bound to one consumer by their key is in that consumer's {@code owed}
+ * set.
  *
  * <p>A signalled consumer may poll late, or never. So a timer runs while a cursor is ready and a
  * consumer waits. After each millisecond in which nobody has polled that cursor, it signals further
@@ -35,7 +36,7 @@ final class Dispatcher extends Timeout {
   /** Consumers that take nothing until the next page of a more urgent topic has been read. */
   private final Set<ConsumerState> awaitingPage = new LinkedHashSet<>();
 
-  /** Stands in for {@code ready} where cursors deliver in the order of arrival. */
+  /** Replaces {@code ready} if the cursors deliver in the order of arrival. */
   private @Nullable ArrivalMerge merge;
 
   private boolean lingers;
@@ -59,7 +60,7 @@ final class Dispatcher extends Timeout {
     lingers = comesBack;
   }
 
-  /** Switches to delivery in the order of arrival; the merge has all cursors. */
+  /** Switches to delivery in the order of arrival; the merge already contains all cursors. */
   void merge(ArrivalMerge ordered) {
     merge = ordered;
     ready.clear();
@@ -88,7 +89,7 @@ final class Dispatcher extends Timeout {
     waiting.remove(consumer);
     holder.refusedSuspect = false;
     int taken = 0;
-    // A suspect runs alone, so skip lower priorities until nothing is in flight.
+    // A suspect (see Attempts) runs alone, so skip lower priorities until nothing is in flight.
     for (int i = 0; i < consumer.priority.size() && !holder.refusedSuspect; i++) {
       String topic = consumer.priority.get(i);
       taken += pollReady(consumer, sink, max - taken, topic);
@@ -103,8 +104,7 @@ final class Dispatcher extends Timeout {
       taken += pollReady(consumer, sink, max - taken, null);
     }
     if (!holder.owed.isEmpty()) {
-      // A returned message may have been delivered with the rest of its key, so it is no longer
-      // owed.
+      // A returned message may already have been redelivered with the rest of its key.
       holder.owed.removeIf(cursor -> !cursor.taken.hasOwned(holder));
     }
     if (taken < max && consumer.credit > 0 && holder.owed.isEmpty() && !isReadyFor(consumer)) {
@@ -154,8 +154,8 @@ final class Dispatcher extends Timeout {
       List<Cursor> others) {
     int taken = 0;
     int turns = ready.size();
-    // While the consumer lingers for more messages, its empty cursors stay in the ready queue. The
-    // loop then has to end once every cursor has been tried.
+    // If the consumer will poll again soon (lingers), its empty cursors stay in the ready queue.
+    // The loop then has to end once every cursor has been tried.
     while (taken < max && !ready.isEmpty() && (turns > 0 || !lingers)) {
       Cursor cursor = ready.removeFirst();
       if (!consumer.reads(cursor.partition()) || (topic != null && !topic.equals(cursor.topic()))) {
@@ -215,7 +215,10 @@ final class Dispatcher extends Timeout {
     }
   }
 
-  /** An owner of leases never waits, since nobody would hear its signal; its waiters do. */
+  /**
+   * Adds a consumer to {@code waiting}, unless it is a lease owner. Nobody would hear an owner's
+   * signal; its {@link LeaseWaiter}s wait instead.
+   */
   private void enlist(ConsumerState consumer) {
     if (consumer.leaseOwner == null) {
       waiting.add(consumer);
@@ -255,7 +258,7 @@ final class Dispatcher extends Timeout {
     }
   }
 
-  /** Whether a cursor is ready that the consumer reads. */
+  /** Whether any cursor that the consumer reads is ready. */
   private boolean isReadyFor(ConsumerState consumer) {
     if (merge != null) {
       return merge.isReady();
@@ -281,8 +284,8 @@ final class Dispatcher extends Timeout {
 
   /** Signals the first waiting consumers that the predicate accepts. */
   private void signal(Predicate<ConsumerState> wanted, int count) {
-    // A manual clock runs no timer, and an embedded consumer may not be receiving, so signal them
-    // all.
+    // With a manual clock the timer does not run, and an embedded consumer may ignore its signal.
+    // So embedded consumers do not use up the count.
     boolean standing = subscription.services().environment().manual();
     int left = count;
     for (Iterator<ConsumerState> each = waiting.iterator(); left > 0 && each.hasNext(); ) {

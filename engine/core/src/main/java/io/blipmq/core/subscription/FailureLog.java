@@ -6,7 +6,8 @@ import java.util.Map;
 
 /**
  * Logs a subscription's dead letters and late acknowledgements: at most one line of each kind in
- * ten seconds, which counts those left out before it. Guarded by the subscription's lock.
+ * ten seconds, with the number of events suppressed since the previous line. Guarded by the
+ * subscription's lock.
  */
 final class FailureLog {
   private static final Logger LOG = Logger.of(FailureLog.class);

@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
  * subscription's lock.
  *
  * <p>A group that keeps its leases writes the holder of each delivery to the {@link AttemptStore}
- * before the worker gets the message. After a start, each such entry becomes a lease of the same
+ * before the worker gets the message. After a restart, each such entry becomes a lease of the same
  * owner with a new deadline, since no worker could extend one while the broker was down. A
  * connection is an owner too, and its worker takes its leases over when it subscribes again.
  *
  * <p>An entry stays when a message is given back without a failure, because a shutdown closes
  * connections in just that way. At worst, a restart then delays that message by one deadline.
  *
- * <p>In any group, the owner of a receipt can have a lease again on a message that nobody holds.
+ * <p>In any group, a client with a receipt can regain its lease if nobody else holds the message.
  */
 final class KeptLeases {
   private static final String CONNECTIONS = "workers from before the start";
@@ -44,15 +44,15 @@ final class KeptLeases {
   private final Subscription subscription;
   private long startNanos;
 
-  /** Whether the start has found entries that {@link #readAll} has not looked at. */
+  /** Whether {@link #readAll} still has to process the entries that were recovered at startup. */
   private boolean unread;
 
-  /** Completes when {@link #readAll} has made leases of them. */
+  /** Completes when {@link #readAll} has turned the recovered entries into leases. */
   private CompletableFuture<@Nullable Void> allRead = CompletableFuture.completedFuture(null);
 
   private boolean restoring;
 
-  /** How many consumers have been given a name. */
+  /** Counts the consumers that have an owner name, to make those names unique. */
   private int named;
 
   KeptLeases(Subscription subscription) {
@@ -61,14 +61,14 @@ final class KeptLeases {
 
   // ---- recording
 
-  /** Whether a consumer is a connection's, whose worker may outlive the broker. */
+  /** Whether a consumer belongs to a network connection, whose worker may outlive the broker. */
   boolean isConnection(ConsumerState consumer) {
     return subscription.attempts() != null
         && consumer.holder.leaseOwner == null
         && !consumer.isEmbedded();
   }
 
-  /** A message has gone into flight, or to another consumer. */
+  /** Records the holder of a message that was delivered or transferred to another consumer. */
   void delivered(UnackedMessage unacked) {
     if (!subscription.keepsLeases() || restoring) {
       return;
@@ -91,7 +91,7 @@ final class KeptLeases {
                 : subscription.services().millis() + TimeUnit.NANOSECONDS.toMillis(extension)));
   }
 
-  /** Records that no worker has a message, because its delivery was cancelled. */
+  /** Records that no worker holds a message, because its delivery was cancelled. */
   void neverSent(UnackedMessage unacked) {
     AttemptStore store = subscription.attempts();
     if (store != null && !subscription.hasEnded()) {
@@ -99,7 +99,10 @@ final class KeptLeases {
     }
   }
 
-  /** Consumers may share a connection, and each claims its own deliveries after a start. */
+  /**
+   * Returns a consumer's unique owner name. The connection's address is not enough: consumers may
+   * share a connection, and each claims its own deliveries after a restart.
+   */
   private String name(ConsumerState consumer) {
     if (consumer.keptName == null) {
       consumer.keptName = consumer.peer() + " " + subscription.services().millis() + " " + ++named;
@@ -107,7 +110,7 @@ final class KeptLeases {
     return consumer.keptName;
   }
 
-  /** A start renews the ack deadline, so only a longer extension has to be recorded. */
+  /** Records an extension if it exceeds the ack deadline, which a restart renews anyway. */
   void extended(UnackedMessage unacked) {
     if (subscription.keepsLeases()
         && extensionNanos(unacked) > deadlineNanos(Objects.requireNonNull(unacked.consumer))) {
@@ -126,22 +129,25 @@ final class KeptLeases {
     return untilStarted ? 0 : nanos;
   }
 
-  /** A consumer without a deadline is bounded by its connection, which does not outlast a start. */
+  /**
+   * Returns the deadline to record. A consumer without one relies on its connection closing, but no
+   * connection survives a restart, so it gets the group's deadline.
+   */
   private long deadlineNanos(ConsumerState consumer) {
     return consumer.inFlight.disabled
         ? subscription.settings().ackDeadline().toNanos()
         : consumer.inFlight.deadlineNanos();
   }
 
-  // ---- after a start
+  // ---- after a restart
 
-  /** The journal has been read. */
+  /** Notes that the journal has been replayed. */
   void started() {
     startNanos = subscription.services().nanos();
     unread = true;
   }
 
-  /** Returns the status of a lease that has not been restored yet, or null if it is over. */
+  /** Returns the status of a lease that has not been restored yet, or null if it has expired. */
   @Nullable MessageStatus status(AttemptStore.Holder holder, int attempt) {
     long now = subscription.services().nanos();
     long due = dueNanos(holder, now);
@@ -160,7 +166,7 @@ final class KeptLeases {
     return extension > 0 ? Math.max(due, now + TimeUnit.MILLISECONDS.toNanos(extension)) : due;
   }
 
-  /** Makes a message a lease of its former holder; returns false if that lease is over. */
+  /** Leases a message to its former holder again; returns false if that lease has expired. */
   boolean restore(UnackedMessage unacked, AttemptStore.Holder holder) {
     long now = subscription.services().nanos();
     long due = dueNanos(holder, now);
@@ -205,7 +211,7 @@ final class KeptLeases {
     for (Place next = places.poll(); next != null; next = places.poll()) {
       Place place = next;
       CompletableFuture<@Nullable Message> message =
-          // The cursor finds a message that cannot be read now, or reports it as lost.
+          // If the read fails, the cursor reaches the message later, or reports it as lost.
           read(place.cursor().partition(), place.offset()).exceptionally(failure -> null);
       if (!message.isDone()) {
         var ignored =
@@ -292,7 +298,7 @@ final class KeptLeases {
             }));
   }
 
-  /** Whether a message is unsettled, nobody holds it, and this owner has not had it since. */
+  /** Whether a message is unsettled and not in flight, and this owner was not its last holder. */
   private boolean isFree(@Nullable Cursor cursor, long offset, String owner) {
     if (cursor == null || subscription.hasEnded()) {
       return false;

@@ -10,8 +10,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks a cursor's busy keys, and the messages that wait behind them. Guarded by the
- * subscription's lock.
+ * Keeps key order within a cursor. Each key with unsettled messages has a <i>lane</i>, in which its
+ * later messages wait. Guarded by the subscription's lock.
  *
  * <p>Invariant: a lane with pending messages is in exactly one place. It is in {@code free} if any
  * consumer may take them, and in {@code owned} if a consumer has messages of the key in flight. It
@@ -56,7 +56,7 @@ final class KeyLanes {
     return owned.containsKey(consumer);
   }
 
-  /** Whether a new message of that key may go to a consumer at once. */
+  /** Whether a new message with this key may be delivered to the consumer at once. */
   boolean passes(String key, ConsumerState consumer) {
     Lane lane = lanes.get(key);
     return lane == null || lane.passes(consumer);
@@ -97,7 +97,7 @@ final class KeyLanes {
     attach(lane);
   }
 
-  /** An entry in flight has gone to another consumer. */
+  /** Notes that an in-flight entry was transferred to another consumer. */
   void transferred(UnackedMessage unacked) {
     Lane lane = java.util.Objects.requireNonNull(unacked.lane);
     detach(lane);
@@ -105,13 +105,13 @@ final class KeyLanes {
     attach(lane);
   }
 
-  /** Returns the later entries of this one's key that are in flight, and so must return with it. */
+  /** Returns the later in-flight entries with the same key, which must be taken back with it. */
   List<UnackedMessage> rewind(UnackedMessage unacked) {
     Lane lane = java.util.Objects.requireNonNull(unacked.lane);
     return lane.inFlight.stream().filter(other -> other.offset > unacked.offset).toList();
   }
 
-  /** Removes an entry from flight or from the queue; if it {@code waits}, it blocks its key. */
+  /** Removes a pending or in-flight entry from its lane; if it {@code waits}, it blocks the key. */
   void leave(UnackedMessage unacked, boolean waits) {
     Lane lane = java.util.Objects.requireNonNull(unacked.lane);
     detach(lane);
@@ -189,8 +189,9 @@ final class KeyLanes {
   }
 
   /**
-   * The unsettled messages of one key: while one of them is with a consumer, the others go to the
-   * same one or wait. Exists only as long as there are any. Guarded by the subscription's lock.
+   * The unsettled messages of one key: while a consumer holds one of them, the others go to that
+   * consumer or wait. A lane exists only while its key has unsettled messages. Guarded by the
+   * subscription's lock.
    */
   static final class Lane {
     final String key;
@@ -202,12 +203,10 @@ final class KeyLanes {
     /** The messages in flight, in the order of their deliveries. */
     final List<UnackedMessage> inFlight = new ArrayList<>(2);
 
-    /**
-     * The consumer that has all messages in flight; null if there are none, or several have some.
-     */
+    /** The consumer that holds all in-flight messages; null if no consumer or several hold some. */
     @Nullable ConsumerState owner;
 
-    /** How many wait for their backoff, or are on their way to the dead letters. */
+    /** How many messages wait for their backoff, or for their dead letter to be stored. */
     int waiting;
 
     Lane(String key) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * holder of the subscription's lock changes it.
  */
 public final class Lease {
-  /** What a lease takes with its place in the index and a small attachment, in bytes. */
+  /** The memory of a lease, including its index entry and a small attachment, in bytes. */
   static final int BYTES = 160;
 
   final Cursor cursor;
@@ -40,7 +40,7 @@ public final class Lease {
     return cursor.topic();
   }
 
-  /** Returns the number that the journal knows its topic by. */
+  /** Returns the id of the message's topic, as used in the journal. */
   public int topicId() {
     return cursor.brokerTopic().id();
   }
@@ -62,12 +62,12 @@ public final class Lease {
     return attempt;
   }
 
-  /** Returns the name that holds it, or held it last. */
+  /** Returns the name of the current or last owner. */
   public String owner() {
     return owner.name;
   }
 
-  /** Returns when it was taken, renewed or transferred, on the engine's monotonic clock. */
+  /** Returns when the lease was taken, renewed or transferred, on the engine's monotonic clock. */
   public long deliveredNanos() {
     return deliveredNanos;
   }
@@ -77,12 +77,12 @@ public final class Lease {
     return needsSettling;
   }
 
-  /** Returns whether its owner still has it: it has been neither settled nor taken back. */
+  /** Returns whether the owner still holds the lease: it is neither settled nor taken back. */
   public boolean isHeld() {
     return held;
   }
 
-  /** Calls the listener when the journal has what its owner has settled, dead letters included. */
+  /** Calls the listener once the journal has stored the owner's settlements and dead letters. */
   public void afterRecorded(ConsumerState.RecordedListener listener) {
     owner.consumer.afterRecorded(listener);
   }
@@ -92,7 +92,7 @@ public final class Lease {
     return attachment;
   }
 
-  /** Attaches a small object of the protocol. */
+  /** Attaches a small object with the protocol's own state. */
   public void attach(Object state) {
     attachment = state;
   }

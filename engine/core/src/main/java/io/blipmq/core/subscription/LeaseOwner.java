@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A name that holds leases. Its {@link ConsumerState} has them in flight, so deadlines and key
+ * A named holder of leases. Its {@link ConsumerState} has them in flight, so deadlines and key
  * order apply as for any consumer. That consumer never waits: its {@link LeaseWaiter}s do, and they
  * poll on its behalf. Guarded by the subscription's lock.
  */
@@ -23,15 +23,15 @@ final class LeaseOwner {
   final ConsumerState consumer;
   final Set<ConsumerState> waiters = new LinkedHashSet<>();
 
-  /** Whether it has been used since the last sweep. */
+  /** Whether this owner has been used since the last sweep for idle owners. */
   boolean used = true;
 
-  /** Null unless it is a request that counts as a lost worker when a lease expires. */
+  /** Null unless this owner is a request whose worker counts as lost when a lease expires. */
   @Nullable WorkerProcess process;
 
   /**
-   * The requests of one worker, which die together. As with a {@link Worker}, a suspect goes only
-   * to a process that holds nothing, and that process then gets nothing else.
+   * The requests of one worker, which die together. As with a {@link Worker}, a suspect (see {@link
+   * Attempts}) goes only to a process that holds nothing, and that process then gets nothing else.
    */
   static final class WorkerProcess {
     final String name;
@@ -39,7 +39,7 @@ final class LeaseOwner {
     private int held;
     private boolean hasSuspect;
 
-    /** Whether one of its requests was refused a message because of what the process holds. */
+    /** Whether one of the requests was refused a message because of what the process holds. */
     private boolean blocked;
 
     WorkerProcess(String name) {
@@ -49,7 +49,7 @@ final class LeaseOwner {
 
   Runnable whenEnded = () -> {};
 
-  /** The lease for the message that goes into flight next. */
+  /** The lease for the message that is about to be delivered. */
   private @Nullable Lease next;
 
   LeaseOwner(Leases leases, String name, ConsumerState consumer) {
@@ -104,7 +104,7 @@ final class LeaseOwner {
     waiters.forEach(waiter -> consumer.subscription.lock.later(waiter::signal));
   }
 
-  /** Polls through its own consumer or that of a waiter. */
+  /** Takes leases by polling a consumer: either this owner's or one of its waiters'. */
   List<Lease> take(ConsumerState poller, int max, Predicate<Lease> wanted) {
     List<Lease> taken = new ArrayList<>(Math.min(max, 8));
     poller.poll(sink(wanted, taken), max);
@@ -120,7 +120,7 @@ final class LeaseOwner {
     return taken.getFirst();
   }
 
-  /** Has a message in flight again that it had before the start; that is no new attempt. */
+  /** Restores a lease that this owner held before the restart, without counting a new attempt. */
   void restore(UnackedMessage unacked) {
     Cursor cursor = unacked.cursor;
     used = true;
@@ -155,7 +155,7 @@ final class LeaseOwner {
     unacked.cursor.taken.transfer(unacked, consumer);
   }
 
-  /** A message has gone into flight with its consumer. */
+  /** Notes that a message is now in flight with this owner's consumer. */
   void added(UnackedMessage unacked) {
     Lease lease = Objects.requireNonNull(next);
     next = null;
@@ -170,7 +170,7 @@ final class LeaseOwner {
     }
   }
 
-  /** A message has left its consumer. */
+  /** Notes that a message is no longer in flight with this owner's consumer. */
   void removed(UnackedMessage unacked, boolean byOwner) {
     Lease lease = Objects.requireNonNull(unacked.lease);
     unacked.lease = null;
@@ -186,7 +186,7 @@ final class LeaseOwner {
     endIfDone();
   }
 
-  /** The owner that is one request does not come back. */
+  /** Closes the consumer of a single request once it is idle, because it will not be used again. */
   private void endIfDone() {
     if (consumer.oneRequest && consumer.ended == null && isIdle()) {
       consumer.subscription.lock.later(() ->
@@ -198,14 +198,14 @@ final class LeaseOwner {
     }
   }
 
-  /** Returns its leases, in no particular order. */
+  /** Returns this owner's leases, in no particular order. */
   List<Lease> held() {
     return consumer.inFlight.all().stream()
         .map(unacked -> Objects.requireNonNull(unacked.lease))
         .toList();
   }
 
-  /** Its consumer has been detached, so its waiters end too. */
+  /** Ends this owner's waiters, because its consumer has been detached. */
   void ended() {
     budget().release(MemoryBudget.textBytes(name));
     for (ConsumerState waiter : List.copyOf(waiters)) {

@@ -25,7 +25,7 @@ public final class LeaseWaiter implements AutoCloseable {
     return takeWhile(max, LeaseOwner.wanted(filter));
   }
 
-  /** Like {@link #take}, with a filter that sees each lease as it would be. */
+  /** Like {@link #take}, but the filter sees each lease before it is granted. */
   public List<Lease> takeWhile(int max, Predicate<Lease> filter) {
     return poller.subscription.lock.call(() -> {
       owner.consumer.throwIfEnded();
@@ -36,7 +36,7 @@ public final class LeaseWaiter implements AutoCloseable {
   /** Takes nothing, and signals the waiter as soon as there may be something; perhaps at once. */
   public void await() {
     poller.subscription.lock.run(() -> {
-      // Passes over the messages that nobody can take.
+      // Take nothing, but move past the messages that cannot be delivered.
       take(1, (offset, message) -> false);
       if (poller.credit > 0) {
         poller.subscription.refilled(poller);
@@ -44,7 +44,7 @@ public final class LeaseWaiter implements AutoCloseable {
     });
   }
 
-  /** Runs an action when its owner has ended, under the subscription's lock; perhaps at once. */
+  /** Runs an action under the subscription's lock once the owner has ended; maybe at once. */
   public void whenOwnerEnds(Runnable action) {
     poller.subscription.lock.run(() -> {
       if (owner.consumer.ended == null) {

@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-// style: the protocols' one handle on leases; the state is in LeaseOwner and UnackedMessages
+// style: the protocols' single handle on leases; the state is in LeaseOwner and UnackedMessages
 /**
  * The deliveries of a group that belong to names instead of connections, for clients that come and
  * go between taking a message and settling it. A group has one instance for each protocol. Any
@@ -38,7 +38,7 @@ public final class Leases {
   private static final long SWEEP_NANOS = Duration.ofSeconds(30).toNanos();
   private static final int MAX_IDLE_OWNERS = 64;
 
-  /** The leases of an owner with more than these are found through the index, not sorted. */
+  /** If an owner has more leases than this, they are listed from the index instead of sorted. */
   private static final int MAX_SORTED = 1_024;
 
   /**
@@ -46,7 +46,7 @@ public final class Leases {
    *
    * @param peer the name of its clients in reports; also tells protocols apart
    * @param defaultDeadline the ack deadline unless the group has its own; zero for the broker's
-   * @param revoked told of each lease that returns to the group or is discarded; called by any
+   * @param revoked receives each lease that returns to the group or is discarded; called by any
    *     thread without the engine's locks, and must not block
    */
   public record Terms(String peer, Duration defaultDeadline, Consumer<Lease> revoked) {}
@@ -63,13 +63,16 @@ public final class Leases {
 
   /** Why a take has returned less than it was asked for. */
   public enum Stall {
-    /** There is nothing more, or it waits for its key or its backoff, or the group is paused. */
+    /**
+     * No message is available: there is none, it waits for its key or backoff, or the group is
+     * paused.
+     */
     NONE,
-    /** The next message is on its way from the journal; a waiter is signalled when it is there. */
+    /** The next message is being read from the journal; a waiter is signalled when it arrives. */
     JOURNAL,
-    /** The group's unsettled messages take its share of the memory limit. */
+    /** The group's unsettled messages fill its share of the memory limit. */
     MEMORY,
-    /** A message has arrived since; take again. */
+    /** A message has arrived since the take; take again. */
     READY
   }
 
@@ -81,7 +84,7 @@ public final class Leases {
   private Supplier<SubscriptionSettings> defaults;
   private int count;
 
-  /** With so many owners, the idle ones go before another is added. */
+  /** At this number of owners, the idle ones are detached before another is added. */
   private int crowded = MAX_IDLE_OWNERS;
 
   /** The leases of the first partition by offset; null until somebody lists them. */
@@ -110,7 +113,7 @@ public final class Leases {
     return subscription.keepsLeases();
   }
 
-  /** Completes, on any thread, when the leases that were kept through a restart are listed. */
+  /** Completes, on any thread, when the leases from before a restart have been restored. */
   public CompletableFuture<?> restored() {
     return subscription.lock.call(() -> subscription.keptLeases().readAll());
   }
@@ -118,7 +121,7 @@ public final class Leases {
   // ---- taking
 
   /**
-   * Takes up to {@code max} messages that are there now, the oldest first.
+   * Takes up to {@code max} messages that are available now, the oldest first.
    *
    * @throws BlipException.QueueFull if there is no memory for a new owner
    * @throws BlipException if the group has ended, with the reason
@@ -131,12 +134,12 @@ public final class Leases {
   }
 
   /**
-   * Takes one given message, regardless of its turn, its key and its backoff. If it comes back, it
-   * has its old place again.
+   * Takes one specific message, regardless of delivery order, its key and its backoff. If it is
+   * given back, it returns to its old place in the order.
    *
    * @param message the message at that offset, which the caller has read
-   * @return null if it does not wait (any more), if the group is paused, or if the group's
-   *     unsettled messages take its share of the memory limit
+   * @return null if the message is settled or in flight, if the group is paused, or if the group's
+   *     unsettled messages fill its share of the memory limit
    */
   public @Nullable Lease takeAt(String owner, long offset, Message message) {
     return subscription.lock.call(() -> {
@@ -160,7 +163,7 @@ public final class Leases {
   }
 
   /**
-   * Gives an owner from before the start its lease again, unless the message is settled or held.
+   * Restores a lease that an owner held before the restart, unless the message is settled or held.
    *
    * @param same whether the message at that offset is the one that the owner had
    * @return completes on any thread, once the message has been read or has proved unreadable
@@ -173,7 +176,7 @@ public final class Leases {
   /**
    * Returns a waiter that takes for an owner. Close it when its client stops waiting.
    *
-   * @param ready run when a take may find something, or the group has ended; by any thread, and
+   * @param ready runs when a take may find messages or the group has ended; runs on any thread, and
    *     must not block
    * @throws BlipException.QueueFull if there is no memory for it
    */
@@ -191,8 +194,9 @@ public final class Leases {
    * Makes a new consumer the owner of one request's leases, and returns that request's waiter. The
    * consumer ends when the waiter is closed and no lease is left.
    *
-   * @param worker names the process that sends it, for the rule of lost workers; may be empty
-   * @param options those that the consumer was attached with
+   * @param worker identifies the client process, so that its loss counts against its messages; may
+   *     be empty
+   * @param options the options that the consumer was attached with
    */
   public LeaseWaiter request(
       String owner,
@@ -214,7 +218,7 @@ public final class Leases {
     });
   }
 
-  /** Returns why the last take has come up short. */
+  /** Returns why the last take returned fewer messages than requested. */
   public Stall stall() {
     return subscription.lock.call(() -> {
       Stall found = Stall.NONE;
@@ -243,7 +247,7 @@ public final class Leases {
     return returningOwner(name);
   }
 
-  /** Like {@link #owner}, for one that had leases before the start and is never refused. */
+  /** Like {@link #owner}, but never refuses: for an owner that held leases before the restart. */
   LeaseOwner returningOwner(String name) {
     LeaseOwner owner = owners.get(name);
     if (owner != null) {
@@ -292,7 +296,7 @@ public final class Leases {
   /**
    * Acknowledges a message that has gone back to the group, unless somebody holds it again.
    *
-   * @param expired whether the owner's lease is known to have ended without its doing
+   * @param expired whether the broker is known to have taken the lease back
    */
   public boolean acknowledgeLate(Partition partition, long offset, String owner, boolean expired) {
     return subscription.lock.call(() -> {
@@ -312,7 +316,7 @@ public final class Leases {
     });
   }
 
-  /** Returns leases to the group that no client has received; that is no failed attempt. */
+  /** Returns leases that no client has received to the group, without counting a failed attempt. */
   public void giveBack(List<Lease> leases) {
     subscription.lock.run(
         () -> leases.forEach(lease -> disposeIfHeld(lease, new Disposition.GiveBack(false))));
@@ -333,7 +337,7 @@ public final class Leases {
     return disposeIfHeld(lease, new Disposition.Retry(delayMillis, reason));
   }
 
-  /** Makes its message a dead letter. */
+  /** Moves the lease's message to the dead letters. */
   public boolean reject(Lease lease, String reason) {
     return disposeIfHeld(lease, new Disposition.Reject(reason));
   }
@@ -343,7 +347,7 @@ public final class Leases {
     return disposeIfHeld(lease, Disposition.Extend.by(time));
   }
 
-  /** Starts its ack deadline again. */
+  /** Restarts the lease's ack deadline. */
   public boolean renew(Lease lease) {
     return subscription.lock.call(() -> {
       if (lease.held) {
@@ -371,7 +375,8 @@ public final class Leases {
   public int expire(String owner, String reason) {
     return subscription.lock.call(() -> {
       List<Lease> held = heldBy(owner);
-      // The last of a key first, or the earlier ones would take it back uncounted.
+      // Fail a key's last message first. Failing an earlier one would take the later ones back
+      // without counting their attempts.
       held.stream()
           .sorted(Comparator.comparingLong(Lease::offset).reversed())
           .forEach(lease -> retry(lease, 0, reason));
@@ -478,7 +483,7 @@ public final class Leases {
     }
   }
 
-  // ---- the owners' calls
+  // ---- called by the owners
 
   void added(Lease lease) {
     count++;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * twice). A message without the key or header matches only {@code !=}. Immutable.
  */
 public final class MessageFilter implements Predicate<Message> {
-  /** Each part is optional and nested in the one before, so that the match ends at the mistake. */
+  /** Each part is optional and nested in the previous one, so a match ends at the syntax error. */
   private static final Pattern CONDITION =
       Pattern.compile(
           "\\s*+(?:(key|header\\.[^\\s=!^]+)\\s*+"

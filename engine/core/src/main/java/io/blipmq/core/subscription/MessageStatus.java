@@ -37,13 +37,13 @@ public sealed interface MessageStatus {
    */
   record BehindKey(String key, long offset, String consumer) implements MessageStatus {}
 
-  /** It is on its way to the dead letters, whose topic has not taken it yet. */
+  /** The message was given up on, and its dead letter has not been stored yet. */
   record GivenUp(int attempts) implements MessageStatus {}
 
-  /** It was delivered, and acknowledged if its QoS requires that. */
+  /** The message was delivered, and acknowledged if its QoS requires that. */
   record Acknowledged() implements MessageStatus {}
 
-  /** It is settled, and was not acknowledged. */
+  /** The message was settled without an acknowledgement. */
   record Passed(Reason reason) implements MessageStatus {}
 
   /** Why a message was settled without an acknowledgement. */

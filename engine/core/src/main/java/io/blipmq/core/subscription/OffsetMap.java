@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Entries by offset: open addressing with linear probing, no boxes. Guarded by the subscription's
- * lock.
+ * Entries by offset: open addressing with linear probing, without boxing. Guarded by the
+ * subscription's lock.
  */
 final class OffsetMap {
   private static final int SMALLEST = 4;
@@ -58,7 +58,7 @@ final class OffsetMap {
     }
   }
 
-  /** A copy of the entries from … to, both inclusive, in the order of their offsets. */
+  /** Returns a copy of the entries in an inclusive range, in offset order. */
   List<UnackedMessage> between(long from, long to) {
     List<UnackedMessage> entries = new ArrayList<>();
     for (UnackedMessage unacked : table) {
@@ -70,7 +70,7 @@ final class OffsetMap {
     return entries;
   }
 
-  /** Moves back what a removed slot would hide from a search. */
+  /** Shifts later entries back into a freed slot, so that linear probing still finds them. */
   private void closeGap(int removed, int mask) {
     int gap = removed;
     int at = removed;
@@ -109,8 +109,8 @@ final class OffsetMap {
   }
 
   /**
-   * Fibonacci hashing: offsets come in long rows, which must not become one row of slots, because
-   * removing an entry looks at all that stand behind it without a gap.
+   * Uses Fibonacci hashing. Offsets are mostly consecutive, and must not fill consecutive slots,
+   * because removing an entry examines every slot up to the next empty one.
    */
   private static int slot(long offset, int mask) {
     return (int) ((offset * 0x9E37_79B9_7F4A_7C15L) >>> Long.numberOfLeadingZeros(mask));

@@ -6,8 +6,9 @@ import io.blipmq.core.timer.Timeout;
  * Limits the messages in flight with a consumer whose protocol cannot give any back, so that a slow
  * one does not hoard its group's work. Guarded by the subscription's lock.
  *
- * <p>The window starts at one. It grows by one with each quick answer while it is the limit. A slow
- * answer halves it, unless the group has far more work than all its consumers hold.
+ * <p>The <i>window</i> of allowed messages starts at one. While the consumer fills it, each quick
+ * answer (a settlement) grows it by one. A slow answer halves it, unless the group has far more
+ * work than all its consumers hold.
  *
  * <p>A consumer that acknowledges in batches stays silent until it has a whole batch. So the window
  * also grows with each second of silence while messages wait, until the consumer has shown that it
@@ -34,7 +35,7 @@ final class Pace extends Timeout {
   private long answeredNanos;
   private Habit habit = Habit.UNKNOWN;
 
-  /** How the consumer has lately answered messages that it had held for long. */
+  /** How the consumer recently settled the messages that it had held for a long time. */
   private enum Habit {
     UNKNOWN,
     ONE_BY_ONE,
@@ -47,7 +48,7 @@ final class Pace extends Timeout {
     this.answeredNanos = subscription.services().nanos();
   }
 
-  /** Returns whether a consumer with so many messages in flight may take one that waits. */
+  /** Returns whether a consumer with this many messages in flight may take another. */
   boolean admits(int inFlight) {
     this.inFlight = inFlight;
     if (inFlight == 0 && window > 1 && habit != Habit.IN_BATCHES && silentNanos() > IDLE_NANOS) {
@@ -62,7 +63,7 @@ final class Pace extends Timeout {
     return false;
   }
 
-  /** The consumer has answered a delivery. */
+  /** Adjusts the window after the consumer has settled or returned a delivery. */
   void answered(UnackedMessage unacked, int inFlight) {
     this.inFlight = inFlight;
     boolean inBurst = silentNanos() < BURST_NANOS;

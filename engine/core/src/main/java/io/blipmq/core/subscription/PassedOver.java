@@ -17,7 +17,7 @@ final class PassedOver {
 
   private final ArrayDeque<Stretch> stretches = new ArrayDeque<>(MAX_RANGES);
 
-  /** Offsets below may have been forgotten. */
+  /** Ranges below this offset may have been forgotten. */
   private long forgottenTo;
 
   private record Stretch(long from, long to, MessageStatus.Reason reason) {}

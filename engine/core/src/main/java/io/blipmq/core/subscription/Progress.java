@@ -9,7 +9,7 @@ import java.time.Duration;
  * @param lag unsettled messages, including those in flight
  * @param inFlight messages that its consumers have
  * @param alone how long it has had no consumer; zero if it has one
- * @param stuck how long no consumer has answered although an answer is due; otherwise zero
+ * @param stuck how long no consumer has settled a message although one is overdue; otherwise zero
  * @param polled whether its consumers are single requests, which come and go
  */
 public record Progress(

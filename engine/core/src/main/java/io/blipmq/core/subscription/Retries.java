@@ -10,7 +10,7 @@ import java.util.List;
  * @param next the time until the first of them is retried
  */
 public record Retries(long messages, int maxFailures, Duration next) {
-  /** Call it under the subscription's lock. */
+  /** Counts the retries in these cursors. Requires the subscription's lock. */
   static Retries of(List<Cursor> cursors, long nowNanos) {
     long messages = 0;
     int maxFailures = 0;

@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
  * A cursor's settled offsets, and the part of them that its next journal record must contain.
  * Guarded by the subscription's lock.
  *
- * <p>A record is whole if there are few ranges, and also at first, after a seek, and after the
- * journal has refused a record. Otherwise it has only the ranges settled since the last record. So
- * its size does not grow with the number of messages that wait between settled ones.
+ * <p>A record is <i>whole</i>, with all settled ranges, if there are few ranges, and also at first,
+ * after a seek, and after the journal has refused a record. Otherwise it has only the ranges
+ * settled since the last record. So its size does not grow with the number of messages that wait
+ * between settled ones.
  *
  * <p>Recovery takes the union of these records, so a repeat does no harm. If damage destroys one,
  * its messages are delivered again. A bitmap would still grow with the gaps, and writing whole
@@ -54,7 +55,7 @@ final class SettledOffsets {
     return all.missing(from, to);
   }
 
-  /** Like {@link #missing}, but quick if few settled ranges lie outside. */
+  /** Like {@link #missing}, but faster if most settled ranges lie between the two offsets. */
   long missingOfTail(long from, long to) {
     return all.missingOfTail(from, to);
   }
@@ -106,7 +107,7 @@ final class SettledOffsets {
     return all.end();
   }
 
-  /** Makes the next record a whole one. */
+  /** Makes the next record contain all settled ranges, not only the new ones. */
   void wholeIsDue() {
     wholeDue = true;
     since = null;
@@ -127,7 +128,7 @@ final class SettledOffsets {
     return new LogRecord.Settle(subscription, topic, partition, false, all.floor(), more);
   }
 
-  /** Returns a whole record, regardless of what has been recorded. */
+  /** Returns a record with all settled ranges, regardless of what has been recorded. */
   LogRecord.Settle whole(int subscription, int topic, int partition) {
     return new LogRecord.Settle(subscription, topic, partition, all.floor(), all.toList());
   }

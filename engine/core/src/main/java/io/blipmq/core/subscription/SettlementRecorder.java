@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * that has changed (see {@link SettledOffsets}), while further settlements gather for the next
  * round. So the number of records follows the journal's speed, not the number of acknowledgements.
  *
- * <p>Guarded by the subscription's lock, which the journal's thread takes to hand over its answers.
+ * <p>Guarded by the subscription's lock, which the journal's thread takes to report the outcome of
+ * a write.
  */
 final class SettlementRecorder implements MessageLog.AppendListener {
   private final Subscription subscription;
@@ -25,7 +26,7 @@ final class SettlementRecorder implements MessageLog.AppendListener {
   private List<ConsumerState.RecordedListener> next = new ArrayList<>();
   private int underWay;
 
-  /** Skips one flush, so that a log that refuses is not tried again in a loop. */
+  /** Skips one flush after a failure, so that a refusing log is not retried in a tight loop. */
   private boolean justFailed;
 
   private boolean paused;
@@ -121,7 +122,7 @@ final class SettlementRecorder implements MessageLog.AppendListener {
         }
         now.clear();
         if (why == null && changed.isEmpty()) {
-          // The settlements that these listeners waited for have gone with their topic.
+          // The settlements that these listeners waited for were deleted with their topic.
           next.forEach(listener -> subscription.lock.later(listener::recorded));
           next.clear();
         } else if (why != null) {

@@ -5,10 +5,10 @@ import java.util.List;
 
 /**
  * Tracks how long a subscription has made no progress, because it has no consumer or none that
- * answers. Guarded by the subscription's lock.
+ * settles messages. Guarded by the subscription's lock.
  */
 final class StallTracker {
-  /** An answer is due after this long from consumers that have no deadline, as in MQTT. */
+  /** A consumer without a deadline, as in MQTT, counts as stalled after this much silence. */
   private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
 
   private static final long GRACE_NANOS = 10_000_000_000L;
@@ -20,7 +20,7 @@ final class StallTracker {
   private long shownFromNanos;
   private boolean answered;
 
-  /** Whether its consumers are single requests, so that having none for a moment is normal. */
+  /** Whether the consumers are single requests, so that briefly having none is normal. */
   boolean polled;
 
   StallTracker(Subscription subscription) {
@@ -45,7 +45,8 @@ final class StallTracker {
   void deadlinePassed(UnackedMessage unacked) {
     if (!stuck) {
       stuck = true;
-      // If others have answered meanwhile, only this consumer hangs: give them time to show it.
+      // If other consumers have settled messages meanwhile, perhaps only this one hangs. Give them
+      // time to settle more before reporting a stall.
       long now = subscription.services().nanos();
       long deadline = subscription.settings().ackDeadline().toNanos();
       stuckSinceNanos = answered ? now : unacked.sinceNanos;
@@ -86,8 +87,7 @@ final class StallTracker {
     }
     Duration shortest = Duration.ofNanos(Long.MAX_VALUE);
     for (ConsumerState consumer : consumers) {
-      // Each settlement makes room for a new delivery, so an old last delivery means no
-      // settlements.
+      // Each settlement allows a new delivery, so an old last delivery means no recent settlement.
       UnackedMessage last = consumer.inFlight.youngest();
       if (last == null || consumer.inFlight.deadlineNanos() < Duration.ofDays(1).toNanos()) {
         return Duration.ZERO;

@@ -26,11 +26,11 @@ public record SubscriptionSettings(
     boolean deadLetters,
     int maxLostWorkers,
     boolean newGroupsAtLatest) {
-  /** The workers that one message may kill, unless configured. */
+  /** The default number of workers that one message may kill before it is given up on. */
   public static final int DEFAULT_MAX_LOST_WORKERS = 3;
 
   /** Creates settings with the defaults for lost workers and new groups. */
-  // style: the record's components but the last two
+  // style: takes all of the record's components except the last two
   public SubscriptionSettings(
       int capacity,
       OverflowPolicy overflow,
@@ -74,7 +74,7 @@ public record SubscriptionSettings(
         newGroupsAtLatest);
   }
 
-  /** Returns these settings with those that a group has of its own. */
+  /** Returns these settings, overridden by those that were set on a group. */
   public SubscriptionSettings with(GroupSettings own) {
     return new SubscriptionSettings(
         capacity,
@@ -88,7 +88,7 @@ public record SubscriptionSettings(
         newGroupsAtLatest);
   }
 
-  /** Returns these settings with another start for new groups. */
+  /** Returns these settings with a different start position for new groups. */
   public SubscriptionSettings withNewGroupsAtLatest(boolean latest) {
     return new SubscriptionSettings(
         capacity,

@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 final class UnackedMessage extends Timeout {
   /** The state of an entry; see the diagram in the package's documentation. */
   enum State {
-    /** A consumer has it. */
+    /** A consumer holds the message. */
     IN_FLIGHT,
-    /** It waits for its backoff to end. */
+    /** The message waits for its backoff to end. */
     WAITING,
-    /** It goes to the next consumer that may take it. */
+    /** The message goes to the next consumer that may take it. */
     PENDING,
-    /** On its way to the dead-letter topic. */
+    /** The message's dead letter is being stored. */
     DEAD,
     SETTLED
   }
@@ -28,37 +28,40 @@ final class UnackedMessage extends Timeout {
   final long deadlineNanos;
   State state = State.PENDING;
 
-  /** Whether its memory counts towards the limit. */
+  /** Whether the message's memory has been charged to the budget. */
   boolean charged;
 
-  /** How often it was delivered. */
+  /** How many times the message has been delivered. */
   int attempt;
 
-  /** Whether it was ever delivered, and so is among its cursor's unsettled messages. */
+  /** Whether the message was ever delivered, and so is among its cursor's unsettled messages. */
   boolean delivered;
 
-  /** Whether its consumer gave it back untouched, so that the next delivery is not a new one. */
+  /** Whether the consumer returned it unstarted, so that its next delivery is not counted. */
   boolean released;
 
-  /** Whether its consumer is working on it; false while it waits in the consumer's buffer. */
+  /** Whether the consumer is working on the message; false while it is only prefetched. */
   boolean started;
 
-  /** When it was delivered, or when its consumer started on it. */
+  /** When the message was delivered, or when its consumer started on it. */
   long sinceNanos;
 
-  /** Null until an attempt fails, its deadline is extended, or it is recorded in the journal. */
+  /**
+   * The failure history. Null until an attempt fails, the deadline is extended, or the delivery is
+   * recorded in the journal.
+   */
   @Nullable Attempts history;
 
-  /** The consumer that has it, or had it last. */
+  /** The consumer that holds the message, or held it last. */
   @Nullable ConsumerState consumer;
 
-  /** Its lease, while it is in flight with a {@link LeaseOwner}. */
+  /** The message's lease, while it is in flight with a {@link LeaseOwner}. */
   @Nullable Lease lease;
 
-  /** The lane of its key, if it has one. */
+  /** The queue of unsettled messages with the same key; null if the message has none. */
   KeyLanes.@Nullable Lane lane;
 
-  /** When its ack deadline is checked next, or when its backoff is over. */
+  /** When the ack deadline is checked next, or when the backoff ends. */
   long ackDeadlineNanos;
 
   @Nullable UnackedMessage older;

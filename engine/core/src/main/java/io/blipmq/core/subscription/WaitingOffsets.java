@@ -10,7 +10,7 @@ import java.util.SortedSet;
  * that were settled or taken ahead. Ranges exclude their end. Guarded by the subscription's lock.
  */
 record WaitingOffsets(Cursor cursor) {
-  /** Returns those within a range, as rising pairs of from and to. */
+  /** Returns the waiting offsets in a range, as ascending from/to pairs. */
   List<Long> ranges(long from, long to) {
     List<Long> ranges = new ArrayList<>();
     for (long offset : read(from, to)) {
@@ -30,7 +30,7 @@ record WaitingOffsets(Cursor cursor) {
     return ranges;
   }
 
-  /** Returns the highest one within a range, or -1. */
+  /** Returns the highest waiting offset in a range, or -1. */
   long last(long from, long to) {
     SettledOffsets settled = cursor.settled();
     long lowest = Math.max(from, cursor.position());
@@ -45,7 +45,7 @@ record WaitingOffsets(Cursor cursor) {
     return read.isEmpty() ? -1 : read.last();
   }
 
-  /** Settles those within a range; returns how many. */
+  /** Settles the waiting offsets in a range; returns how many. */
   long discard(long from, long to) {
     List<Long> ranges = ranges(from, to);
     long count = 0;

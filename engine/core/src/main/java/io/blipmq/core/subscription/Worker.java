@@ -28,7 +28,7 @@ public final class Worker {
     return new Worker(true);
   }
 
-  /** Marks it as gone without a word. Call this before its consumers are closed. */
+  /** Marks the worker as lost: it vanished without closing. Call before its consumers close. */
   public void lose() {
     lost = true;
   }
@@ -41,7 +41,10 @@ public final class Worker {
     return embedded;
   }
 
-  /** Lets a consumer take a suspect; if another has one, it is signalled when that is over. */
+  /**
+   * Returns whether a consumer may take a suspect. If the worker already holds one, the consumer is
+   * signalled when that one is gone.
+   */
   synchronized boolean admitSuspect(ConsumerState consumer) {
     if (hasSuspect) {
       waiting.add(consumer);
@@ -51,7 +54,7 @@ public final class Worker {
     return true;
   }
 
-  /** The suspect has left; returns the consumers to signal. */
+  /** Notes that the worker no longer holds a suspect; returns the consumers to signal. */
   synchronized List<ConsumerState> suspectLeft() {
     hasSuspect = false;
     List<ConsumerState> all = List.copyOf(waiting);

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Until then, readers get the last confirmed value, and a refusal restores the previous one.
  */
 public final class RetainedStore implements TopicRules.Retainer {
-  /** Stands for no message. */
+  /** A placeholder for the absence of a retained message. */
   private static final Message NONE = Message.of("");
 
   private final Table table;
@@ -59,7 +59,7 @@ public final class RetainedStore implements TopicRules.Retainer {
     this.table = table;
   }
 
-  /** Follows [MQTT-3.3.1-5], [MQTT-3.3.1-6] and [MQTT-3.3.1-7]. */
+  /** Retains or clears a message, as in [MQTT-3.3.1-5], [MQTT-3.3.1-6] and [MQTT-3.3.1-7]. */
   @Override
   public synchronized PublishListener retain(
       String topic, Message message, PublishListener listener) {
@@ -107,7 +107,7 @@ public final class RetainedStore implements TopicRules.Retainer {
         candidates != null);
   }
 
-  /** Runs a task, which must not block, once a changing value may differ from the one seen. */
+  /** Runs a task once the topic's value may differ from {@code seen}; the task must not block. */
   public synchronized void afterNextAnswer(String topic, Value seen, Runnable then) {
     if (value(topic).equals(seen)) {
       waiting.computeIfAbsent(topic, key -> new HashSet<>()).add(then);
@@ -138,7 +138,7 @@ public final class RetainedStore implements TopicRules.Retainer {
     }
   }
 
-  /** Learns how the publish of a retained message ended. */
+  /** Receives the outcome of publishing a retained message. */
   private final class Kept implements PublishListener {
     private final String topic;
     private final Message message;
@@ -208,7 +208,7 @@ public final class RetainedStore implements TopicRules.Retainer {
   /**
    * Removes a retained message, unless another has replaced it.
    *
-   * @param stored learns when the log has the removal; not called if the result is false
+   * @param stored called once the log has stored the removal; not called if the result is false
    */
   public synchronized boolean remove(
       String topic, Message message, MessageLog.AppendListener stored) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * learns when a change is stored; it must not block or call the table.
  */
 public final class Table {
-  /** For callers that do not wait for the log. */
+  /** A listener that does nothing, for callers that do not wait for the log. */
   public static final MessageLog.AppendListener NOBODY =
       new MessageLog.AppendListener() {
         @Override
@@ -72,7 +72,7 @@ public final class Table {
     append(new LogRecord.TablePut(name, key, value), stored);
   }
 
-  /** Puts a value without checking the memory limit, such as one that the key had before. */
+  /** Puts a value without checking the memory limit, for example to restore the previous value. */
   public synchronized void putBack(String key, Message value, MessageLog.AppendListener stored) {
     recover(key, value);
     append(new LogRecord.TablePut(name, key, value), stored);

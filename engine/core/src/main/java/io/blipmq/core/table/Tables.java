@@ -63,7 +63,7 @@ public final class Tables {
       this.table = table;
     }
 
-    /** Appends the next one; false if it was the last. */
+    /** Appends the next slice; returns false if it was the last. */
     public boolean next(Consumer<LogRecord> log) {
       last = table.checkpoint(last, log);
       return last != null;

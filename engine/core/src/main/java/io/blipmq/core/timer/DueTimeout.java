@@ -2,26 +2,27 @@ package io.blipmq.core.timer;
 
 /**
  * A timeout with a due time on both clocks. It is due when either clock gets there, so a jump of
- * the wall clock never holds it back. Any thread reads it; one at a time reports jumps.
+ * the wall clock never holds it back. Any thread may read it; only one thread at a time may report
+ * jumps.
  */
 public abstract class DueTimeout extends Timeout {
-  /** A smaller change of the due time is rounding. */
+  /** A change of the due time below this is only a rounding error. */
   private static final long CHANGE_MILLIS = 1_000;
 
-  /** The due time as it was first known, in case a clock that was set back is corrected. */
+  /** The original due time, in case a clock that was set back is corrected again. */
   private final long firstDueMillis;
 
   private volatile long dueMillis;
   private volatile long dueNanos;
   private volatile boolean started;
 
-  /** Creates one that is due at a time in milliseconds since 1970. */
+  /** Creates a timeout that is due at a time in milliseconds since 1970. */
   protected DueTimeout(long dueMillis) {
     this.firstDueMillis = dueMillis;
     this.dueMillis = dueMillis;
   }
 
-  /** Returns the due time by the wall clock as that is now; it goes back with the clock. */
+  /** Returns the due time on the current wall clock; it moves back if the clock is set back. */
   public final long dueMillis() {
     return dueMillis;
   }
@@ -31,7 +32,7 @@ public abstract class DueTimeout extends Timeout {
     return dueNanos;
   }
 
-  /** Schedules it for a time on the monotonic clock. */
+  /** Schedules this timeout for a time on the monotonic clock. */
   public final void schedule(TimerWheel wheel, long atNanos) {
     dueNanos = atNanos;
     started = true;

@@ -16,8 +16,8 @@ import java.util.function.LongSupplier;
  * reading compares the wall clock with the monotonic one, so nobody sees a jump before this class
  * does. A jump closes a <em>period</em>: the times that the wall clock has shown since the start or
  * the previous jump. {@link #ageMillis} shifts a time from such a period by the jumps that followed
- * it in the same run. Periods are stored, so the shift outlasts a restart. Downtime is no jump, and
- * counts towards every age.
+ * it in the same run. Periods are stored, so the shift outlasts a restart. Downtime is not a jump,
+ * and counts towards every age.
  *
  * <p>A clock that goes back shows some times twice. Of the possible readings of a time, the latest
  * one that is not in the future counts, so an age is never too high.
@@ -25,18 +25,18 @@ import java.util.function.LongSupplier;
 public final class EngineClock {
   private static final Logger LOG = Logger.of(EngineClock.class);
 
-  /** A smaller difference between the two clocks is drift. */
+  /** A smaller difference between the two clocks counts as drift, not as a jump. */
   private static final long JUMP_MILLIS = 2_000;
 
   /** How far a time may be in the future and still count as now. */
   private static final long SLACK_MILLIS = 1_000;
 
-  /** The clocks are compared again if this thread stood still for longer between them. */
+  /** If reading the two clocks took longer than this, the thread was paused; read them again. */
   private static final long READING_MILLIS = 100;
 
   private static final int MAX_PERIODS = 64;
 
-  /** Times from one to another, both included, were shown by a clock that was so far behind. */
+  /** An inclusive range of times that the wall clock showed while {@code shiftMillis} behind. */
   private record Period(long fromMillis, long toMillis, long shiftMillis) {
     static final int BYTES = 3 * Long.BYTES;
 
@@ -52,7 +52,7 @@ public final class EngineClock {
   /** The wall clock minus the monotonic clock. Written after the periods. */
   private volatile long offsetMillis;
 
-  /** The oldest first. */
+  /** The closed periods, oldest first. */
   private volatile List<Period> periods = List.of();
 
   private volatile boolean replaying;
@@ -98,7 +98,7 @@ public final class EngineClock {
     return hasJumped() ? Instant.ofEpochMilli(now - ageMillis(stored.toEpochMilli(), now)) : stored;
   }
 
-  /** Does the same as {@link #ageMillis(long)} for callers that have just read {@link #millis}. */
+  /** Like {@link #ageMillis(long)}, for callers that have just read {@link #millis}. */
   public long ageMillis(long sinceMillis, long nowMillis) {
     long limit = nowMillis + SLACK_MILLIS;
     long latest = sinceMillis <= limit ? sinceMillis : Long.MIN_VALUE;
@@ -172,7 +172,7 @@ public final class EngineClock {
     return !periods.isEmpty();
   }
 
-  /** Whether the log may still bring jumps; nothing may be deleted for its age meanwhile. */
+  /** Whether replay may still reveal stored jumps; until then, nothing may be deleted by age. */
   public boolean isReplaying() {
     return replaying;
   }

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A hashed wheel: {@value #SLOTS} lists, each for one millisecond in every {@value #SLOTS}. A
- * timeout fires in the first tick that lies wholly behind its time, never early. Any thread.
+ * timeout fires in the first tick that lies wholly after its time, never early. Any thread.
  *
  * <p>Invariant: every scheduled timeout is in the slot of its tick, and its tick is later than
- * {@code current}. Whoever advances detaches what is due under the lock and fires it outside, so a
- * timeout may schedule and cancel others.
+ * {@code current}. The advancing thread detaches the due timeouts under the lock and fires them
+ * outside it, so a timeout may schedule and cancel others.
  */
 public final class TimerWheel {
   private static final Logger LOG = Logger.of(TimerWheel.class);
@@ -86,7 +86,7 @@ public final class TimerWheel {
     }
   }
 
-  /** Fires everything that is due at that time, in the order of its ticks and of scheduling. */
+  /** Fires all timeouts that are due at this time, ordered by tick and then by scheduling order. */
   public void advance(long nowNanos) {
     for (Timeout timeout : due(nowNanos / TICK_NANOS)) {
       try {

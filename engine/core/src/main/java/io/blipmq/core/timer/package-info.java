@@ -1,7 +1,7 @@
 /**
  * One timer wheel for everything that waits: retries, delays, ack deadlines, publish deadlines and
- * the engine's regular round. {@link io.blipmq.core.timer.EngineClock} is the wall clock beside it,
- * and has the rule for jumps.
+ * the engine's periodic maintenance. {@link io.blipmq.core.timer.EngineClock} is the wall clock
+ * beside it, and has the rule for jumps.
  *
  * <pre>
  *   topic, subscription ──schedule──▶ TimerWheel ◀──advance── TimerThread (or a test, by hand)

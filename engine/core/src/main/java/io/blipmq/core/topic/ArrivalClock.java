@@ -7,9 +7,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * with a reader that needs that order draw numbers; other messages have the number 0, which sorts
  * first. Any thread.
  *
- * <p>The journal stores the numbers, so they have to rise across restarts. Counting starts from the
- * wall clock, with room for a million numbers a millisecond, and skips every number that is read
- * from the journal.
+ * <p>The journal stores the numbers, so they must keep increasing across restarts. Counting starts
+ * from the wall clock, with room for a million numbers a millisecond, and skips every number that
+ * is read from the journal.
  */
 public final class ArrivalClock {
   /** The arrival number of a message that has not been published yet. */

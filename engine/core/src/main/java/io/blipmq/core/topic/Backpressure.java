@@ -24,7 +24,7 @@ final class Backpressure {
   private final List<PartitionReader> readers;
   private boolean limited;
 
-  /** Offsets below this one can be assigned without asking the readers that block publishers. */
+  /** Offsets below this one can be assigned without checking the readers that block publishers. */
   private long roomBelow;
 
   /** The position of the last reader when it left, and the bytes before that position. */
@@ -111,8 +111,8 @@ final class Backpressure {
   }
 
   /**
-   * Returns a reader that has no room for this many messages, or null. In that case it caches the
-   * limit, so that publishers rarely read the fields that readers write.
+   * Returns a reader that has no room for this many messages, or null. If there is none, it caches
+   * the limit, so that publishers rarely read the fields that readers write.
    *
    * @param unit whether a reader that has caught up accepts more than its capacity, because the
    *     messages would otherwise never fit

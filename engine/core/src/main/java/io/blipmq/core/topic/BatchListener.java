@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the outcome of a batch. {@link #confirmed} and {@link #refused} apply to all its
- * messages; for any other outcome, {@link #answered} is called instead.
+ * messages; for a mixed outcome, {@link #answered} is called instead.
  */
 public interface BatchListener extends PublishListener {
   /** Reports, in batch order, messages that were stored in several places or partly refused. */

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  * partition's {@code visible} offset, having read that with acquire semantics first: the writer
  * stores a slot, {@code next} and {@code end} before it releases a larger {@code visible}.
  *
- * <p>A reader that enters memory must announce its chunk first, and then check under the
- * partition's lock that the chunk has not been cut off meanwhile. {@code ReadersInMotionTest} hangs
- * without that check. Reserving the place until the reader arrives would leak memory if it never
- * does.
+ * <p>A reader that starts reading from memory must first announce its chunk (return it from {@link
+ * PartitionReader#chunk}), and then check under the partition's lock that the chunk has not been
+ * cut off meanwhile. {@code ReadersInMotionTest} hangs without that check. Reserving the place
+ * until the reader arrives would leak memory if it never does.
  */
 public final class Chunk {
   /** A page is split into chunks at gaps of more than this many offsets. */
@@ -37,7 +37,7 @@ public final class Chunk {
 
   volatile @Nullable Chunk next;
 
-  /** Whether it has QoS 1 messages, which a log would also have. */
+  /** Whether the chunk has QoS 1 messages, which the log would have too. */
   boolean loggable;
 
   private final @Nullable Message[] messages;
@@ -158,12 +158,12 @@ public final class Chunk {
     return following == this ? null : following;
   }
 
-  /** Removes it from the chain once no reader is left. Requires the partition's lock. */
+  /** Removes this chunk from the chain once no reader needs it. Requires the partition's lock. */
   void unlink() {
     next = this;
   }
 
-  /** Whether it has left the chain. Under the partition's lock. */
+  /** Whether this chunk has been removed from the chain. Requires the partition's lock. */
   boolean isUnlinked() {
     return next == this;
   }

@@ -150,7 +150,7 @@ final class ChunkChain {
     }
   }
 
-  /** Makes the emptied slots permanent, because a later publication was accepted. */
+  /** Gives up reusing the emptied slots, because a later publication was accepted. */
   void keepPlaces() {
     emptied = 0;
     emptiedBytes = 0;

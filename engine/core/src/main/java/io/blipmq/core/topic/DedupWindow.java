@@ -29,7 +29,7 @@ final class DedupWindow {
   private final long maxIds;
   private final Map<DedupId, Entry> byId = new HashMap<>();
 
-  /** Sorted, because a start reads the ids of a checkpoint after some newer ones. */
+  /** Sorted by age, because recovery reads a checkpoint's ids after some newer ones. */
   private final NavigableSet<Entry> byAge =
       new TreeSet<>(Comparator.comparingLong(Entry::sinceMillis).thenComparing(Entry::id));
 

@@ -5,7 +5,7 @@ import io.blipmq.api.ErrorCode;
 
 /** Counts the delayed messages of one topic. Any thread. */
 final class DelayedCount {
-  /** The messages that wait for their due time, and those whose publish is not answered yet. */
+  /** The messages that wait for their due time, and those whose publish is not confirmed yet. */
   private int waiting;
 
   private int underWay;

@@ -191,7 +191,7 @@ public final class DelayedMessages {
     for (Delayed delayed : byTime()) {
       delayed.sinceNanos = services.nanos();
       delayed.countDowntime(now);
-      // A clock that is behind must not make it wait for longer than its whole delay.
+      // If the clock is behind, still wait no longer than the message's whole delay.
       long wholeDelay = Math.min(delayed.message.delayMillis(), FAR_MILLIS);
       delayed.scheduleIn(Math.clamp(delayed.dueMillis() - now, 0, wholeDelay));
     }
@@ -205,7 +205,7 @@ public final class DelayedMessages {
    * Makes each message due when its delay has passed or the wall clock reaches its time, whichever
    * is first. One thread at a time.
    *
-   * @return whether a due time differs from the one that the log has
+   * @return whether a due time differs from the one stored in the log
    */
   public boolean clockJumped() {
     long now = services.millis();
@@ -293,7 +293,7 @@ public final class DelayedMessages {
   /**
    * Delivers a message now, before its due time. If the topic has no room, it keeps waiting.
    *
-   * @param done called when the log has the release
+   * @param done called once the log has stored the release
    * @return false if no message with this id is waiting
    */
   public boolean release(long id, AppendListener done) {
@@ -323,7 +323,7 @@ public final class DelayedMessages {
     private final int chosen;
     private final Message message;
 
-    /** When the broker received it. */
+    /** When the broker received the message. */
     private volatile long sinceNanos = services.nanos();
 
     private boolean recovered;
@@ -347,7 +347,7 @@ public final class DelayedMessages {
       schedule(services.timers(), services.nanos() + delayMillis * 1_000_000);
     }
 
-    /** The TTL of a recovered message counts from its creation. */
+    /** Backdates a recovered message, so that its TTL counts from its creation. */
     void countDowntime(long nowMillis) {
       long ageMillis = services.clock().ageMillis(message.createdMillis(), nowMillis);
       sinceNanos =
@@ -372,7 +372,7 @@ public final class DelayedMessages {
       return new Waiting(id, topic.name(), dueMillis(), message);
     }
 
-    /** Waits for its due time again, but for at least a second. */
+    /** Schedules the message for its due time again, but at least a second from now. */
     private void waitAgain() {
       synchronized (this) {
         releasing = false;
@@ -381,7 +381,7 @@ public final class DelayedMessages {
       services.timers().schedule(this, services.nanos() + Math.max(RETRY_NANOS, left));
     }
 
-    /** Cancels it; the caller has already cancelled its timer. */
+    /** Cancels the message; the caller has already cancelled its timer. */
     void cancel(AppendListener done) {
       synchronized (this) {
         releasing = true;
@@ -423,7 +423,10 @@ public final class DelayedMessages {
           : topic.partition(message, Routing.byKey());
     }
 
-    /** Writes nothing during a release, because the record must not follow that of its release. */
+    /**
+     * Writes the message to a checkpoint. During a release, it writes nothing and returns false,
+     * because this record must not come after the release's record.
+     */
     synchronized boolean checkpoint(Consumer<LogRecord> log) {
       if (!waiting.containsKey(id) || isInMemoryOnly()) {
         return true;
@@ -465,7 +468,7 @@ public final class DelayedMessages {
     }
   }
 
-  /** The journal's answer to a delayed publish. */
+  /** Receives the journal's outcome for a delayed publish. */
   private record Stored(Delayed delayed, long delayMillis, PublishListener listener)
       implements AppendListener {
     @Override

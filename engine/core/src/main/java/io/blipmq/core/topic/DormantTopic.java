@@ -25,7 +25,7 @@ public record DormantTopic(
   /** A topic with more messages than this stays awake. */
   static final int MAX_MESSAGES = 64;
 
-  /** Returns the record that recreates it. */
+  /** Returns the record that recreates this topic. */
   public LogRecord.TopicCreated created() {
     return new LogRecord.TopicCreated(
         id, name, TopicOptions.defaults(), LogRecord.TopicOrigin.IMPLICIT, first, 0);
@@ -40,7 +40,7 @@ public record DormantTopic(
     return new LogRecord.PartitionState(id, 0, next, first, bytes, landmarks);
   }
 
-  /** Returns who may still ask the log for messages up to an offset. */
+  /** Returns how strongly the log's messages up to an offset are still needed. */
   public LogNeeds.Need need(long last) {
     return last < first ? LogNeeds.Need.NONE : LogNeeds.Need.UNREAD_HISTORY;
   }

@@ -29,7 +29,7 @@ final class Duplicate implements MessageLog.AppendListener {
 
   /**
    * Confirms the duplicate once a record appended after the original is durable. The original is
-   * stored, but perhaps less durably than this publish or the fsync policy requires.
+   * stored, but possibly less durably than this publish or the fsync policy requires.
    */
   void confirmStored(EngineServices services) {
     if (!services.journaled() || qos == QoS.AT_MOST_ONCE) {

@@ -11,7 +11,8 @@ import java.util.function.Consumer;
 
 /**
  * Decides which of a partition's messages the log may delete. It tracks what has been read, because
- * unread history stays longer and is counted when it goes. Any thread; shares the partition's lock.
+ * unread history is kept longer, and counts as dropped when it is evicted. Any thread; shares the
+ * partition's lock.
  */
 public final class HistoryEviction {
   /** History is evicted by age in at most this many steps per age limit. */
@@ -36,7 +37,7 @@ public final class HistoryEviction {
     }
   }
 
-  /** Requires the lock. */
+  /** Returns the marks of what has been read. Requires the lock. */
   ReadMarks marks() {
     return read;
   }
@@ -91,7 +92,7 @@ public final class HistoryEviction {
     }
   }
 
-  /** Returns who may still ask the log for messages between two offsets, both included. */
+  /** Returns how strongly the log's messages in an inclusive range of offsets are still needed. */
   LogNeeds.Need need(long first, long last) {
     record Snapshot(LogNeeds.Need need, List<PartitionReader> readers, boolean isFinal) {}
     Snapshot now =
@@ -126,7 +127,7 @@ public final class HistoryEviction {
         : LogNeeds.Need.UNREAD_HISTORY;
   }
 
-  /** Evicts the history that is older than an age, once a whole step of it is. */
+  /** Evicts the history that is older than an age, in {@link #AGE_STEPS} steps per age limit. */
   void evictOlderThan(long ageMillis) {
     long before =
         partition.locked(() -> {
@@ -144,7 +145,7 @@ public final class HistoryEviction {
     return history.oldBefore(topic.olderThan(ageMillis), partition.visible());
   }
 
-  /** Evicts the history before an offset. This takes effect when the log has the record of it. */
+  /** Evicts the history before an offset. This takes effect once the log has stored the record. */
   void evict(long before) {
     if (topic.hasDeadLetters()) {
       topic.deadLetterRetention().evictAcknowledged(partition, before);
@@ -201,7 +202,7 @@ public final class HistoryEviction {
     });
   }
 
-  /** Applies an eviction when the log has its record. */
+  /** Applies an eviction once the log has stored its record. */
   private final class Evicted implements MessageLog.AppendListener {
     private final long before;
 
@@ -222,7 +223,7 @@ public final class HistoryEviction {
 
     @Override
     public void failed(BlipException reason) {
-      // The history stays, and a later round tries again.
+      // The history stays, and a later maintenance run tries again.
       partition.runLocked(() -> evicting = evicting == before ? 0 : evicting);
     }
   }

@@ -25,11 +25,11 @@ import java.util.function.Predicate;
  * duplicate of a pending message waits for it and shares its outcome.
  *
  * <p>The record of a message holds its id and the time, so a crash keeps both or neither. An id is
- * in the window before the log answers the next record. So a checkpoint has all ids that were
- * stored before it began, and a start reads the others from their messages.
+ * in the window before the log confirms the next record. So a checkpoint has all ids that were
+ * stored before it began, and recovery reads the others from their messages.
  *
- * <p>The window goes by the broker's time, because clients and bridges can set a creation time that
- * is days old. QoS 0 is exempt: nobody retries it, and an original in memory must not confirm a
+ * <p>The window uses the broker's time, because clients and bridges can set a creation time that is
+ * days old. QoS 0 is exempt: nobody retries it, and an original in memory must not confirm a
  * duplicate that asks for the journal. A duplicate appends one small record to learn how durable
  * its original is.
  */
@@ -37,7 +37,7 @@ public final class IdDeduplication {
   /** The memory that a duplicate takes while it waits for its original. */
   private static final long WAITING_BYTES = 256;
 
-  /** Allows for a topic noting an id's time shortly before the id's window begins. */
+  /** A margin, because a topic notes an id's time shortly before the id's window begins. */
   private static final long CLAIM_MILLIS = 1_000;
 
   private final EngineServices services;
@@ -47,7 +47,7 @@ public final class IdDeduplication {
   private final Map<DedupId, CompletableFuture<Void>> pending = new HashMap<>();
   private long duplicates;
 
-  /** Creates one that remembers ids for this long; zero turns deduplication off. */
+  /** Creates an instance that remembers ids for this long; zero turns deduplication off. */
   public IdDeduplication(EngineServices services, Duration window) {
     this.services = services;
     this.windowMillis = window.toMillis();
@@ -68,7 +68,7 @@ public final class IdDeduplication {
         && !topic.deleted();
   }
 
-  /** Stores a publication if all its ids are new. It is a unit, so it cannot be stored in part. */
+  /** Stores a publication if all its ids are new. A publication is never stored in part. */
   void publish(Partition partition, Publication publication, PublishListener listener) {
     List<DedupId> ids = DedupId.of(partition.topic().id(), publication.messages());
     if (ids.size() > 1 && Set.copyOf(ids).size() < ids.size()) {
@@ -172,7 +172,7 @@ public final class IdDeduplication {
     return new DedupStats(duplicates, window.size(), window.evicted());
   }
 
-  /** Keeps the ids of a publication pending until it is answered. */
+  /** Keeps a publication's ids pending until it is confirmed or refused. */
   private final class Claim implements PublishListener {
     private final List<DedupId> ids;
     private final PublishListener listener;

@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * The readers that merge a partition with others by {@link ArrivalClock}. A reader that has caught
- * up is told of the next publication while that is stored, before it is visible: an ordinary
+ * up is notified of the next publication while that is stored, before it is visible: an ordinary
  * wake-up could be overtaken by the same publisher's next message. Guarded by the partition's lock.
  */
 final class OrderedReaders {
@@ -32,7 +32,7 @@ final class OrderedReaders {
     return count > 0;
   }
 
-  /** Tells the reader, once, of the next publication. */
+  /** Registers a reader for one notification of the next publication. */
   void await(PartitionReader reader) {
     if (reader.ordered && !reader.idle) {
       reader.idle = true;
@@ -40,7 +40,7 @@ final class OrderedReaders {
     }
   }
 
-  /** Tells the waiting readers that a publication is being stored. */
+  /** Notifies the waiting readers that a publication is being stored. */
   void arrived() {
     for (int i = 0; i < idle.size(); i++) {
       PartitionReader reader = idle.get(i);

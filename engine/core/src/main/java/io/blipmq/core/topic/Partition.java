@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-// style: the one way in for writers, readers and the log; its parts live in files of their own
+// style: the single entry point for writers, readers and the log; its parts are separate classes
 /**
  * One ordered sequence of messages, which publishers append to and readers follow.
  *
@@ -69,7 +69,7 @@ public final class Partition {
 
   private boolean deleted;
 
-  /** Whether its topic is being deleted automatically, and accepts no more messages. */
+  /** Whether the topic is being deleted automatically, and accepts no more messages. */
   private boolean closed;
 
   private volatile long visible;
@@ -206,7 +206,10 @@ public final class Partition {
     VISIBLE.setRelease(this, end);
   }
 
-  /** Returns the offset below which readers or a checkpoint know the slots. Requires the lock. */
+  /**
+   * Returns the offset below which slots cannot be reused, because a reader may have seen them or a
+   * checkpoint has recorded them. Requires the lock.
+   */
   long told() {
     return Math.max(visible, recovery.checkpointed());
   }
@@ -224,7 +227,7 @@ public final class Partition {
     return appender.publishersWait();
   }
 
-  /** Describes the publishers that it blocks or refuses, if there are any. */
+  /** Describes the publishers that this partition blocks or refuses, if there are any. */
   public Optional<HeldPublishers> heldPublishers() {
     return appender.held();
   }
@@ -234,7 +237,7 @@ public final class Partition {
     appender.roomMade();
   }
 
-  // ---- stamps
+  // ---- broker timestamps
 
   @Nullable Stamps stamps() {
     return stamps;
@@ -247,8 +250,8 @@ public final class Partition {
   }
 
   /**
-   * The latest stamp in milliseconds since 1970, or 0. Its message may be gone, not visible yet, or
-   * refused by the log.
+   * Returns the latest broker timestamp in milliseconds since 1970, or 0. Its message may be
+   * deleted, not visible yet, or refused by the log.
    */
   public long lastStampMillis() {
     Stamps clock = stamps;
@@ -275,12 +278,12 @@ public final class Partition {
 
   // ---- readers
 
-  /** Whether it has a reader. Takes no lock. */
+  /** Whether the partition has a reader. Takes no lock. */
   boolean isFollowed() {
     return followed;
   }
 
-  /** Adds a reader, which must already announce the chunk of its {@link ReadPosition}. */
+  /** Adds a reader. Its {@link PartitionReader#chunk} must already return its first chunk. */
   public void follow(PartitionReader reader, boolean limits) {
     runLocked(() -> {
       readers.add(reader);
@@ -362,9 +365,10 @@ public final class Partition {
   }
 
   /**
-   * Whether a chunk left memory before its reader announced it. A position does not pin its chunk.
-   * So a reader announces the chunk, calls this, and looks up its position again if the chunk is
-   * gone. Otherwise the chunk stays for as long as the reader announces it.
+   * Whether a chunk left memory before its reader announced it through {@link
+   * PartitionReader#chunk}. A position does not pin its chunk. So a reader announces the chunk,
+   * calls this, and looks up its position again if the chunk is gone. Otherwise the chunk stays for
+   * as long as the reader announces it.
    */
   public boolean isGone(Chunk chunk) {
     lock.lock();
@@ -458,7 +462,7 @@ public final class Partition {
     roomMade();
   }
 
-  /** Returns about how old its oldest message is; zero if it has none. */
+  /** Returns the approximate age of the oldest message; zero if there is none. */
   public Duration oldestAge() {
     return locked(() -> {
       long created = history.firstCreatedMillis(visible);
@@ -522,7 +526,7 @@ public final class Partition {
 
   // ---- the log
 
-  /** Returns who may still ask the log for messages between two offsets, both included. */
+  /** Returns how strongly the log's messages in an inclusive range of offsets are still needed. */
   public LogNeeds.Need need(long first, long last) {
     return eviction.need(first, last);
   }
@@ -563,7 +567,7 @@ public final class Partition {
     eviction.dropUnread(before);
   }
 
-  /** Evicts the history before an offset. This takes effect when the log has the record of it. */
+  /** Evicts the history before an offset. This takes effect once the log has stored the record. */
   public void evict(long before) {
     eviction.evict(before);
   }
@@ -638,7 +642,7 @@ public final class Partition {
 
   // ---- automatic deletion, for the one partition of an implicit topic
 
-  /** Classifies its contents, to decide whether the topic can be deleted automatically. */
+  /** Classifies the contents, to decide whether the topic can be deleted automatically. */
   public TopicContents contents() {
     List<PartitionReader> all;
     TopicContents contents;
@@ -667,8 +671,8 @@ public final class Partition {
   }
 
   /**
-   * Stops accepting messages, unless it is busy or no longer ends at this offset; returns whether
-   * it did. Requires the registry lock.
+   * Stops accepting messages, unless the partition is busy or no longer ends at this offset;
+   * returns whether it stopped. Requires the registry lock.
    */
   public boolean close(long end) {
     return locked(() -> {
@@ -681,7 +685,7 @@ public final class Partition {
     return !unlessClosed(() -> {});
   }
 
-  /** Runs an action that prevents closing; returns false if it is already closed. */
+  /** Runs an action that keeps the partition from closing; false if it is already closed. */
   boolean unlessClosed(Runnable hold) {
     lock.lock();
     try {
@@ -748,7 +752,7 @@ public final class Partition {
     recovery.recover(state);
   }
 
-  /** Restores its broker timestamps. */
+  /** Restores the state of the broker timestamps. */
   public void recover(LogRecord.Stamped state) {
     stampNextMessage().recover(state);
     topic.declare();
@@ -767,7 +771,7 @@ public final class Partition {
     eviction.recover(state);
   }
 
-  /** Advances to this offset if it is behind, because a reader may have seen the earlier ones. */
+  /** Advances the partition's end to at least this offset: a reader may have seen earlier ones. */
   public void skipTo(long offset) {
     lock.lock();
     try {

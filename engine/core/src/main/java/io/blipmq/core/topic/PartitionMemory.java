@@ -116,8 +116,9 @@ final class PartitionMemory {
   }
 
   /**
-   * Cuts off the chunks before the history and before every reader's announced chunk. A reader
-   * never reads behind the chunk that it announces; see {@link Partition#isGone} for how it enters.
+   * Cuts off the chunks that precede both the history and every reader's {@link
+   * PartitionReader#chunk}. A reader never reads before that chunk; see {@link Partition#isGone}
+   * for how a reader starts safely.
    */
   void unlink() {
     long least = history.head().base;

@@ -18,7 +18,7 @@ public final class PartitionRecovery {
   private final History history;
   private final PartitionMemory memory;
 
-  /** The highest next offset in a checkpoint. */
+  /** The highest end offset that a checkpoint has recorded. */
   private long checkpointed;
 
   /** Whether a checkpoint's state has been restored. */
@@ -36,7 +36,7 @@ public final class PartitionRecovery {
     this.memory = memory;
   }
 
-  /** Requires the lock. */
+  /** Returns the highest end offset that a checkpoint has recorded. Requires the lock. */
   long checkpointed() {
     return checkpointed;
   }
@@ -65,7 +65,7 @@ public final class PartitionRecovery {
     });
   }
 
-  /** Returns the compact form of the partition's topic, if the log has all that matters of it. */
+  /** Returns the dormant form of the partition's topic, if the log has everything that matters. */
   public Optional<DormantTopic> dormant() {
     return partition.locked(() -> {
       long end = partition.visible();
@@ -107,7 +107,7 @@ public final class PartitionRecovery {
   }
 
   /**
-   * Restores a checkpoint's state. At a start, all its messages are only in the log. A broker that
+   * Restores a checkpoint's state. At startup, all its messages are only in the log. A broker that
    * has read the log since an earlier checkpoint keeps its messages in memory, and only skips the
    * offsets of messages that were never logged.
    */
@@ -136,7 +136,7 @@ public final class PartitionRecovery {
     changeTtls((before, derived) -> derived);
   }
 
-  /** Counts the downtime that was hidden by a clock that was behind at the start. */
+  /** Shortens TTLs by the downtime that went unnoticed because the clock was behind at startup. */
   public void shortenTtls() {
     changeTtls(Math::min);
   }

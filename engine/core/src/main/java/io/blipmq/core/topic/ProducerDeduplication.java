@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers each producer's stored sequence numbers, so that a publication that is resent after a
- * reconnect is stored only once. Sequence numbers rise; a refused one may be used again. A
+ * reconnect is stored only once. Sequence numbers increase; a refused one may be used again. A
  * duplicate is confirmed without an offset, once its original is confirmed.
  *
  * <p>Only the {@value #MAX_PRODUCERS} most recent producers are remembered, or fewer if they would
@@ -96,15 +96,15 @@ public final class ProducerDeduplication {
    * ranges while only some of its parts are stored.
    */
   private final class Producer {
-    /** The number of ranges that it always keeps, and the most that it keeps. */
+    /** The number of ranges that are always kept for a producer, and the maximum number. */
     private static final int FEW_RANGES = 256;
 
     private static final int MAX_RANGES = 16_384;
 
-    /** Beyond {@value #FEW_RANGES} ranges, it keeps only those of this many recent batches. */
+    /** Beyond {@value #FEW_RANGES} ranges, only those of this many recent batches are kept. */
     private static final long BATCHES = 32;
 
-    /** The highest number in a range; the number after it stands for the same batch. */
+    /** The highest sequence that a range can hold; the next one means the same batch anyway. */
     private static final long LAST = Long.MAX_VALUE - 1;
 
     private final Map<Long, List<Duplicate>> underWay = new HashMap<>();
@@ -141,7 +141,7 @@ public final class ProducerDeduplication {
       log.accept(new LogRecord.ProducerState(id, stored.floor(), numbers));
     }
 
-    /** Stops counting its ranges, because it has been evicted. */
+    /** Stops counting this producer's ranges, because it has been evicted. */
     synchronized void forget() {
       forgotten = true;
       ranges.addAndGet(-stored.size());

@@ -16,7 +16,7 @@ import java.util.List;
  * @param atLeast the minimum durability of a QoS 1 confirmation
  * @param deadlineNanos how long it may wait for room; 0 if it may not
  * @param producer the sender's id; 0 if retries need no deduplication
- * @param sequence the producer's rising number for this publication
+ * @param sequence the producer's increasing number for this publication
  * @param routing how the partition is chosen
  * @param dedupMillis when the window of its deduplication ids begins; set by the engine, and 0 if
  *     it is not deduplicated
@@ -38,10 +38,10 @@ public record Publication(
   /** The part number of a batch that was not split. */
   static final int WHOLE = (1 << PART_BITS) - 1;
 
-  /** Only subscriptions of this name get a message with this header. */
+  /** A message with this header goes only to the group that the header names. */
   public static final String ONLY_FOR = LogRecord.Publish.ONLY_FOR;
 
-  /** Creates one as a publisher sends it, without a deduplication time. */
+  /** Creates a publication as a publisher sends it, without a deduplication time. */
   public Publication(
       List<Message> messages,
       Durability atLeast,
@@ -52,12 +52,12 @@ public record Publication(
     this(messages, atLeast, deadlineNanos, producer, sequence, routing, 0);
   }
 
-  /** Creates one without a producer, routed by key, with the default deadline. */
+  /** Creates a publication without a producer, routed by key, with the default deadline. */
   public static Publication of(List<Message> messages) {
     return of(messages, DEADLINE_NANOS);
   }
 
-  /** Creates one without a producer, routed by key, with the log's usual durability. */
+  /** Creates a publication without a producer, routed by key, with the log's usual durability. */
   public static Publication of(List<Message> messages, long deadlineNanos) {
     return new Publication(messages, Durability.MEMORY, deadlineNanos, 0, 0, Routing.byKey());
   }
@@ -76,12 +76,12 @@ public record Publication(
         Routing.byKey());
   }
 
-  /** Whether a sequence stands for a whole batch; publishers without batches must skip those. */
+  /** Whether a sequence number denotes a whole batch; publishers without batches skip these. */
   public static boolean isWhole(long sequence) {
     return (sequence & WHOLE) == WHOLE;
   }
 
-  /** Returns it without the header that only the broker may set. */
+  /** Returns this publication without {@link #ONLY_FOR}, which only the broker may set. */
   Publication fromPublisher() {
     for (int i = 0; i < messages.size(); i++) {
       if (isRestricted(messages.get(i))) {
@@ -109,7 +109,10 @@ public record Publication(
     return message.headers().size() > 0 && message.headers().getOrNull(BrokerTables.RETAIN) != null;
   }
 
-  /** Replaces the request to retain by MQTT's mark, so that a copy is not retained again. */
+  /**
+   * Replaces the header that requests retention with the one that says "was retained", so that a
+   * copy of the message is not retained again.
+   */
   Publication retained() {
     if (messages.size() > 1) {
       throw new BlipException.InvalidRequest(

@@ -10,7 +10,7 @@ import io.blipmq.api.Message;
  * @param maxBytes the configured limit
  */
 public record SizeLimit(int maxBytes) {
-  /** What the key and headers may take beyond the configured limit. */
+  /** How many bytes the key and headers may take beyond the configured limit. */
   private static final int EXTRA_HEADER_BYTES = 256 << 10;
 
   /** A whole message of this size fits into a frame of the native protocol. */
@@ -18,18 +18,18 @@ public record SizeLimit(int maxBytes) {
 
   /** Returns whether the message is within the limits. */
   public boolean allows(Message message) {
-    // A text takes at most twice as many bytes in UTF-8 as in memory.
+    // A quick check first: text takes at most twice as many bytes in UTF-8 as in memory.
     return 2L * message.memoryBytes() <= maxBytes
         || (message.size() <= maxBytes && keyAndHeaderBytes(message) <= maxHeaderBytes(message));
   }
 
   private long maxHeaderBytes(Message message) {
     long most = (long) maxBytes + EXTRA_HEADER_BYTES;
-    // Only a broker without listeners can have a limit above that of a frame.
+    // Only a broker without network listeners can have a limit above the frame size.
     return maxBytes > FRAMED_BYTES ? most : Math.min(most, FRAMED_BYTES - message.size());
   }
 
-  /** Returns the error text for a message that is not. */
+  /** Returns the error text for a message that exceeds the limits. */
   public String refusal(Message message) {
     if (message.size() > maxBytes) {
       return "message of %d bytes; this broker takes at most %d, raise max_message_size_bytes or"

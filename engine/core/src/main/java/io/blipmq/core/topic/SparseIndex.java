@@ -13,7 +13,7 @@ final class SparseIndex {
   private static final int MAX_ENTRIES = 64;
   private static final int FIELDS = 3;
 
-  /** Offset, bytes before it, creation time, offset, … */
+  /** Three values for each entry: the offset, the bytes before it, and its creation time. */
   private long[] values = new long[0];
 
   private int size;

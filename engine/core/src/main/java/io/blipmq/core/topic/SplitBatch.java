@@ -92,7 +92,7 @@ final class SplitBatch {
     return message.qos() == next.qos() && !message.isDelayed() && !next.isDelayed();
   }
 
-  /** Whether only some messages of a batch may find no room or be duplicates. */
+  /** Whether to publish each message singly, because some may be refused or be duplicates. */
   private static boolean oneByOne(BrokerTopic topic, Publication batch) {
     return batch.deadlineNanos() == 0
         || topic.options().whenFull() != WhenFull.EVICT_OLDEST

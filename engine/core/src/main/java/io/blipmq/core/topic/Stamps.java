@@ -16,18 +16,18 @@ import org.jspecify.annotations.Nullable;
  * thread may read it.
  *
  * <p>The log has the first stamped offset before it has a stamped message: the record is appended
- * under the same lock, and again before the next message if the log refused it. A start reads the
+ * under the same lock, and again before the next message if the log refused it. Recovery reads the
  * last stamp from a checkpoint and from the messages after it.
  */
 final class Stamps implements MessageLog.AppendListener {
-  /** Readers can use earlier times for messages without a broker timestamp. */
+  /** The lowest timestamp, so that readers can use lower ones for messages that have none. */
   private static final long FIRST_MILLIS = 2;
 
   private final Partition partition;
   private volatile long from = Long.MAX_VALUE;
   private volatile long lastMillis;
 
-  /** Why the log refused the record; null if it has the record or has not answered yet. */
+  /** Why the log refused the record that timestamps begin; null if it is stored or pending. */
   private volatile @Nullable BlipException refusal;
 
   Stamps(Partition partition) {
@@ -95,7 +95,7 @@ final class Stamps implements MessageLog.AppendListener {
     refusal = reason;
   }
 
-  /** Holds a publication's timestamp until the publisher can be told, outside the lock. */
+  /** Holds a publication's timestamp until it is reported to the publisher, outside the lock. */
   static final class Reporting implements PublishListener {
     private final PublishListener listener;
     private volatile long millis;

@@ -2,7 +2,7 @@ package io.blipmq.core.topic;
 
 /** A topic as the broker lists it: ready for use, or dormant. */
 public sealed interface TopicEntry permits BrokerTopic, DormantTopic {
-  /** Returns the id that the journal uses for it. */
+  /** Returns the topic's id, as used in the journal. */
   int id();
 
   String name();

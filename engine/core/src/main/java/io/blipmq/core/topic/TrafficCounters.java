@@ -26,7 +26,7 @@ public final class TrafficCounters {
 
   private Note newer;
 
-  /** The number of missed messages at the last sample, and when it last grew. */
+  /** The number of missed messages at the last sample, and when that number last grew. */
   private long missed;
 
   private long missedNanos;
