@@ -14,10 +14,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * A protocol as it is spoken by a node of a cluster that does not lead, and so has no broker: it
- * says where the leader is, and closes.
+ * A protocol on a cluster node that is not the leader, and so has no broker. It tells the client
+ * where the leader is, and closes the connection.
  *
- * @param leader where clients reach the leader; asked by event loops
+ * @param leader supplies the leader's client address; called on event loops
  */
 record Elsewhere(Protocol protocol, Supplier<Optional<String>> leader) implements Protocol {
   @Override
@@ -45,7 +45,7 @@ record Elsewhere(Protocol protocol, Supplier<Optional<String>> leader) implement
     return new Redirection();
   }
 
-  /** Holds no more of what comes than the answer depends on. On the connection's event loop. */
+  /** Buffers only the first bytes, which the redirect depends on. On the connection's loop. */
   private final class Redirection extends ChannelInboundHandlerAdapter {
     private final ByteBuf first = Unpooled.buffer(MAX_FIRST_BYTES, MAX_FIRST_BYTES);
     private boolean answered;

@@ -19,10 +19,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A protocol on one listener of a node that follows: its connections are relayed to the leader,
- * except for the few that the follower answers itself. Any thread.
+ * A protocol on one listener of a follower node: its connections are relayed to the leader, except
+ * for the few that the follower answers itself. Any thread.
  *
- * @param redirecting the protocol as it is spoken without a broker; see {@link Elsewhere}
+ * @param redirecting the protocol that only redirects to the leader; see {@link Elsewhere}
  * @param ownPaths the HTTP paths that describe this node
  */
 record FollowerProtocol(
@@ -61,7 +61,7 @@ record FollowerProtocol(
             : new Redirects(redirecting, services));
   }
 
-  /** Clients of version 2 of the native protocol go to the leader by themselves. */
+  /** Redirects clients of native protocol version 2, which reconnect to the leader themselves. */
   private record Redirects(Protocol protocol, GatewayServices services) implements LocalAnswers {
     @Override
     public Match wanted(ByteBuf first) {
@@ -99,12 +99,12 @@ record FollowerProtocol(
     }
   }
 
-  /** The first request of a connection decides. An answer of the follower ends the connection. */
+  /** Answers a connection's first request locally if possible, and then closes the connection. */
   private record HttpAnswers(Protocol protocol, GatewayServices services, List<String> ownPaths)
       implements LocalAnswers {
     private static final byte[] CLOSE = "Connection: close\r\n".getBytes(StandardCharsets.US_ASCII);
 
-    /** A key that this misreads counts as unknown, which only has the leader answer. */
+    /** Finds the API key. A misread key counts as unknown, so the leader gets the request. */
     private static final Pattern KEY =
         Pattern.compile("(?i)(?:\nauthorization:\\s*bearer +|[?&]access_token=)([^\r\n& ]*)");
 
@@ -125,8 +125,7 @@ record FollowerProtocol(
         return Match.NO;
       }
       // Only the leader knows the console's cookies and the keys added at run time. Without keys,
-      // the console is for local browsers, which a relayed one never is: the browser is sent to the
-      // leader.
+      // the console accepts only local browsers, and a relayed one is not local, so redirect it.
       boolean console = line[1].equals("/") || line[1].startsWith("/console");
       return Match.of(
           (ownPaths.contains(line[1]) && !head.contains("\ncookie:") && !hasUnknownKey(first))
@@ -138,7 +137,7 @@ record FollowerProtocol(
       return key.find() && services.authenticator().authenticate(key.group(1)).isEmpty();
     }
 
-    /** A browser gives up an event stream for good if it gets a status such as 503. */
+    /** False for an event stream: a browser never reconnects one after a status such as 503. */
     @Override
     public boolean reportsNoLeader(ByteBuf first) {
       return !head(first).contains("text/event-stream");
@@ -149,7 +148,7 @@ record FollowerProtocol(
       return protocol.handler(services);
     }
 
-    /** Adds a header that makes this request the last one: the next may be for the leader. */
+    /** Adds a header that closes the connection, because its next request may be for the leader. */
     @Override
     public ByteBuf adapt(ByteBuf first) {
       int line = first.bytesBefore((byte) '\n') + 1;

@@ -343,7 +343,7 @@ public final class Gateway implements AutoCloseable {
         && (listener.ignoresUnknownLogins() || !asked.ignoresUnknownLogins());
   }
 
-  /** Sets what runs when it stops taking connections. */
+  /** Sets the action to run when the gateway stops accepting connections. */
   void whenStopped(Runnable action) {
     whenStopped = action;
   }

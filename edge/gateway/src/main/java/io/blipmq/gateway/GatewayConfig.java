@@ -13,18 +13,18 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * How a gateway listens.
+ * The configuration of a gateway.
  *
- * @param listeners where, at least one; the first is the gateway's port
+ * @param listeners the addresses to listen on, at least one; the first is the gateway's port
  * @param eventLoops threads that own connections; 0 for one per core
- * @param maxConnections connections at a time, of all listeners; one more is closed at once
- * @param helloDeadline how long a connection may take to introduce itself
- * @param serverName what the server calls itself to clients
- * @param http what HTTP allows
- * @param mqtt what MQTT keeps
- * @param tls certificates; empty where TLS is not spoken
- * @param trustedProxies peers that may name the clients for whom they connect
- * @param relay whether a node that does not lead its cluster relays clients, or redirects them
+ * @param maxConnections the limit for all listeners together; further ones are closed at once
+ * @param helloDeadline how long a connection may take to complete its handshake
+ * @param serverName the name that the server reports to clients
+ * @param http the settings of the HTTP API
+ * @param mqtt the settings of the MQTT protocol
+ * @param tls the certificates; empty if TLS is not used
+ * @param trustedProxies the proxies that are trusted to report their clients' addresses
+ * @param relay whether a follower node relays clients to the leader, instead of redirecting them
  * @param redis the settings of the Redis protocol
  */
 public record GatewayConfig(
@@ -45,7 +45,7 @@ public record GatewayConfig(
     trustedProxies = List.copyOf(trustedProxies);
   }
 
-  /** Trusts no proxy, and relays. */
+  /** Creates a configuration that trusts no proxy, and relays clients to the leader. */
   // style: the components of the record
   public GatewayConfig(
       List<Listener> listeners,
@@ -72,7 +72,7 @@ public record GatewayConfig(
         RedisConfig.defaults());
   }
 
-  /** The defaults of the documentation, on that address. */
+  /** Returns the documented defaults, with one listener on this address. */
   public static GatewayConfig on(InetSocketAddress bind) {
     return new GatewayConfig(
         List.of(Listener.auto(bind)),
@@ -86,12 +86,12 @@ public record GatewayConfig(
         Optional.empty());
   }
 
-  /** The first listener's. */
+  /** Returns the address of the first listener. */
   public InetSocketAddress address() {
     return listeners.getFirst().bind();
   }
 
-  /** Listens there too. */
+  /** Returns a copy with an additional listener. */
   public GatewayConfig with(Listener listener) {
     return changed(
         copy -> copy.listeners = Stream.concat(listeners.stream(), Stream.of(listener)).toList());
@@ -155,7 +155,7 @@ public record GatewayConfig(
         copy.redis);
   }
 
-  /** The components that can be changed. */
+  /** A mutable copy of the components, from which changed configurations are built. */
   private final class Copy {
     List<Listener> listeners = listeners();
     int eventLoops = eventLoops();

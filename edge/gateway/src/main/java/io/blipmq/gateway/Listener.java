@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param protocol the only protocol served there; empty to detect it from the first bytes
  * @param encryption whether TLS is used
  * @param anonymous whether clients need no API key here, even if other listeners require one
- * @param ignoresUnknownLogins whether an MQTT login that is neither a key nor a user counts as none
+ * @param ignoresUnknownLogins whether an MQTT login that is neither a key nor a user is anonymous
  * @param proxyProtocol whether every connection must come from a trusted proxy and begin with a
  *     PROXY header
  */
@@ -32,12 +32,12 @@ public record Listener(
     TLS
   }
 
-  /** Every protocol, with TLS or without. */
+  /** Returns a listener that detects the protocol, and whether TLS is used. */
   public static Listener auto(InetSocketAddress bind) {
     return new Listener(bind, Optional.empty(), Encryption.TOLD, false, false, false);
   }
 
-  /** One protocol, without TLS. */
+  /** Returns a listener for one protocol, without TLS. */
   public static Listener fixed(InetSocketAddress bind, String protocol) {
     return new Listener(bind, Optional.of(protocol), Encryption.NONE, false, false, false);
   }

@@ -27,17 +27,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client ports of a node of a cluster. They stay open whoever leads, so no client is refused
+ * The client ports of a cluster node. They stay open whichever node leads, so no client is refused
  * during an election. While this node leads, new connections go to the gateway of its broker.
  * Otherwise they are relayed to the leader, or told where it is. Any thread.
  */
 public final class NodeGateway implements AutoCloseable {
   private static final Logger LOG = Logger.of(NodeGateway.class);
 
-  /** How long connections wait while nobody leads. */
+  /** How long connections wait while the cluster has no leader. */
   public static final Duration HOLD = Duration.ofSeconds(5);
 
-  /** A follower may know that this node leads before its broker serves. */
+  /** How long a relayed connection waits for a newly elected leader's broker to start. */
   private static final Duration OPENING = Duration.ofSeconds(1);
 
   private static final Duration OPENING_INTERVAL = Duration.ofMillis(10);
@@ -48,17 +48,17 @@ public final class NodeGateway implements AutoCloseable {
   private final Gateway following;
   private final Sentinel sentinel;
 
-  /** The addresses that have been found to belong to nodes since this node took the lead. */
+  /** The addresses verified to belong to cluster nodes since this node became the leader. */
   private final Set<InetAddress> nodeAddresses = ConcurrentHashMap.newKeySet();
 
   private volatile @Nullable Gateway leading;
 
   /**
-   * What the ports need to know of the cluster.
+   * What the client ports need to know about the cluster.
    *
    * @param node this node's name
    * @param leader where clients reach the leader, as host:port; empty if nobody leads
-   * @param leaderNode the leader's port between nodes, likewise
+   * @param leaderNode the leader's node-to-node address, as host:port; empty if nobody leads
    * @param hold how long connections wait while nobody leads
    * @param tls this node's certificate, and the authority for nodes; empty if there is none
    * @param nodes where clients reach each node, by its name
@@ -91,7 +91,7 @@ public final class NodeGateway implements AutoCloseable {
   }
 
   /**
-   * Listens, as a node that follows.
+   * Starts listening as a follower.
    *
    * @param own HTTP routes that describe this node, which it answers itself
    * @throws IOException as {@link Gateway#start} does
@@ -135,10 +135,10 @@ public final class NodeGateway implements AutoCloseable {
   }
 
   /**
-   * Serves new connections by that broker, until the returned gateway is aborted or begins to shut
+   * Hands new connections to this broker, until the returned gateway is aborted or begins to shut
    * down. Connections that are held at this moment are relayed to it like those of other nodes.
    *
-   * @throws IOException if a file of TLS is not right
+   * @throws IOException if a TLS file is invalid
    */
   public Gateway lead(Broker broker, Authenticator authenticator, List<Route> more)
       throws IOException {
@@ -159,8 +159,8 @@ public final class NodeGateway implements AutoCloseable {
   }
 
   /**
-   * Takes a connection over which another node relays a client. It must come from the port between
-   * nodes, with its first byte read. Blocks for up to a second.
+   * Takes a connection over which another node relays a client. It must come from the node-to-node
+   * port, with its first byte read. Blocks for up to a second.
    *
    * @param nodeHosts the host names or addresses of the cluster's nodes
    * @return false if this node does not lead; the caller closes the socket then
@@ -196,7 +196,7 @@ public final class NodeGateway implements AutoCloseable {
     }
   }
 
-  /** Where it listens, in the order of the listeners. */
+  /** Returns the bound addresses, in the order of the listeners. */
   public List<InetSocketAddress> addresses() {
     return following.addresses();
   }
@@ -206,7 +206,7 @@ public final class NodeGateway implements AutoCloseable {
     return relays.count();
   }
 
-  /** Reads the files of TLS again if they have changed. */
+  /** Reloads the TLS files if they have changed. */
   public void reloadCertificates() {
     following.reloadCertificates();
     tls.reloadIfChanged();

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Used on the connection's event loop.
  */
 final class ProtocolSelector extends ChannelInboundHandlerAdapter {
-  /** The type of TLS's first record. */
+  /** The type byte of the first TLS record, a handshake. */
   private static final int TLS_HANDSHAKE = 0x16;
 
   private final GatewayServices services;

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 
 /**
  * Reads the header of HAProxy's PROXY protocol, version 1 or 2, and then leaves the pipeline. A
- * listener either demands the header or never believes one: if it guessed, a client behind a proxy
+ * listener either requires the header or never trusts one: if it guessed, a client behind a proxy
  * that sends none could send its own. On the connection's event loop.
  *
  * <pre>
@@ -58,7 +58,7 @@ final class ProxyHeaderDecoder extends ByteToMessageDecoder {
     this.demanded = demanded;
   }
 
-  /** Whether the bytes begin as a header does. */
+  /** Whether the bytes look like the start of a PROXY header. */
   static boolean begins(ByteBuf first) {
     String start = start(first);
     return start.startsWith(TEXT) || start.equals(BINARY);
@@ -119,7 +119,7 @@ final class ProxyHeaderDecoder extends ByteToMessageDecoder {
     return true;
   }
 
-  /** A proxy's own health check, and a client that is not on TCP, keep the proxy's address. */
+  /** Reads a version 2 header. Health checks and non-TCP clients keep the proxy's address. */
   private static boolean readBinary(ByteBuf in, Consumer<InetSocketAddress> found)
       throws UnknownHostException {
     int fields = in.readerIndex() + BINARY.length();

@@ -80,7 +80,7 @@ final class Tls {
     return open(config, BETWEEN_NODES, handshakeLimit);
   }
 
-  /** A handler for one connection to another node. */
+  /** Creates the TLS handler for an outgoing connection to another node. */
   SslHandler clientHandler(ByteBufAllocator allocator, InetSocketAddress node) {
     lookForChanges();
     return Objects.requireNonNull(loaded.client())
@@ -92,7 +92,7 @@ final class Tls {
     return loaded.context();
   }
 
-  /** A handler for one connection. */
+  /** Creates the TLS handler for an incoming connection. */
   SslHandler handler(ByteBufAllocator allocator) {
     lookForChanges();
     SslHandler handler = context().newHandler(allocator);

@@ -37,7 +37,7 @@ final class TlsFailures extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** The handler closes the connection itself after a failed handshake, before any exception. */
+  /** Handles a handshake's outcome. After a failure, Netty closes before firing any exception. */
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
     if (event instanceof SslHandshakeCompletionEvent done && done.cause() instanceof SSLException) {

@@ -60,7 +60,7 @@ public record Access(Principal principal, GatewayStats stats) {
     }
   }
 
-  /** Whether {@link #subscribeFiltered} permits it. */
+  /** Whether {@link #subscribeFiltered} would permit the pattern. */
   public boolean subscribesFiltered(String pattern) {
     return principal.permissions().maySubscribeFiltered(pattern);
   }
@@ -78,7 +78,7 @@ public record Access(Principal principal, GatewayStats stats) {
     }
   }
 
-  /** Whether all that a topic or pattern matches may be read. */
+  /** Whether the client may read every topic that a name or pattern matches. */
   public boolean subscribes(String pattern) {
     return principal.permissions().maySubscribe(pattern);
   }

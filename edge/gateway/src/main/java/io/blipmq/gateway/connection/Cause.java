@@ -8,7 +8,7 @@ import java.util.Locale;
  * codes} appear in the log, in metrics and in findings, so they never change.
  */
 public enum Cause {
-  /** The client closed the connection or asked for its end. */
+  /** The client closed the connection or asked the server to close it. */
   CLOSED,
   /** The connection was reset. */
   CONNECTION_LOST,

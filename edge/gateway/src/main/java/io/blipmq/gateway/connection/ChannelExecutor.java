@@ -132,7 +132,7 @@ public final class ChannelExecutor implements Executor {
         channel.pipeline().fireChannelInactive().fireChannelUnregistered();
       }
     });
-    // Registers one task later, because the transport may have queued a task that still writes.
+    // Registers in a later task, because the transport may have queued a task that still writes.
     channel
         .eventLoop()
         .execute(() -> {

@@ -203,7 +203,7 @@ public final class ClientConnection {
 
   // ---- read by any thread
 
-  /** Returns its id in the gateway, which increases with each connection; 0 before admission. */
+  /** Returns the connection's id, which increases with each connection; 0 before admission. */
   public long id() {
     return id;
   }
@@ -218,12 +218,12 @@ public final class ClientConnection {
     return ConnectionLog.text(origin().listener());
   }
 
-  /** Where the connection really comes from, behind proxies and relaying nodes. */
+  /** Returns where the connection really comes from, behind proxies and relaying nodes. */
   public Origin origin() {
     return Origin.of(channel);
   }
 
-  /** Empty until it is known. */
+  /** Returns the protocol's name; empty until it has been detected. */
   public String protocol() {
     return peer.protocol();
   }
@@ -269,12 +269,12 @@ public final class ClientConnection {
     return reads == null ? Optional.empty() : reads.why().map(ReadGate.Reason::text);
   }
 
-  /** Closes it on behalf of an operator. */
+  /** Closes the connection on behalf of an operator. */
   public void close() {
     close(Cause.ADMINISTRATOR, "");
   }
 
-  /** Closes it, through its protocol. */
+  /** Closes the connection through its protocol's handler. */
   public void close(Cause cause, String detail) {
     closing(cause, detail);
     var ignored = channel.close();

@@ -13,7 +13,7 @@ import java.util.Optional;
  * <p>An exception closes this connection and no other. A client that does not {@linkplain
  * #introduced introduce itself} in time is disconnected, and so is one whose key is revoked.
  */
-@SuppressWarnings("NullAway.Init") // handlerAdded sets the parts before any other call
+@SuppressWarnings("NullAway.Init") // handlerAdded initializes the fields before any other call
 public abstract class Connection extends ChannelInboundHandlerAdapter {
   private final GatewayServices services;
   private final String protocol;
@@ -39,22 +39,22 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
 
   // ---- what a protocol implements
 
-  /** Called first, when the parts of the connection are ready for use. */
+  /** Called first, once the connection's components are ready for use. */
   protected void opened() {}
 
   /** Called once, when the connection has ended: releases everything that the protocol holds. */
   protected abstract void closed();
 
-  /** Called after letters in the {@link #mailbox} have been read. */
+  /** Called after the notifications in the {@link #mailbox} have been handled. */
   protected void mailRead() {}
 
-  /** Called when the socket takes bytes again. */
+  /** Called when the socket is writable again. */
   protected abstract void writable();
 
   /** Called when the server begins to shut down. The server closes the connection later. */
   protected void goingDown() {}
 
-  // ---- parts
+  // ---- components
 
   public final GatewayServices services() {
     return services;
@@ -109,7 +109,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     return owner.isPresent();
   }
 
-  /** Records the principal in the same task as its check, so that a revocation finds it. */
+  /** Sets the principal. Call it in the task that checked the key, so a revocation finds it. */
   final void actAs(Principal principal) {
     loggedIn = true;
     access = services.access(principal);
@@ -142,10 +142,10 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     opened();
   }
 
-  /** Creates the parts that a subclass in this package adds. */
+  /** Creates the components that a subclass in this package adds. */
   void acquire() {}
 
-  /** Releases the parts that a subclass in this package adds. */
+  /** Releases the components that a subclass in this package adds. */
   void release() {}
 
   @Override
@@ -180,7 +180,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
   @Override
   public final void userEventTriggered(ChannelHandlerContext ctx, Object event) {
     if (event == ShutdownEvent.BEGUN) {
-      // Fired by another thread.
+      // This event is fired by another thread, so switch to the event loop.
       executor.execute(() -> {
         if (!ended) {
           goingDown();

@@ -21,7 +21,7 @@ public final class FewestLoops implements LoopBalance {
   /** A loop that has reported no measurement for this long is asleep. */
   private static final long ASLEEP_NANOS = 5 * WINDOW_NANOS;
 
-  /** A busy loop gets longer, since it may be in a long task such as many TLS handshakes. */
+  /** A longer limit for a busy loop, which may be in a long task such as many TLS handshakes. */
   private static final long BUSY_ASLEEP_NANOS = 10 * ASLEEP_NANOS;
 
   // Guarded by this.

@@ -64,7 +64,6 @@ public record GatewayServices(
     return protocol.showsKeys() || !authenticator.required();
   }
 
-  /** Returns the audit trail. */
   public Audit audit() {
     return new Audit(startedBroker);
   }
@@ -108,7 +107,7 @@ public record GatewayServices(
     return CompletableFuture.completedFuture(found.map(one -> forClient(one, login.clientId())));
   }
 
-  /** An access control list may give anonymous clients permissions by their ID. */
+  /** Applies the permissions that an access control list gives to this client ID, if any. */
   private Principal forClient(Principal one, String clientId) {
     return authenticator
         .users()

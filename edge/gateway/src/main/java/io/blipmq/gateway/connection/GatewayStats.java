@@ -48,7 +48,7 @@ public final class GatewayStats {
     return refused.sum();
   }
 
-  /** Connections that were closed because buffers were full and theirs made no progress. */
+  /** Connections that were closed because buffer memory was full and they made no progress. */
   public long evicted() {
     return evicted.sum();
   }
@@ -107,7 +107,7 @@ public final class GatewayStats {
     return queueDropped.sum();
   }
 
-  /** MQTT publishes of QoS 0 that were refused, for which the protocol has no answer. */
+  /** Refused MQTT publishes at QoS 0, which the protocol cannot report to the client. */
   public long refusedUnanswered() {
     return refusedUnanswered.sum();
   }

@@ -11,7 +11,7 @@ public record IncidentCheck(GatewayStats stats) implements Check {
   /** The number of incidents in ten minutes that causes a warning. */
   private static final int FEW = 5;
 
-  /** The same threshold for a cause that healthy installations see occasionally. */
+  /** The warning threshold for a cause that healthy installations see occasionally. */
   private static final int MANY = 20;
 
   @Override

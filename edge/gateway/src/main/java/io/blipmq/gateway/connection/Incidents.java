@@ -39,7 +39,7 @@ public final class Incidents {
     /** A message was lost, and no client was told. */
     DROPPED;
 
-    /** Its name for operators. */
+    /** Returns the name that operators see. */
     public String code() {
       return name().toLowerCase(Locale.ROOT);
     }

@@ -19,7 +19,7 @@ final class LineBudget {
 
   private long leftOut;
 
-  /** {@value #BURST} lines at once, then one a second. */
+  /** Creates a budget of {@value #BURST} lines at once, and then one per second. */
   LineBudget(LongSupplier nanos) {
     this(nanos, BURST, Duration.ofSeconds(1));
   }

@@ -33,7 +33,7 @@ public interface MqttAdministration {
   /**
    * Ends a session, drops its backlog, and disconnects its client.
    *
-   * @param ended learns, on any thread, that the journal has recorded or refused the removal
+   * @param ended called on any thread once the journal has stored or refused the removal
    * @return false if there is no such session
    */
   boolean endSession(String client, RecordedListener ended);

@@ -61,7 +61,7 @@ public final class Origin {
     return listener;
   }
 
-  /** The subject of the client's certificate; empty if it has shown none. */
+  /** The subject of the client's certificate; empty if it has presented none. */
   public String certificate() {
     return certificate;
   }
@@ -100,7 +100,7 @@ public final class Origin {
     address = client;
   }
 
-  /** Records what another node says of the client that it relays. */
+  /** Records the client's addresses, as reported by the node that relays the connection. */
   public void relayed(String byNode, InetSocketAddress client, InetSocketAddress atListener) {
     node = byNode;
     listener = atListener;
@@ -134,7 +134,7 @@ public final class Origin {
     address = client;
   }
 
-  /** Some proxies append a port. Names are never looked up. */
+  /** Parses one proxy hop's IP address, which may have a port. Never looks up host names. */
   private static @Nullable InetAddress parse(String hop) {
     int colon = hop.lastIndexOf(':');
     boolean port = colon > 0 && (hop.indexOf(':') == colon || hop.charAt(colon - 1) == ']');

@@ -6,12 +6,12 @@ public final class ProtocolViolation extends Exception {
 
   private final Cause reason;
 
-  /** Creates one with a detail for the log. It has no stack trace, so hostile input stays cheap. */
+  /** Creates a violation with a detail for the log. No stack trace, so bad input stays cheap. */
   public ProtocolViolation(String detail) {
     this(Cause.PROTOCOL_ERROR, detail);
   }
 
-  /** For a request that is refused by closing, because the protocol has no other answer. */
+  /** Creates a violation for a refused request that the protocol can report only by closing. */
   public ProtocolViolation(Cause reason, String detail) {
     super(detail, null, false, false);
     this.reason = reason;

@@ -24,9 +24,9 @@ final class ReadGate {
 
   /** Why a connection is not read from. */
   enum Reason {
-    /** Its publishes are not confirmed yet. */
+    /** The client's publishes are not confirmed yet. */
     UNCONFIRMED("the broker has not yet confirmed what the client published"),
-    /** It does not read its answers. */
+    /** The client does not read its answers. */
     UNREAD_ANSWERS("the client is not reading its responses");
 
     private final String text;
@@ -60,7 +60,7 @@ final class ReadGate {
     }
   }
 
-  /** Resuming after the end of the input fails with epoll, which closes before the last answers. */
+  /** Whether the input has ended. Resuming then makes epoll close before the last answers. */
   private boolean hasInputEnded() {
     return channel instanceof DuplexChannel socket && socket.isInputShutdown();
   }

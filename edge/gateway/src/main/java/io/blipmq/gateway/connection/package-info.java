@@ -12,8 +12,9 @@
  *                     socket
  * </pre>
  *
- * {@code Connection} has the life cycle and the keys of every protocol. {@code StreamConnection}
- * adds buffers, back pressure and limits for all protocols but HTTP, whose codec is Netty's.
+ * {@code Connection} handles the life cycle and API keys for every protocol. {@code
+ * StreamConnection} adds buffers, back pressure and limits for all protocols but HTTP, whose codec
+ * is Netty's.
  *
  * <p>Keys and permissions are in the package {@code auth}, settings in {@code config}.
  *

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  * published order, and passes all other frames to the session. On its event loop.
  */
 final class FrameConnection extends StreamConnection {
-  @SuppressWarnings("NullAway.Init") // opened sets it before any other call
+  @SuppressWarnings("NullAway.Init") // opened() initializes it before any other call
   private FrameSplitter splitter;
 
-  /** Null until HELLO is over. */
+  /** Null until the HELLO exchange is complete. */
   private @Nullable FrameSession session;
 
   /** Any number of publishes may be unanswered, as long as they do not hold too many bytes. */

@@ -23,7 +23,7 @@ final class Nacks {
     encode(outbound, correlationId, code, text);
   }
 
-  /** Writes a refusal that has been reported already. */
+  /** Writes the NACK for a refusal that has already been logged and counted. */
   static void encode(OutboundBuffer outbound, long correlationId, int code, String text) {
     ServerFrameEncoder.encode(outbound.buffer(), correlationId, new ServerFrame.Nack(code, text));
   }

@@ -23,7 +23,7 @@ final class BadLineException extends Exception {
 
   private final Reason reason;
 
-  /** It has no stack trace, so that hostile input stays cheap. */
+  /** Creates an exception without a stack trace, so that hostile input stays cheap. */
   BadLineException(Reason reason) {
     super(reason.text(), null, false, false);
     this.reason = reason;

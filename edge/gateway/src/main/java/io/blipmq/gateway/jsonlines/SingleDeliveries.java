@@ -93,7 +93,7 @@ final class SingleDeliveries {
   }
 
   /**
-   * Records the current start of a topic's cache, before messages for one subscriber are taken from
+   * Records the current start of a topic's cache, before single-recipient messages are taken from
    * it. Evicted messages must not return to the cache when that makes room.
    */
   void cacheBegins(int topic, long offset) {
@@ -118,7 +118,7 @@ final class SingleDeliveries {
     }
   }
 
-  /** Whether a message still waits. */
+  /** Whether a single-recipient message still waits for a subscriber. */
   boolean isWaiting(String topic, long number) {
     lock.lock();
     try {

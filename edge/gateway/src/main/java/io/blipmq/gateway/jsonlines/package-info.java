@@ -11,8 +11,8 @@
  * </pre>
  *
  * A topic is a topic of the engine, an index the engine's offset, and the cache what the engine has
- * kept of the topic. Only what the engine does not know is remembered here, and only in memory:
- * which messages for one subscriber nobody has taken yet.
+ * kept of the topic. This package keeps only one thing, in memory: the single-recipient messages
+ * that no subscriber has taken yet.
  *
  * <p>A ring of messages for each topic would make the cache exact, but the engine would not account
  * for its memory, and it would lack the messages of other protocols. A group of the engine cannot

@@ -47,16 +47,13 @@ final class DisconnectReason {
     };
   }
 
-  /** A client's maximum packet size may be too small for any CONNACK [MQTT-3.1.2-24]. */
+  /** Whether the client's maximum packet size can hold a refusing CONNACK [MQTT-3.1.2-24]. */
   private static boolean takesRefusal(ClientPacket.@Nullable Connect connect) {
     return connect == null
         || ConnectAdmission.terms(connect).maximumPacketSize() >= PacketEncoder.REFUSAL_BYTES;
   }
 
-  /**
-   * Returns whether 3.1.1 has a return code for the reason. If not, the server only closes
-   * [MQTT-3.1.4-1].
-   */
+  /** Whether 3.1.1 has a return code for the reason; if not, just close [MQTT-3.1.4-1]. */
   private static boolean isOldRefusal(ClientPacket.@Nullable Connect connect, int reason) {
     return reason == ReasonCode.UNSUPPORTED_PROTOCOL_VERSION
         || (connect != null

@@ -33,10 +33,7 @@ final class MessageMapping {
   private static final String PAYLOAD_FORMAT = "mqtt-payload-format";
   private static final String NO_LOCAL = "mqtt-no-local";
 
-  /**
-   * The header for user properties that cannot be separate headers, such as duplicate or empty
-   * names.
-   */
+  /** The header for user properties that cannot be headers, such as duplicate or empty names. */
   private static final String USER_PROPERTIES = "mqtt-user-properties";
 
   private static final long LESS_THAN_A_SECOND = 999;

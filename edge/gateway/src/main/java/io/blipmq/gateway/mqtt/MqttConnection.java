@@ -27,7 +27,7 @@ final class MqttConnection extends StreamConnection {
 
   private final MqttContext mqttContext;
 
-  @SuppressWarnings("NullAway.Init") // opened sets it before any other call
+  @SuppressWarnings("NullAway.Init") // opened() initializes it before any other call
   private PacketReader reader;
 
   private ClientPacket.@Nullable Connect connect;
@@ -135,7 +135,7 @@ final class MqttConnection extends StreamConnection {
     executor().execute(() -> begin(existing));
   }
 
-  /** Resumes the session, or starts a new one once the journal has the end of the old one. */
+  /** Resumes the session, or starts a new one once the old one's removal is in the journal. */
   private void begin(@Nullable Session existing) {
     if (isClosing()) {
       // The connection has already ended; closed() releases the session.

@@ -9,9 +9,9 @@ import io.blipmq.gateway.connection.Mailbox;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Notes the packet identifiers of {@link OutgoingPublishes} in the journal. A refused write is
- * retried after a second, as long as the connection lasts. Used on the connection's event loop,
- * except for the journal's callbacks.
+ * Writes the packet identifiers of {@link OutgoingPublishes} to the journal, as <i>notes</i>. A
+ * refused write is retried after a second, as long as the connection lasts. Used on the
+ * connection's event loop, except for the journal's callbacks.
  */
 final class PacketIdJournal {
   private static final long RETRY_MILLIS = 1_000;
@@ -27,18 +27,17 @@ final class PacketIdJournal {
     this.owner = owner;
   }
 
-  /** Returns whether a delivery must be noted before it is sent. */
+  /** Returns whether a delivery's packet identifier must be journaled before it is sent. */
   boolean needs(InFlight one) {
     return SessionStore.isNoted(session, one);
   }
 
-  /** Notes a delivery's current state, and calls back when the journal has it. */
+  /** Writes a delivery's current state to the journal, and calls back once it is stored. */
   void note(InFlight one) {
     try {
       peer.hub().store().put(session, one, new Note(one));
       if (one.state == InFlight.State.RECEIVED) {
-        // Settles after the note, so that a restart which finds it settled also finds that the
-        // client has it.
+        // Settle after this write, so a restart that finds it settled also finds it received.
         OutgoingPublishes.settle(one);
       }
     } catch (BlipException e) {
@@ -46,13 +45,13 @@ final class PacketIdJournal {
     }
   }
 
-  /** Notes a delivery together with its message, which the engine will no longer hold. */
+  /** Journals a delivery together with its message, which the engine will no longer hold. */
   void keep(InFlight one) {
     if (needs(one) && one.state != InFlight.State.DONE) {
       try {
         peer.hub().store().put(session, one, Table.NOBODY);
       } catch (BlipException e) {
-        // There is no memory for the message, so the earlier note without it stays.
+        // There is no memory for the message, so the earlier entry without it stays.
       }
     }
   }
@@ -88,7 +87,7 @@ final class PacketIdJournal {
     var ignored = peer.executor().schedule(unlessOver, RETRY_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Reports that the journal has a note. Its listener methods run on any thread. */
+  /** Reports that the journal has stored a delivery's state. Its listener runs on any thread. */
   private final class Note extends Mailbox.Letter implements MessageLog.AppendListener {
     private final InFlight one;
 

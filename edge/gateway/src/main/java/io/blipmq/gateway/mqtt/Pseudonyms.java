@@ -33,8 +33,7 @@ final class Pseudonyms {
     try {
       table.put(KEY, Message.of(key), Table.NOBODY);
     } catch (BlipException.QueueFull e) {
-      // The key then changes at the next start, and clients may get their own earlier messages
-      // back.
+      // The key then changes at the next restart, and clients may get their own messages back.
     }
   }
 

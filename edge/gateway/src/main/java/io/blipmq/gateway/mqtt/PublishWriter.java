@@ -72,7 +72,7 @@ final class PublishWriter {
     payloadBytes += message.size();
   }
 
-  /** Adds what has been written since the last call to the broker's figures. */
+  /** Adds the bytes written since the last call to the broker's statistics. */
   void count() {
     peer.hub().systemTopics().countSent(payloadBytes);
     payloadBytes = 0;

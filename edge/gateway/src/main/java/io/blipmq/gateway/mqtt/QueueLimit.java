@@ -90,10 +90,7 @@ final class QueueLimit extends Timeout {
     }
   }
 
-  /**
-   * Drops from each partition in proportion, down to the limit. Messages in flight are never
-   * dropped.
-   */
+  /** Drops from each partition in proportion, down to the limit. Never drops in-flight messages. */
   private void drop(Queue queue, ConsumerState consumer) {
     long dropped = 0;
     try (consumer) {

@@ -22,13 +22,13 @@ final class Session {
 
   final String clientId;
 
-  /** Whether it is persistent, and so can outlive its connection. */
+  /** Whether the session is persistent, and so can outlive its connection. */
   final boolean persistent;
 
-  /** Its owner; see {@link Principal#owner}. */
+  /** The session's owner; see {@link Principal#owner}. */
   String owner = "";
 
-  /** The name by which messages identify its client; empty until its first connection. */
+  /** The name by which messages identify this client; empty until its first connection. */
   String pseudonym = "";
 
   long expirySeconds;
@@ -38,22 +38,22 @@ final class Session {
   /** The client's QoS 2 publishes that await PUBREL, by packet identifier. */
   final Map<Integer, Incoming> incoming = new HashMap<>(0);
 
-  /** The retained messages still to be sent, as one walk for each new subscription. */
+  /** The retained messages still to be sent, with one iterator for each new subscription. */
   final ArrayDeque<RetainedWalk> walks = new ArrayDeque<>(0);
 
-  /** Whether it has had a connection before this one, and so may have a backlog. */
+  /** Whether the session has had an earlier connection, and so may have a backlog. */
   boolean resumed;
 
   /**
-   * Whether its QoS 0 subscriptions keep their backlog until the client returns. Only a session
-   * that was stored before such subscriptions were suspended can have one.
+   * Whether its QoS 0 subscriptions keep their backlog until the client returns. Only sessions
+   * stored by older releases have one; now such subscriptions are suspended while offline.
    */
   boolean keepsQos0Backlog;
 
   /** The expiry timer; null while the session is connected, or if it never expires. */
   @Nullable Timeout expiry;
 
-  /** Its removal from the journal, with the error if that failed; null until it has ended. */
+  /** The session's removal from the journal, with any error; null until the session has ended. */
   @Nullable CompletableFuture<Optional<BlipException>> removal;
 
   /** The message to publish if the client leaves without DISCONNECT. */

@@ -49,10 +49,7 @@ final class SubscribeFlow {
     }
   }
 
-  /**
-   * Applies the options that a bridge implies by its protocol level: No Local and Retain As
-   * Published.
-   */
+  /** Applies the options that a bridge's protocol level implies: No Local, Retain As Published. */
   private ClientPacket.Filter options(ClientPacket.Filter asked) {
     return peer.terms().bridge() && !TopicSyntax.isShared(asked.filter())
         ? new ClientPacket.Filter(asked.filter(), asked.qos(), true, true, 0)

@@ -198,7 +198,7 @@ final class Wills {
                 .orElse(new Principal(name, Permissions.NONE)));
   }
 
-  /** Removes a will once it is stored as a message. A refused will is kept for the next start. */
+  /** Removes a will once it is stored as a message. A refused will is kept for the next restart. */
   private final class Published implements PublishListener {
     private final String clientId;
     private final String topic;
@@ -230,7 +230,7 @@ final class Wills {
   private final class Waiting extends Timeout {
     private final String clientId;
 
-    /** How long the will waits after its grace; {@link #NO_GRACE} if it has no grace. */
+    /** The will's delay after the failover grace period; {@link #NO_GRACE} if it is not in one. */
     private volatile long thenSeconds;
 
     Waiting(String clientId, long thenSeconds) {

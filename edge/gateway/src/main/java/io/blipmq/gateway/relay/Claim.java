@@ -8,15 +8,15 @@ import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What a follower says of the client that it relays. It carries the settings of the listener, not
- * its number, because nodes need not have the same listeners.
+ * A follower's description of the client that it relays. It carries the settings of the listener,
+ * not its number, because nodes need not have the same listeners.
  *
  * <p>On the wire: a u16 length, then the components in their order. Texts and IP addresses have a
  * u16 length in front, a port is a u16, and a flag is a byte. Further bytes are ignored.
  *
  * @param node the follower's name
  * @param listener the address that the client has connected to
- * @param certificate the subject of the client's certificate; empty if it has shown none
+ * @param certificate the subject of the client's certificate; empty if it presented none
  */
 public record Claim(
     String node,
@@ -28,7 +28,7 @@ public record Claim(
   private static final int MAX_TEXT_CHARS = 4_096;
 
   /**
-   * Who may come in on the follower's listener.
+   * The login settings of the follower's listener.
    *
    * @param keyRequired whether the follower's own configuration demands a login there
    */
@@ -66,7 +66,7 @@ public record Claim(
   /**
    * Reads a claim that {@linkplain #isComplete is complete}.
    *
-   * @throws IllegalArgumentException if the bytes are no claim
+   * @throws IllegalArgumentException if the bytes are not a claim
    */
   static Claim decode(ByteBuf source) {
     ByteBuf in = source.readSlice(source.readUnsignedShort());

@@ -14,8 +14,8 @@ public interface LocalAnswers {
   Protocol.Match wanted(ByteBuf first);
 
   /**
-   * Whether to say that nobody leads when the wait for a leader is over. Otherwise the connection
-   * is closed: many clients give up after a refusal, and connect again after a close.
+   * Whether to report "no leader" when the wait for a leader times out. Otherwise the connection is
+   * closed: many clients give up after a refusal, and connect again after a close.
    */
   boolean reportsNoLeader(ByteBuf first);
 

@@ -52,7 +52,7 @@ final class Pipe extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** This channel has written some of what the opposite pipe gave it. */
+  /** Handles a change of writability, after this channel has written the opposite pipe's bytes. */
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
     if (ctx.channel().isWritable()) {

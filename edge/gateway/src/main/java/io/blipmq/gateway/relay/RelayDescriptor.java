@@ -3,7 +3,7 @@ package io.blipmq.gateway.relay;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The greeting with which a follower begins a connection to the leader's port between nodes.
+ * The greeting with which a follower begins a connection to the leader's node-to-node port.
  *
  * <pre>
  *   0             7         8      9

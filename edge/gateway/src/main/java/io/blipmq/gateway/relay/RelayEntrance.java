@@ -15,8 +15,8 @@ import java.util.function.Predicate;
 
 /**
  * The leader's end of a relayed connection. It reads the greeting and the claim, and then replaces
- * itself with the handler of the client's protocol. Connections come only from the port between
- * nodes, which has already read the first byte. Used on the connection's event loop.
+ * itself with the handler of the client's protocol. Connections come only from the node-to-node
+ * port, which has already read the first byte. Used on the connection's event loop.
  */
 public final class RelayEntrance extends ByteToMessageDecoder {
   private static final String REST_OF_MAGIC = RelayDescriptor.MAGIC.substring(1);

@@ -29,24 +29,24 @@ import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower's end of a relayed connection. On the event loop of the client's channel, which is
- * that of the channel to the leader too.
+ * The follower's end of a relayed connection. Used on the event loop that the client's channel and
+ * the channel to the leader share.
  *
  * <pre>
  *   READING ── first bytes ──▶ HELD ── a leader is ready ──▶ RELAYING ──▶ DONE
  *      └──────────────────────────┴── the follower answers, or closes ──▶ DONE
  * </pre>
  *
- * <p>A client may send its requests and close at once. So the end of its input is passed on behind
- * its last bytes, and it is the leader that closes.
+ * <p>A client may send its requests and close at once. So the end of its input is passed on after
+ * its last bytes, and the leader closes the connection.
  */
 public final class RelayedConnection extends ChannelInboundHandlerAdapter {
   /** The most bytes that are read to decide whether to answer locally. */
   private static final int MAX_FIRST_BYTES = 8 * 1024;
 
   /**
-   * How long one side may stay open after the other has ended. The leader may need 30 seconds for
-   * the last requests.
+   * How long one of the two channels may stay open after the other has ended. The leader may need
+   * 30 seconds for the last requests.
    */
   private static final Duration LAST_BYTES = Duration.ofSeconds(35);
 
@@ -71,7 +71,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
   private @Nullable Link link;
   private @Nullable Future<?> timer;
 
-  /** A handler for one client, which speaks that protocol. */
+  /** Creates the handler for one client of this protocol. */
   public RelayedConnection(
       Relays relays,
       BufferMemory memory,

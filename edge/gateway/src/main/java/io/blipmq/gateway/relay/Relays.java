@@ -35,10 +35,10 @@ public final class Relays implements AutoCloseable {
   private long knownNanos;
 
   /**
-   * How a node relays.
+   * The settings for relaying.
    *
-   * @param node its name
-   * @param leader the leader's port between nodes, as host:port; empty if nobody leads
+   * @param node this node's name
+   * @param leader the leader's node-to-node address, as host:port; empty if nobody leads
    * @param hold how long connections wait while nobody leads
    */
   public record Config(String node, Supplier<Optional<String>> leader, Duration hold) {}
@@ -49,7 +49,7 @@ public final class Relays implements AutoCloseable {
     this.sockets = sockets;
   }
 
-  /** Starts to watch who leads. The sockets must fit the event loops of the clients. */
+  /** Starts polling for the leader. The sockets must suit the clients' event loops. */
   public static Relays open(Config config, RelayTls tls, ChannelFactory<SocketChannel> sockets) {
     Relays relays = new Relays(config, tls, sockets);
     Thread.ofPlatform().daemon().name("blipmq-relays").start(relays::watch);
@@ -89,7 +89,7 @@ public final class Relays implements AutoCloseable {
     return address.isUnresolved() ? null : address;
   }
 
-  /** Null if nobody leads, or the leader's name has no address. */
+  /** Returns the leader's address; null if there is no leader or its name does not resolve. */
   @Nullable InetSocketAddress leader() {
     return leader;
   }

@@ -1,5 +1,5 @@
 /**
- * Relays the clients of a node that follows to the node that leads, as bytes.
+ * Relays a follower node's clients to the leader, byte for byte.
  *
  * <pre>
  *   client ──▶ RelayedConnection ──▶ Pipe ══ port between nodes ══▶ RelayEntrance ──▶ protocol
@@ -13,10 +13,10 @@
  *      ◀── the client's bytes ──▶
  * </pre>
  *
- * <p>The follower ends the client's TLS, finds out its protocol, and opens one connection to the
- * leader for it. No byte of the client is sent before READY, so the follower can try one leader
+ * <p>The follower terminates the client's TLS, detects its protocol, and opens one connection to
+ * the leader for it. No byte of the client is sent before READY, so the follower can try one leader
  * after another without a request being handled twice. Both channels of a client share one event
- * loop. {@link io.blipmq.gateway.relay.Relays} watches who leads, on a thread of its own.
+ * loop. {@link io.blipmq.gateway.relay.Relays} polls for the leader on its own thread.
  */
 @NullMarked
 package io.blipmq.gateway.relay;

@@ -49,7 +49,7 @@ public interface Authenticator {
     return Users.NONE;
   }
 
-  /** Whether a login that is neither a key nor a user counts as none. */
+  /** Whether a login that is neither a key nor a user is treated as anonymous. */
   default boolean ignoresUnknownLogins() {
     return false;
   }

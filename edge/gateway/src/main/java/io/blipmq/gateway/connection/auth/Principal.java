@@ -21,7 +21,7 @@ public record Principal(String name, Permissions permissions, boolean changes, b
   /** The prefix of the name of a user with a password. The names of API keys have no colon. */
   public static final String USER_PREFIX = "user:";
 
-  /** Whether it has logged in with a password. */
+  /** Whether the client has logged in with a password. */
   public boolean isUser() {
     return name.startsWith(USER_PREFIX);
   }

@@ -47,7 +47,7 @@ public record Limits(
         Runtime.getRuntime().maxMemory() / 8);
   }
 
-  /** Returns a copy with these limits per connection. */
+  /** Returns a copy with these per-connection limits. */
   public Limits withPerConnection(int subscriptions, int unconfirmedBytes) {
     return new Limits(
         maxMessageBytes,

@@ -23,7 +23,7 @@ public record MqttConfig(
     boolean queueQos0,
     Duration maxKeepAlive,
     boolean paceShared) {
-  /** These limits, and the defaults for the rest. */
+  /** Creates a configuration with these limits, and the defaults for the rest. */
   public MqttConfig(
       int maxSessions, Duration maxSessionExpiry, long maxQueuedMessages, Duration willGrace) {
     this(maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, false, Duration.ZERO, true);

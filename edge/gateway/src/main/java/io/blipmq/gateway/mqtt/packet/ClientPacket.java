@@ -39,7 +39,7 @@ public sealed interface ClientPacket {
       this.payload = payload;
     }
 
-    /** Whether it may have been sent before. */
+    /** Whether the packet may have been sent before. */
     public boolean dup() {
       return (flags & 8) != 0;
     }
@@ -52,12 +52,12 @@ public sealed interface ClientPacket {
       return (flags & 1) != 0;
     }
 
-    /** Empty if there is only an alias. */
+    /** Returns the topic; empty if the packet has only an alias. */
     public String topic() {
       return topic;
     }
 
-    /** 0 at QoS 0. */
+    /** Returns the packet identifier; 0 at QoS 0. */
     public int packetId() {
       return packetId;
     }

@@ -24,17 +24,17 @@ public final class MalformedPacketException extends RuntimeException {
     return String.valueOf(getMessage());
   }
 
-  /** Creates one for a packet that cannot be parsed. */
+  /** Creates an exception for a packet that cannot be parsed. */
   public static MalformedPacketException malformed(String text) {
     return new MalformedPacketException(ReasonCode.MALFORMED_PACKET, text);
   }
 
-  /** Creates one for a well-formed packet that is not allowed, at least not at this point. */
+  /** Creates an exception for a well-formed packet that is not allowed at this point. */
   public static MalformedPacketException protocolError(String text) {
     return new MalformedPacketException(ReasonCode.PROTOCOL_ERROR, text);
   }
 
-  /** Creates one with another reason code. */
+  /** Creates an exception with another reason code. */
   public static MalformedPacketException of(int reasonCode, String text) {
     return new MalformedPacketException(reasonCode, text);
   }

@@ -63,12 +63,12 @@ public final class Properties {
     return correlationData;
   }
 
-  /** 1 to 268,435,455. */
+  /** Returns a value from 1 to 268,435,455, if present. */
   public int subscriptionIdentifier() {
     return subscriptionIdentifier;
   }
 
-  /** 4,294,967,295 is forever. */
+  /** Returns the interval; 4,294,967,295 means that the session never expires. */
   public long sessionExpirySeconds() {
     return sessionExpirySeconds;
   }
@@ -77,10 +77,7 @@ public final class Properties {
     return authenticationMethod;
   }
 
-  /**
-   * Whether the client wants reason strings in every packet type, not only in CONNACK and
-   * DISCONNECT.
-   */
+  /** Whether the client wants reason strings in packets other than CONNACK and DISCONNECT. */
   public boolean wantsProblemInformation() {
     return requestProblemInformation == 1;
   }

@@ -10,10 +10,7 @@ public final class TopicSyntax {
 
   private TopicSyntax() {}
 
-  /**
-   * Reads a topic name, which must have no wildcards [MQTT-3.3.2-2], [MQTT-4.7.1-1]. It may be
-   * empty.
-   */
+  /** Reads a topic name: possibly empty, without wildcards [MQTT-3.3.2-2], [MQTT-4.7.1-1]. */
   static String name(ByteBuf in, String what) {
     String topic = Utf8.read(in, what);
     if (isWild(topic)) {
