@@ -1,4 +1,4 @@
-/** A log that several nodes have. */
+/** The replicated log of a cluster. */
 @SuppressWarnings("module") // internal: exported only to modules that are compiled later
 module io.blipmq.cluster {
   requires transitive io.blipmq.journal;

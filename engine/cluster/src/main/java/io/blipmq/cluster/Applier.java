@@ -11,7 +11,7 @@ public interface Applier {
   /** Applies a committed entry. May block. */
   void committed(LogPosition at, ByteBuffer entry);
 
-  /** Reports that this node leads in a term. All earlier entries have been {@link #committed}. */
+  /** Reports that this node is the leader in a term. All earlier entries are {@link #committed}. */
   void leading(long term);
 
   /** Reports that this node no longer leads. Any thread, and perhaps more than once. */
@@ -30,6 +30,6 @@ public interface Applier {
    */
   CompletableFuture<LogPosition> farBehind(String leader);
 
-  /** Answers another node's question. Any thread. */
+  /** Answers another node's {@link Question}. Any thread. */
   CompletableFuture<ByteBuffer> asked(ByteBuffer question);
 }

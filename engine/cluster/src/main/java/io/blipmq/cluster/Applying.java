@@ -53,7 +53,7 @@ final class Applying implements Applier {
     }
   }
 
-  /** Waits for a log other than the one that has ended. Returns empty after {@link #end}. */
+  /** Waits for the next engine's log, not the one that ended. Returns empty after {@link #end}. */
   private Optional<ClusterLog> awaitLogBut(@Nullable ClusterLog ended) {
     return monitor.await(() -> {
       if (over) {
@@ -113,7 +113,7 @@ final class Applying implements Applier {
   @Override
   public CompletableFuture<LogPosition> farBehind(String leader) {
     CompletableFuture<LogPosition> copied = exchange.order(leader);
-    // The next log finds the pending copy by itself.
+    // End the current log, so that the copy can run. A later log finds the pending copy itself.
     boolean late =
         monitor.locked(() -> {
           if (log != null) {

@@ -49,8 +49,8 @@ public record ClusterConfig(
   }
 
   /**
-   * Returns whether a cluster of this size must not serve yet. A founder that is still alone would
-   * confirm messages that only one disk has.
+   * Returns whether a cluster of this size must not serve yet. A founding node that is still alone
+   * would confirm messages that only one disk has.
    */
   public boolean lacksSecondNode(int nodes) {
     return nodes == 1 && members.size() > 1;

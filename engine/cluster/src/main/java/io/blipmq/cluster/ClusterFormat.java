@@ -26,7 +26,7 @@ final class ClusterFormat {
   private boolean newCluster = true;
   private OptionalInt reported = OptionalInt.empty();
 
-  /** The lowest level to which a record was lowered since the last checkpoint began. */
+  /** The lowest format level to which a record was downgraded since the last checkpoint began. */
   private int lowered = FormatLevel.NEWEST;
 
   /** Notes a record that was read from the journal or from another leader. */
@@ -39,7 +39,7 @@ final class ClusterFormat {
     }
   }
 
-  /** Takes the levels that the other members reported last; a silent member may be missing. */
+  /** Sets the format levels that the other members last reported; a silent one may be missing. */
   synchronized void membersAre(List<String> others, Map<String, Integer> levels) {
     int unknown = newCluster ? FormatLevel.NEWEST : FormatLevel.OLDEST;
     int lowest =

@@ -41,13 +41,13 @@ final class ClusterLog implements MessageLog {
 
   private static final long PATIENCE_NANOS = 3_000_000_000L;
 
-  /** The node that owns this log. */
+  /** The callbacks to the node that owns this log. */
   interface Owner {
-    /** Reports that the journal has been read and accepts entries. On the engine's thread. */
+    /** Reports, on the engine's thread, that the journal has been read and accepts entries. */
     void replayed(ClusterLog log, LogPosition stored);
 
     /**
-     * Reports that the engine now leads. On its thread, before {@link #replay} returns.
+     * Reports that the engine now leads. Called on its thread, before {@link #replay} returns.
      *
      * @return the replicator that takes its proposals
      */
@@ -139,7 +139,7 @@ final class ClusterLog implements MessageLog {
     counters.replayed.incrementAndGet();
   }
 
-  /** Returns empty to keep waiting, and a present but empty value when the replay is over. */
+  /** Polls the next entry. Empty means keep waiting; an empty inner value ends the replay. */
   private Optional<Optional<Shown>> next() {
     if (state == State.ENDED || stopping) {
       return Optional.of(Optional.empty());
@@ -254,8 +254,8 @@ final class ClusterLog implements MessageLog {
   }
 
   /**
-   * {@inheritDoc} After a lost leadership, unanswered appends fail although the cluster may have
-   * them. Only the engine hears that; its clients are already gone.
+   * {@inheritDoc} After leadership is lost, pending appends fail although the cluster may have
+   * stored them. Only the engine sees those failures; its clients are already disconnected.
    */
   @Override
   public void close() {
@@ -290,7 +290,7 @@ final class ClusterLog implements MessageLog {
       throws MalformedRecordException, NewerRecordException {
     Batch batch = BatchCodec.decode(entry);
     if (batch.term() != at.term()) {
-      // The engine that proposed it had already ended.
+      // Skip a batch from another term: the engine that proposed it had already ended.
       return true;
     }
     List<LogRecord> records = batch.records();

@@ -69,7 +69,7 @@ public final class ClusterNode implements AutoCloseable {
   private boolean closing;
   private boolean ended;
 
-  /** The last term in which an engine of this node has led. The node's thread. */
+  /** The last term in which an engine of this node has led. Used only by the node's thread. */
   private long led;
 
   private volatile String problem = "";
@@ -95,7 +95,7 @@ public final class ClusterNode implements AutoCloseable {
      */
     Life begin(MessageLog log, Journal local);
 
-    /** Takes a connection as {@link Replicator#onRelay} describes. Any thread. */
+    /** Accepts a relayed connection, as {@link Replicator#onRelay} describes. Any thread. */
     default boolean relayed(SocketChannel socket) {
       return false;
     }
@@ -149,7 +149,7 @@ public final class ClusterNode implements AutoCloseable {
     this.config = config;
     this.lives = lives;
     this.parts = parts;
-    // The Raft log provides durability, and a copy of another journal repairs damage.
+    // The Raft log provides durability, and a copy of another node's journal repairs damage.
     journalConfig =
         journal
             .withPolicy(new FsyncPolicy.Interval(SYNC_INTERVAL))
@@ -222,7 +222,7 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
-  /** Reports a failed engine, hands over the lead, and pauses before the next attempt. */
+  /** Reports a failed engine, transfers leadership, and pauses before the next attempt. */
   private void failed(String reason, Throwable failure) {
     if (!reason.equals(problem)) {
       if (failure instanceof BlipException.Disconnected) {
@@ -312,7 +312,7 @@ public final class ClusterNode implements AutoCloseable {
       }
       exchange.read(stored);
       if (exchange.isOrdered()) {
-        // A copy was ordered while this journal was being opened.
+        // A journal copy was requested while this journal was being opened.
         next.end();
       }
       problem = "";
@@ -464,7 +464,7 @@ public final class ClusterNode implements AutoCloseable {
     return supervision.problem(now);
   }
 
-  /** Adds a node, removes one, or hands over the lead; any node may be asked. */
+  /** Adds a node, removes one, or transfers leadership. Any node accepts the request. */
   public CompletableFuture<Void> change(Change wanted) {
     Participation now = participation;
     return now == null
@@ -474,7 +474,7 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   /**
-   * Shuts the engine down gracefully, hands over the lead, and stops the replicator. Idempotent.
+   * Shuts the engine down gracefully, transfers leadership, and stops the replicator. Idempotent.
    */
   @Override
   public void close() {

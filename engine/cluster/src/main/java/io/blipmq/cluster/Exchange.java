@@ -10,9 +10,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers other nodes' questions, and copies another node's journal. The replicator orders a copy,
- * the node's thread makes it between two engines, and it is complete when the next engine has read
- * it.
+ * Answers other nodes' questions, and copies another node's journal. The replicator requests a copy
+ * (an <i>order</i>). The node's thread makes the copy while no engine runs, and it is complete when
+ * the next engine has read it.
  */
 final class Exchange {
   private static final Logger LOG = Logger.of(Exchange.class);
@@ -27,13 +27,13 @@ final class Exchange {
   private final SnapshotServer snapshots;
   private final Consumer<LogSnapshot> receiver;
 
-  /** Guarded by the monitor. */
+  /** The pending request for a copy, or null. Guarded by the monitor. */
   private @Nullable Order order;
 
-  /** The order whose copy has arrived but has not been read yet. The node's thread. */
+  /** The request whose copy has arrived but has not been read yet. Used by the node's thread. */
   private @Nullable Order copied;
 
-  /** A copy that the replicator waits for. */
+  /** A request for a journal copy, which the replicator waits for. */
   private record Order(String leader, CompletableFuture<LogPosition> done) {}
 
   /**
@@ -98,7 +98,7 @@ final class Exchange {
 
   // --- this node's copy -------------------------------------------------------------------------
 
-  /** Orders a copy of the leader's journal. */
+  /** Requests a copy of the leader's journal. */
   CompletableFuture<LogPosition> order(String leader) {
     var next = new Order(leader, new CompletableFuture<>());
     monitor.change(() -> order = next);
@@ -110,7 +110,7 @@ final class Exchange {
     return monitor.locked(() -> order != null);
   }
 
-  /** Makes the copy, if one is ordered. The local journal must be closed. */
+  /** Makes the copy, if one was requested. The local journal must be closed. */
   void copyIfOrdered(Replicator replicator) {
     Order now = monitor.locked(() -> order);
     if (now == null) {
@@ -123,7 +123,7 @@ final class Exchange {
       LOG.info("event=cluster_copied from={} files={}", now.leader(), source.files().size());
     } catch (BlipException e) {
       LOG.warn("event=cluster_copy_failed from={} reason=\"{}\"", now.leader(), e.getMessage());
-      // Pause, because the replicator orders another copy at once.
+      // Pause, because the replicator requests another copy at once.
       monitor.until(() -> !now.equals(order), PAUSE_NANOS);
       forget(now);
       now.done().completeExceptionally(e);
@@ -137,7 +137,7 @@ final class Exchange {
   private ByteBuffer ask(Replicator replicator, Order now, Question question) {
     String node = now.leader();
     CompletableFuture<ByteBuffer> answer = replicator.ask(node, question.encode());
-    // A separate stage, so that the answer is complete before the waiter wakes.
+    // Wake the waiter from a dependent stage, so that the answer is complete by then.
     var unused = answer.whenComplete((ignored, failure) -> monitor.change(() -> {}));
     boolean done = monitor.until(() -> answer.isDone() || !now.equals(order), ANSWER_NANOS);
     if (!monitor.locked(() -> now.equals(order))) {
@@ -161,7 +161,7 @@ final class Exchange {
     }
   }
 
-  /** Cancels the ordered copy, if there is one. Any thread. */
+  /** Cancels the requested copy, if there is one. Any thread. */
   void cancel() {
     Order now = monitor.locked(() -> order);
     if (now != null) {

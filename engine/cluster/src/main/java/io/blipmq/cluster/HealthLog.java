@@ -25,7 +25,7 @@ final class HealthLog {
     int checks;
   }
 
-  /** Takes the states of all other members. */
+  /** Compares the states of all other members with earlier checks, and logs the changes. */
   void check(Map<String, State> states, Optional<String> newMismatch) {
     nodes.keySet().retainAll(states.keySet());
     states.forEach((node, state) -> {

@@ -27,7 +27,7 @@ final class LocalStore {
   private final Monitor monitor;
   private final JournalPosition position = new JournalPosition();
 
-  /** The bytes stored since the last sync request, and that request's time. The applying thread. */
+  /** The bytes stored since the last sync request, and its time. Applying thread only. */
   private long unsyncedBytes;
 
   private long syncedNanos;
@@ -35,7 +35,8 @@ final class LocalStore {
   private volatile LogPosition synced = LogPosition.NONE;
 
   /**
-   * The damage that predates the cluster. No other node has that data, so a copy would not help.
+   * The number of damaged ranges that predate the cluster. No other node has that data, so a copy
+   * would not help.
    */
   private volatile int knownDamages = Integer.MAX_VALUE;
 

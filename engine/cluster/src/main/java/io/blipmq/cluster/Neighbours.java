@@ -90,7 +90,7 @@ final class Neighbours {
     if (now.leader().equals(Optional.of(node))) {
       committed(Math.max(answer.applied(), now.committed().index()));
     }
-    // Its clock was read at some time between the question and the answer.
+    // The node read its clock at some time between the question and the answer.
     long nearest = Math.max(askedMillis, Math.min(answer.wallMillis(), threads.wall().millis()));
     var stats =
         new NodeStats.OtherNode(
@@ -102,7 +102,7 @@ final class Neighbours {
     seen.put(node, new Seen(answer, stats, askedNanos, threads.nanos()));
   }
 
-  /** A question may time out after a later one has been answered. */
+  /** Marks a node as silent, unless it has answered a later question in the meantime. */
   private synchronized void failed(String node, long askedNanos) {
     seen.computeIfPresent(node, (ignored, last) -> last.askedNanos() > askedNanos ? last : null);
   }
@@ -112,7 +112,7 @@ final class Neighbours {
     recent.add(new Commit(threads.nanos(), index));
   }
 
-  /** The entry that a node needs to be caught up; empty if no leader has been heard of lately. */
+  /** Returns the entry that a node needs to be caught up; empty if no leader was heard recently. */
   synchronized Optional<Long> required() {
     return recent.stream()
         .filter(commit -> threads.nanos() - commit.nanos() <= MAX_LAG_NANOS)

@@ -48,9 +48,9 @@ public record NodeStats(
   /** The health of another member. */
   public enum State {
     OK,
-    /** It answers, but hears no leader or lacks entries that are several seconds old. */
+    /** The node answers, but hears no leader or lacks entries that are several seconds old. */
     BEHIND,
-    /** It does not answer. */
+    /** The node does not answer. */
     SILENT;
 
     static State of(@Nullable OtherNode node) {

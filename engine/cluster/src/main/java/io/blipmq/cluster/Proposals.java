@@ -18,8 +18,8 @@ import java.util.Optional;
  * completes the batches. The next batch grows while earlier ones are in flight, so a lone record
  * goes at once and batches get larger under load.
  *
- * <p>Once the lead is lost, no append is answered before {@link #close}. The next leader may or may
- * not have a record, so a running engine must hear neither success nor failure.
+ * <p>Once leadership is lost, no append is answered before {@link #close}. The next leader may or
+ * may not have a record, so a running engine must hear neither success nor failure.
  */
 final class Proposals {
   /** Each entry has a fixed cost on every node, so fewer and larger ones are faster. */
@@ -52,7 +52,7 @@ final class Proposals {
     private final List<AppendListener> listeners;
     private final long nanos;
 
-    /** How many records have been answered. The journal's thread, then the closing one. */
+    /** The number of records answered. Used by the journal's thread, then by the closing thread. */
     private int answered;
 
     Proposed(Batch batch, int bytes, List<AppendListener> listeners, long nanos) {
@@ -66,7 +66,7 @@ final class Proposals {
       return batch;
     }
 
-    /** When it was proposed. */
+    /** Returns when the batch was proposed. */
     long nanos() {
       return nanos;
     }
@@ -152,7 +152,7 @@ final class Proposals {
     return replicator.propose(next.batch.term(), codec.encode(next.batch, next.bytes));
   }
 
-  /** Returns empty to keep waiting, and a present but empty value once the lead is lost. */
+  /** Polls the next batch. Empty means keep waiting; an empty inner value, leadership lost. */
   private Optional<Optional<Proposed>> next(long term) {
     if (ended) {
       return Optional.of(Optional.empty());
@@ -176,7 +176,7 @@ final class Proposals {
     return Optional.of(Optional.of(proposed));
   }
 
-  /** Returns the oldest batch in flight; empty if there is none, or the lead is lost. */
+  /** Returns the oldest batch in flight; empty if there is none, or leadership is lost. */
   Optional<Proposed> first() {
     return monitor.locked(() -> ended ? Optional.empty() : Optional.ofNullable(inFlight.peek()));
   }
@@ -186,12 +186,12 @@ final class Proposals {
     monitor.change(() -> bytes -= inFlight.remove(batch) ? batch.bytes : 0);
   }
 
-  /** Stops proposing and answering, because the lead is lost. Any thread. */
+  /** Stops proposing and confirming, because leadership is lost. Any thread. */
   void end() {
     monitor.change(() -> ended = true);
   }
 
-  /** Refuses new appends, and waits until all are answered, the lead is lost, or time is up. */
+  /** Refuses new appends, and waits until all are answered, leadership is lost, or time is up. */
   void drain(long nanos) {
     monitor.change(() -> closed = true);
     monitor.until(() -> ended || bytes == 0, nanos);

@@ -48,7 +48,7 @@ public interface Replicator extends AutoCloseable {
   /** Returns this node's view of the cluster. Any thread; does not block. */
   Standing standing();
 
-  /** Adds a node, removes one, or hands over the lead; one change at a time. */
+  /** Adds a node, removes one, or transfers leadership; one change at a time. */
   CompletableFuture<Void> change(Change wanted);
 
   /** Asks the {@link Applier} of another node. */

@@ -29,7 +29,7 @@ public record Standing(
   public enum Role {
     LEADER,
     FOLLOWER,
-    /** It asks for votes, or waits for a leader. */
+    /** The node asks for votes, or waits for a leader. */
     CANDIDATE,
     /** The replicator has stopped and logged why. Its owner must close and reopen it. */
     CLOSED

@@ -20,13 +20,13 @@ import java.util.stream.Stream;
  * a disk is full, and detects a stopped replicator. Runs on the thread {@code blipmq-cluster}; any
  * thread may read its results.
  *
- * <p>A leader that is short of disk space hands over the lead. If it only refused messages, one
+ * <p>A leader that is short of disk space transfers leadership. If it only refused messages, one
  * full disk would stop the cluster.
  */
 final class Supervision {
   private static final Logger LOG = Logger.of(Supervision.class);
 
-  /** A leader that has work and makes no progress for so many checks steps down. */
+  /** A leader that has work and makes no progress for this many checks steps down. */
   private static final int STALLED_CHECKS = 10;
 
   /** Opening the journal and the listeners shows no progress, and may take this many checks. */
@@ -228,7 +228,7 @@ final class Supervision {
         FormatLevel.NEWEST);
   }
 
-  /** Whether the cluster has only its founder yet. */
+  /** Whether the founding node is still the cluster's only member. */
   boolean isAlone(Standing now) {
     return config.lacksSecondNode(now.members().size());
   }

@@ -1,7 +1,7 @@
 /**
- * A log that several nodes have, so that the broker survives the loss of a machine. {@link
- * io.blipmq.cluster.ClusterNode} is the assembler; {@link io.blipmq.cluster.Replicator} is the port
- * to the protocol by which the nodes agree.
+ * A replicated log, so that the broker survives the loss of a machine. {@link
+ * io.blipmq.cluster.ClusterNode} assembles it; {@link io.blipmq.cluster.Replicator} is the port to
+ * the consensus protocol.
  *
  * <pre>
  *   the leader's engine, any thread      blipmq-proposals
@@ -17,7 +17,7 @@
  *                                              JournalCopy
  * </pre>
  *
- * <p>Threads wait for each other at a {@link io.blipmq.cluster.Monitor} only, and come from {@link
+ * <p>Threads wait for each other only at a {@link io.blipmq.cluster.Monitor}, and come from {@link
  * io.blipmq.cluster.NodeThreads}, so that a simulation can run them one at a time.
  */
 @NullMarked

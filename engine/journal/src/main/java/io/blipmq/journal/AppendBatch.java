@@ -20,7 +20,7 @@ final class AppendBatch {
   /** Arrays that a burst has grown beyond this size are not reused. */
   private static final int MAX_REUSED_SLOTS = 1 << 16;
 
-  /** The amount that can be encoded and written in some tens of microseconds. */
+  /** The number of bytes that can be encoded and written in some tens of microseconds. */
   private static final long QUICK_BYTES = 128 << 10;
 
   private @Nullable LogRecord[] records = new LogRecord[INITIAL];

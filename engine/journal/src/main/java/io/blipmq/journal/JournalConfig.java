@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
  * @param maxBytes the disk space beyond which publishes are refused as storage full; 0 for no limit
  * @param historyPercent the share of {@code maxBytes}, or of the disk if there is no limit, for
  *     messages that are kept only for future groups
- * @param recovery how a start handles damage
+ * @param recovery how damage is handled at startup
  * @param outstandingBytes the memory for unwritten records beyond which publishes are refused as
  *     queue full
  * @param retryInterval how long to wait after the disk was full before an append tries it again

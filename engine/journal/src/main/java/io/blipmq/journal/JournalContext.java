@@ -7,7 +7,7 @@ import io.blipmq.journal.segment.Checkpoints;
 import io.blipmq.journal.segment.LogSegments;
 import java.util.Optional;
 
-// style: the parts of a journal, each once; to nest them would only add names
+// style: one component for each part of a journal; nesting them would only add names
 /** The components that a journal's threads share. */
 record JournalContext(
     Disk disk,

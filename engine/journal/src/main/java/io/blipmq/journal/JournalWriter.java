@@ -78,7 +78,7 @@ final class JournalWriter implements Runnable {
   /** The failure of an event loop's write, which the journal's thread must handle. */
   private @Nullable Throwable leftFailure;
 
-  /** The time by which event loops will have made up for their slow writes. */
+  /** Each slow write moves this time ahead; event loops stop writing while it is too far ahead. */
   private long slowUntilNanos;
 
   private long retryAtNanos;

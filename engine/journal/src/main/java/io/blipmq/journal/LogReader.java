@@ -21,8 +21,9 @@ import java.nio.ByteBuffer;
  * Reads a partition's messages from the log, one page at a time, using the segments' indexes to
  * jump from block to block. Its memory does not depend on the size of the log. Reading thread only.
  *
- * <p>A page's place is the segment in which it ended, which is never after the first message of the
- * next page. The index finds the position within that segment.
+ * <p>A page's {@code place} (where the next read resumes) is the segment in which it ended, which
+ * is never after the first message of the next page. The index finds the position within that
+ * segment.
  */
 final class LogReader {
   private final Disk disk;

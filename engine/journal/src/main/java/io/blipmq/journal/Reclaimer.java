@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes segments that are no longer needed: those before the second-to-last checkpoint whose
- * messages are all settled or removed. It also evicts history that takes too much space. For each
- * kept segment it remembers the partitions that pin it, and does not scan the segment again while
- * they do. Reading thread only.
+ * messages are all settled or removed. It also evicts history that takes too much space. One pass
+ * is a <i>round</i>. For each kept segment it remembers the partitions that still need it (its
+ * <i>pins</i>), and does not scan the segment again while they do. Reading thread only.
  */
 final class Reclaimer {
   private static final Logger LOG = Logger.of(Reclaimer.class);
@@ -86,7 +86,7 @@ final class Reclaimer {
 
           @Override
           public void refuse() {
-            // No caller waits for a round, and the next start runs its own.
+            // No caller waits for the round, and the next startup reclaims anyway.
             waiting.set(null);
           }
         });
@@ -195,7 +195,7 @@ final class Reclaimer {
     if (segments.isEmpty()) {
       return;
     }
-    // On a completely full disk, the folder may need a free block to add the note's name.
+    // On a completely full disk, creating the Reclaimed marker file may need a free block.
     IndexWriter.discard(context.disk(), segments.getFirst());
     reclaimed.note(segments);
     long freed = 0;
@@ -261,7 +261,7 @@ final class Reclaimer {
     remembered += held.pins().size() - (old == null ? 0 : old.pins().size());
   }
 
-  /** A segment that was rolled back may be created again with other messages. */
+  /** Forgets the pins of other segments: a rolled-back one may be recreated with other messages. */
   private void forgetOthers(List<Long> segments) {
     Set<Long> there = new HashSet<>(segments);
     for (long id : List.copyOf(kept.keySet())) {

@@ -21,9 +21,9 @@ import java.util.stream.Collectors;
  * change, so the length of each file is enough, and the {@link Reclaimer} keeps a snapshot's
  * segments.
  *
- * <p>It has the segments, their indexes and the notes of reclaimed segments, but not the reserve,
- * the locks or bytes that were set aside as damaged. Holding the files open instead would take a
- * descriptor for each segment.
+ * <p>It has the segments, their indexes and the marker files of reclaimed segments, but not the
+ * reserve, the locks or bytes that were set aside as damaged. Holding the files open instead would
+ * take a descriptor for each segment.
  *
  * <p>The client compares the SHA-256 of each whole file. That one check resumes an interrupted
  * backup, updates an old one, and detects the files of another broker.

@@ -51,7 +51,7 @@ final class Snapshots {
     }
     List<StoredFile> files = new ArrayList<>(writer.betweenWrites(log::confirmedFiles));
     try {
-      // Without these notes, a start would report reclaimed segments as lost.
+      // Without these marker files, recovery would report reclaimed segments as lost.
       disk.names().stream()
           .filter(Reclaimed::isNote)
           .forEach(name -> files.add(new StoredFile(name, 0)));

@@ -180,8 +180,8 @@ final class SpaceLimit {
   }
 
   /**
-   * Returns whether a start would have to replay too much, or a checkpoint would free scarce space.
-   * It must free more than the last two checkpoints take, because those are always kept.
+   * Returns whether a restart would have to replay too much, or a checkpoint would free scarce
+   * space. It must free more than the last two checkpoints take, because those are always kept.
    */
   boolean checkpointDue() {
     long last = checkpoints.lastBytes();

@@ -44,7 +44,7 @@ record HeartbeatReplies() implements ServerInterceptor {
     };
   }
 
-  /** A success says that the logs agree up to the heartbeat's previous entry. */
+  /** Adds the match index to a successful reply: the logs agree up to the previous entry. */
   private static AppendEntriesReplyProto withMatch(
       AppendEntriesRequestProto heartbeat, AppendEntriesReplyProto reply) {
     boolean agrees =

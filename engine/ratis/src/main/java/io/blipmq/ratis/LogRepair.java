@@ -25,9 +25,9 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * <p>A bad entry counts as <i>torn</i>, and is cut off, if it is the last one of the open segment,
- * was not applied, and a sector of it is missing or all zeros: that is what a write looks like that
- * was never synced. Any other bad entry is <i>damage</i>: the node may have acknowledged it, and
- * must not vote without it.
+ * was not applied, and a sector of it is missing or all zeros: that is what an unsynced write looks
+ * like. Any other bad entry is <i>damage</i>: the node may have acknowledged it, and must not vote
+ * without it.
  *
  * <p>If the disk wrote a later entry and lost an earlier one of the same sync, that counts as
  * damage. The node then copies the journal, which is safe but needs both other nodes. Rejoining
@@ -144,7 +144,7 @@ final class LogRepair {
     return (int) sum.getValue() == ByteBuffer.wrap(bytes).getInt(sumAt);
   }
 
-  /** Looks everywhere, because the length of the bad entry may be what is wrong. */
+  /** Whether an intact entry follows. Tries every position: the bad entry's length may be wrong. */
   private static boolean hasEntryBehind(byte[] bytes, int bad) {
     return IntStream.range(bad + 1, bytes.length)
         .filter(at -> {

@@ -18,8 +18,8 @@ import org.apache.ratis.protocol.SetConfigurationRequest.Arguments;
 import org.apache.ratis.server.RaftServer.Division;
 
 /**
- * Makes a node without data a member. If another node is in a group, this node joins it. If all
- * answer that they are in none, the first by name founds one. If some are silent, it waits for
+ * Makes a node without data a member. If another node is in a Raft group, this node joins it. If
+ * all answer that they are in none, the first by name founds one. If some are silent, it waits for
  * them, so there are never two groups.
  *
  * <p>A member that has lost its data is removed, and then added as a new one. It has forgotten its

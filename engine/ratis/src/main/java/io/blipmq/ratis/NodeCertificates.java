@@ -17,7 +17,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 
 /**
  * This node's certificate and the nodes' authority. Ratis builds its TLS contexts once, so renewed
- * files go into the key manager and the trust manager. One thread renews.
+ * files go into the key manager and the trust manager. Only one thread may call {@link #renew}.
  */
 final class NodeCertificates {
   private static final Logger LOG = Logger.of(NodeCertificates.class);

@@ -19,9 +19,9 @@ import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioServerSocketCh
 import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioSocketChannel;
 
 /**
- * Shares the port between nodes with relayed clients. The first byte of a connection decides: gRPC
- * begins with HTTP/2's {@code P} or with a TLS record, and a relay with {@code B}. The socket
- * itself is handed over, so no bytes are copied. Any thread.
+ * Shares the node-to-node port between Ratis and relayed clients. The first byte of a connection
+ * decides: gRPC begins with HTTP/2's {@code P} or with a TLS record, and a relay with {@code B}.
+ * The socket itself is handed over, so no bytes are copied. Any thread.
  */
 final class NodePort {
   private static final Logger LOG = Logger.of(NodePort.class);

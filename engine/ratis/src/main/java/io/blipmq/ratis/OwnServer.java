@@ -123,8 +123,8 @@ final class OwnServer implements AutoCloseable {
           log.getStartIndex());
       forget(found);
     } else if (isOther(log.getTermIndex(stored.index())) || isShort(log.getLastEntryTermIndex())) {
-      // The node stopped after copying a journal and before Ratis noted that, or the log has lost
-      // its end.
+      // The node stopped after copying a journal and before Ratis recorded that, or the Raft log
+      // has lost its last entries.
       forget(found);
     } else {
       division = found;

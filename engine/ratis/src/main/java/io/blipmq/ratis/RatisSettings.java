@@ -17,8 +17,8 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Configures Ratis. By default it stores in /tmp, listens on all addresses, limits entries to 4 MB,
- * and writes an extra entry after every commit.
+ * Configures Ratis. By default Ratis stores in /tmp, listens on all addresses, limits entries to 4
+ * MB, and writes an extra entry after every commit.
  */
 final class RatisSettings {
   /** Room for the metadata that Ratis adds to an entry: its position and its proposer. */
@@ -66,7 +66,7 @@ final class RatisSettings {
     RaftServerConfigKeys.setStagingTimeout(settings, millis(Math.max(10_000, 6 * shortest)));
     // Retry often, so that a returning node does not wait for Ratis' default backoff of 5 s.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(settings, "1ms,10, 100ms,50, 500ms,1000000");
-    // An entry goes to the others at once instead of a millisecond after the last one.
+    // Send each entry at once, instead of waiting a millisecond after the previous one.
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(settings, TimeDuration.ZERO);
     // Ratis caches each reply for clients that retry; ours never does.
     RaftServerConfigKeys.RetryCache.setExpiryTime(settings, millis(1000));
@@ -94,7 +94,7 @@ final class RatisSettings {
     // progress, and acknowledges entries that it never stores.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(settings, false);
     RaftServerConfigKeys.Log.setPurgeGap(settings, 1);
-    // A node that is too far behind copies the journal; Ratis only tells it.
+    // A node that is too far behind copies the journal itself; Ratis only notifies it.
     RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(settings, false);
   }
 

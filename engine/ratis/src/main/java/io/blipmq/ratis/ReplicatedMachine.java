@@ -66,7 +66,7 @@ final class ReplicatedMachine extends BaseStateMachine {
   /** Whether that configuration has too few nodes to serve clients. */
   private boolean alone;
 
-  /** A term in which this node leads, until the applier has been told; otherwise 0. */
+  /** A term in which this node leads, until the applier has been notified; otherwise 0. */
   private long untold;
 
   /**
@@ -191,7 +191,7 @@ final class ReplicatedMachine extends BaseStateMachine {
     applier.leading(configured);
     DivisionInfo now = division().getInfo();
     if (!now.isLeader() || now.getCurrentTerm() != configured) {
-      // The lead was lost meanwhile, and Ratis may have reported that before the call above.
+      // Leadership was lost meanwhile, and Ratis may have reported that before the call above.
       applier.deposed();
     }
   }
@@ -272,7 +272,7 @@ final class ReplicatedMachine extends BaseStateMachine {
         .thenApply(answer -> Message.valueOf(ByteString.copyFrom(answer)));
   }
 
-  /** Ratis counts from 0, and begins with an entry of its own. */
+  /** Converts a position. Ratis counts from 0, but its first entry is its own, so indexes match. */
   private static TermIndex termIndex(LogPosition position) {
     return position.equals(LogPosition.NONE)
         ? TermIndex.INITIAL_VALUE

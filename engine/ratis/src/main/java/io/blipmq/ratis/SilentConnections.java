@@ -115,7 +115,7 @@ final class SilentConnections {
     }
   }
 
-  /** Ratis waits some seconds for the old connections to end by themselves. */
+  /** Reconnects on another thread, because Ratis waits some seconds for old connections to end. */
   private static void replace(Division group, RaftPeerId node) {
     LOG.debug("replacing the connections to {}", node);
     Thread.ofVirtual()

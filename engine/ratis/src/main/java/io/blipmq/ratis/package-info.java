@@ -1,6 +1,6 @@
 /**
- * The nodes of a cluster agree by Apache Ratis. {@link io.blipmq.ratis.RatisReplicator} is the
- * entry: one Ratis server with one group, whose log has our entries. {@link
+ * Implements a cluster's consensus with Apache Ratis. {@link io.blipmq.ratis.RatisReplicator} is
+ * the entry point: one Ratis server with one group, whose log has our entries. {@link
  * io.blipmq.ratis.ReplicatedMachine} passes on what is committed; it is what Ratis calls a state
  * machine, but the state is the node's journal. {@link io.blipmq.ratis.Membership} founds or joins
  * the group, and {@link io.blipmq.ratis.Peers} talks to the other nodes about it.

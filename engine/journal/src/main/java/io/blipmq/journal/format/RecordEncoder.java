@@ -9,9 +9,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Payloads of records: type, version, body. Makes no garbage; one thread, but {@link #bytes} may be
- * called by any. Numbers of topics, partitions and subscriptions are u32, everything that counts
- * further is u64, lists and texts begin with their length as u32.
+ * Encodes the payload of a record: type, version and body. Allocates nothing. Not thread-safe,
+ * except for {@link #bytes}. Topic, partition and subscription numbers are u32, and counters that
+ * can grow larger are u64. Lists and texts begin with their length as u32.
  */
 public final class RecordEncoder {
   private static final int DURATION_BYTES = Long.BYTES + Integer.BYTES;
@@ -19,7 +19,7 @@ public final class RecordEncoder {
 
   private final StoredMessageEncoder messages = new StoredMessageEncoder();
 
-  /** What {@link #encode} writes, in bytes. */
+  /** Returns the number of bytes that {@link #encode} writes. */
   public static long bytes(LogRecord record) {
     return RecordDescriptor.PREFIX_BYTES
         + switch (record) {
@@ -214,7 +214,7 @@ public final class RecordEncoder {
     TextEncoder.encode(removed.key(), target);
   }
 
-  /** In the lowest version that has room for its fields. */
+  /** Encodes a publish in the lowest record version that can hold its fields. */
   private void encode(LogRecord.Publish publish, ByteBuffer target) {
     boolean timed = publish.dedupMillis() != 0;
     boolean numbered = publish.arrival() != 0;
@@ -302,7 +302,7 @@ public final class RecordEncoder {
     target.putLong(duration.getSeconds()).putInt(duration.getNano());
   }
 
-  /** Such a record keeps its older version, which every member of a cluster can read. */
+  /** Whether a record can use the oldest version, which every member of a cluster can read. */
   private static boolean isOldest(LogRecord record) {
     return FormatLevel.of(record) == FormatLevel.OLDEST;
   }

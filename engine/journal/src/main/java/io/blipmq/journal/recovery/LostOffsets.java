@@ -16,7 +16,7 @@ public final class LostOffsets {
   private static final int INITIAL_SLOTS = 64;
   private static final int MAX_RANGES = 1_000;
 
-  /** Added to an offset in {@code next}, because 0 marks a free slot. */
+  /** Added to offsets in {@code next}, so that 0 can mark a free slot and 1 an unknown offset. */
   private static final int KNOWN = 2;
 
   private static final int UNKNOWN = 1;
@@ -77,7 +77,7 @@ public final class LostOffsets {
       case LogRecord.PartitionState state ->
           see(state.topic(), state.partition(), state.nextOffset(), state.nextOffset());
       case LogRecord.TopicCreated created -> begin(created);
-      default -> {} // The others have no offsets.
+      default -> {} // The other records have no offsets.
     }
   }
 

@@ -1,6 +1,6 @@
 package io.blipmq.journal.recovery;
 
-/** How a start handles damage other than a torn tail. */
+/** How recovery handles damage other than a torn tail (an incomplete last write). */
 public enum RecoveryPolicy {
   /** Saves the damaged range to a file, starts without it, and reports the loss. */
   SALVAGE,

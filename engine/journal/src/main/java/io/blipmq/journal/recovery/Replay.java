@@ -43,7 +43,7 @@ import java.util.TreeMap;
  * <p>A record is valid if it has the next id and its checksum is right. The tail of the log is
  * where no valid record follows in this segment or a later one. Bytes that a crash leaves there
  * were never confirmed, and are truncated. Any other unreadable bytes are damage. Salvaged damage
- * becomes a gap record in its place, so that the next start finds a log without holes.
+ * becomes a gap record in its place, so that the next replay finds a log without holes.
  */
 public final class Replay {
   private static final Logger LOG = Logger.of(Replay.class);

@@ -12,7 +12,7 @@ import java.util.List;
 
 /**
  * Tracks the sync marks read so far, which say through which id the log was synced. Missing records
- * after that id are no damage: a power cut may have lost them.
+ * after that id are not damage: a power cut may have lost them.
  */
 public final class SyncMarks {
   private long lastMark;

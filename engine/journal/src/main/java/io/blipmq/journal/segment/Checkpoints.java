@@ -82,7 +82,7 @@ public final class Checkpoints {
   }
 
   /** Counts written bytes of any kind of record. */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // one thread changes it
+  @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread changes it
   public void add(long bytes) {
     sinceBytes += bytes;
   }
@@ -114,7 +114,7 @@ public final class Checkpoints {
 
   /**
    * Returns the first segment of the second-to-last checkpoint that is complete and synced; 0 if
-   * there is none. No start needs to replay earlier segments, even if the last checkpoint is
+   * there is none. Recovery never needs to replay earlier segments, even if the last checkpoint is
    * damaged.
    */
   public long fallback(long syncedId) {

@@ -5,7 +5,7 @@ package io.blipmq.journal.segment;
  *
  * @param more whether the index has further entries for the partition
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record IndexEntries(long[] offsets, long[] positions, boolean more) {
   static final IndexEntries NONE = new IndexEntries(new long[0], new long[0], false);
 }

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Marks each reclaimed segment with a note, an empty file, so that a start does not report it as
+ * Marks each reclaimed segment with a note, an empty file, so that recovery does not report it as
  * lost. The note is created before its segment is deleted, and needs no data block, because
- * segments must be deletable on a full disk. It stays until no checkpoint that a start may use
+ * segments must be deletable on a full disk. It stays until no checkpoint that recovery may use
  * lists the segment. Reading thread only.
  *
  * <p>A record in the log could not replace the note, because a full disk would refuse it.
@@ -21,7 +21,7 @@ public final class Reclaimed {
   private final Disk disk;
   private final LogSegments log;
 
-  /** For each note, the newest segment at its deletion. Later checkpoints do not need the note. */
+  /** For each marker file, the newest segment at its deletion. Later checkpoints do not need it. */
   private final Map<Long, Long> notes = new HashMap<>();
 
   private boolean known;
@@ -31,7 +31,7 @@ public final class Reclaimed {
     this.log = log;
   }
 
-  /** Returns the file name of a segment's note. */
+  /** Returns the name of a segment's marker file. */
   public static String name(long segment) {
     return SegmentDescriptor.name(segment).replace(SegmentDescriptor.SUFFIX, SUFFIX);
   }
@@ -40,7 +40,7 @@ public final class Reclaimed {
     return name.endsWith(SUFFIX);
   }
 
-  /** Durably creates the notes of segments that are about to be deleted. */
+  /** Durably creates the marker files of segments that are about to be deleted. */
   public void note(List<Long> segments) throws IOException {
     for (long id : segments) {
       disk.create(name(id)).close();
@@ -54,7 +54,7 @@ public final class Reclaimed {
     segments.forEach(id -> notes.put(id, newest));
   }
 
-  /** Deletes the notes that a replay from this checkpoint or a later one does not need. */
+  /** Deletes the marker files that a replay from this checkpoint or a later one does not need. */
   public void forgetBefore(long checkpoint) throws IOException {
     if (!known) {
       known = true;

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The segments before a checkpoint, as they were when it began. A start compares them with those on
- * disk. The list is the checkpoint's second record:
+ * The segments before a checkpoint, as they were when it began. Recovery compares them with those
+ * on disk. The list is the checkpoint's second record:
  *
  * <pre>
  *   | count, u32 | count × | first id, u64 | next id, u64 | bytes, u64 | checksum, u32 |

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Separates damage from harmless findings, by the same rules as a start of the broker. Unreadable
+ * Separates damage from harmless findings, by the same rules as the broker's recovery. Unreadable
  * bytes with no valid record after them are a torn tail. A hole in unsynced data comes from a power
  * cut. Ids that are missing before the fallback checkpoint, and belong to no segment that it lists,
  * were deleted on purpose.
@@ -107,7 +107,7 @@ final class DamageClassifier {
   private static boolean isHole(Finding finding, List<Finding> judged) {
     return switch (finding.kind()) {
       case CHECKSUM, HEADER, MISSING -> true;
-      // Bytes after a segment's last record are no hole if the next segment has the next id.
+      // Bytes after a segment's last record are not a hole if the next segment has the next id.
       case END ->
           judged.stream()
               .anyMatch(other ->

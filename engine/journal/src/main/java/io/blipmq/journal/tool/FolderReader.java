@@ -49,7 +49,7 @@ final class FolderReader {
   }
 
   /**
-   * Builds the log's state from the newest complete checkpoint on, as a start of the broker does.
+   * Builds the log's state from the newest complete checkpoint on, as the broker's recovery does.
    */
   LogState state(Optional<String> group, Progress progress) throws IOException {
     for (int i = segments.size() - 1; i > 0; i--) {

@@ -111,7 +111,7 @@ public final class OfflineFolder implements AutoCloseable {
     }
   }
 
-  /** Returns the damage that earlier starts saved to files which are still there. */
+  /** Returns the damage that the broker's recovery saved to files, if those still exist. */
   public List<Damage> setAside() throws IOException {
     return disk.names().stream().flatMap(name -> Damage.ofFile(name).stream()).toList();
   }
@@ -125,7 +125,7 @@ public final class OfflineFolder implements AutoCloseable {
     return scan.scan(segment, visitor);
   }
 
-  /** Returns the segments that must exist before the checkpoint from which a start would replay. */
+  /** Returns the segments that must exist before the checkpoint where recovery would begin. */
   public List<ListedSegment> listed() throws IOException {
     List<Long> segments = segments();
     int start = new CheckpointFinder(disk, new SegmentReader()).find(segments);

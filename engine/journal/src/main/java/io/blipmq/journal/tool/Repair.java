@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Repairs a journal that no broker is using. It works like a start with salvage, but on the whole
+ * Repairs a journal that no broker is using. It works like recovery with salvage, but on the whole
  * journal and not only the replayed part. Removed bytes are saved to files in the folder. It locks
  * brokers out while it is open. Use one thread, and do not interrupt it.
  */
