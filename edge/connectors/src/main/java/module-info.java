@@ -1,4 +1,4 @@
-/** What moves messages between a broker and other systems, on the public API alone. */
+/** Connectors that move messages between a broker and other systems, using only the public API. */
 module io.blipmq.connectors {
   requires transitive io.blipmq.api;
   requires static org.jspecify;

@@ -178,7 +178,7 @@ public final class BlipServer implements AutoCloseable {
     }
   }
 
-  /** The pages answer before there is a broker, so that probes can see a long recovery. */
+  /** Opens the status pages before there is a broker, so that probes can see a long recovery. */
   private static Optional<Gateway> openPages(ServerConfig config, StatusPages pages)
       throws StartFailedException {
     if (config.metrics().gateway().isEmpty()) {

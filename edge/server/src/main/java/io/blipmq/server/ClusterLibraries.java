@@ -64,7 +64,7 @@ final class ClusterLibraries {
     return jars.toArray(URL[]::new);
   }
 
-  /** This class is in lib/blipmq-server.jar; the folder is beside lib. */
+  /** Returns the libraries' folder, beside lib; this class is in lib/blipmq-server.jar. */
   private static Path folder() {
     try {
       Path own =

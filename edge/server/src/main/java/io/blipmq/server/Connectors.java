@@ -30,8 +30,8 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /**
- * The connectors of the configuration: clients of the broker in its own process. Started and closed
- * with it; as a check, on any thread, it tells which of them fail.
+ * Runs the configured bridges and webhooks, which are in-process clients of the broker. They start
+ * and close with the broker. As a {@link Check}, on any thread, it reports failing ones.
  */
 final class Connectors implements AutoCloseable, Check {
   private static final String CONNECTING = "the first connection attempt is in progress";
@@ -75,7 +75,7 @@ final class Connectors implements AutoCloseable, Check {
     return connectors;
   }
 
-  /** The key of a bridge's note begins with its name and its remote broker. */
+  /** Deletes the state of removed bridges. Keys begin with a bridge's name and remote broker. */
   private static void forgetRemovedBridges(ServerConfig.Connectors config, Broker broker) {
     Table notes = broker.table(BrokerTables.BRIDGES);
     for (String key : notes.entries().keySet()) {
@@ -87,7 +87,7 @@ final class Connectors implements AutoCloseable, Check {
     }
   }
 
-  /** How each of them is doing, by kind and name. */
+  /** Returns the status of each connector, ordered by kind and name. */
   List<ConnectorStats> stats() {
     List<ConnectorStats> all = new ArrayList<>();
     bridges.forEach((entry, bridge) -> all.add(stats(entry, bridge)));
@@ -148,7 +148,7 @@ final class Connectors implements AutoCloseable, Check {
     });
   }
 
-  /** The last sentence of a bridge's warning is the remedy. */
+  /** Converts a bridge's warning to a finding; its last sentence is the remedy. */
   private static Finding warning(BridgeEntry entry, String code, String text) {
     int remedy = text.lastIndexOf(". ") + 1;
     return new Finding(
@@ -183,7 +183,7 @@ final class Connectors implements AutoCloseable, Check {
             + " credentials and the network.");
   }
 
-  /** Waits for requests on their way. */
+  /** Closes the connectors, and waits for their requests in flight. */
   @Override
   public void close() {
     try (ExecutorService all = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -41,7 +41,7 @@ public final class EmbeddedServerProvider implements BrokerProvider {
     }
   }
 
-  /** The daemon's advice for a taken port names its command line, which a program does not have. */
+  /** Rewords a failure: the daemon's advice names its command line, which a program lacks. */
   private static BlipException translate(StartFailedException e) {
     String text = String.valueOf(e.getMessage());
     if (e.getCause() instanceof BlipException cause) {

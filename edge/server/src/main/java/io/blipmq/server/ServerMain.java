@@ -130,7 +130,7 @@ public final class ServerMain {
     return BlipServer.start(config, signals::listen);
   }
 
-  /** Not a constant: the first logger must not be made before the daemon has set logging up. */
+  /** Not a constant, because no logger may be created before the daemon has set up logging. */
   private static Logger logger() {
     return LoggerFactory.getLogger(ServerMain.class);
   }

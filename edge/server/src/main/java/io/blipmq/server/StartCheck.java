@@ -115,7 +115,7 @@ final class StartCheck {
                   + " is not a valid host name; use letters, digits, dots and hyphens");
         }
         InetSocketAddress address = new InetSocketAddress(own.getHost(), own.getPort());
-        // An unresolved name is no error: a node waits until its own name resolves.
+        // An unresolved name is not an error: a node waits until its own name resolves.
         if (!address.isUnresolved()) {
           bind(address, "cluster", true);
         }
@@ -142,7 +142,7 @@ final class StartCheck {
       try (Broker broker = Broker.open(config.broker(), Optional.empty(), Environment.system())) {
         var ignored = broker.subscribe(webhook.topic(), webhook.group(), () -> {});
       } catch (BlipException.TopicNotFound e) {
-        // The journal may have the topic.
+        // The topic may exist in the journal.
       } catch (BlipException e) {
         throw new StartFailedException(label + ": " + e.getMessage(), e);
       }

@@ -1,6 +1,6 @@
 /**
  * The daemon. This package reads the configuration, opens the journal, the broker, the gateway for
- * clients and the one for status pages, and closes them again in reverse.
+ * clients and the one for status pages, and closes them in reverse order.
  *
  * <pre>
  *   blipmq start ─▶ ServerMain ── config.ServerConfig ──▶ BlipServer
@@ -17,7 +17,7 @@
  * <p>A single broker has one RunningBroker. A node of a cluster has a ClusterMember instead, which
  * begins one each time that the node leads.
  *
- * <p>The status pages come first, so that probes can see a long recovery, and go last. Messages
+ * <p>The status pages open first, so that probes can see a long recovery, and close last. Messages
  * never pass through here.
  */
 @NullMarked

@@ -115,7 +115,8 @@ public class JsonWriter {
   }
 
   /**
-   * Strict parsers refuse an escaped lone surrogate, so names and values are written without any.
+   * Writes a string's contents. Lone surrogates are kept only if {@code withHalves}, because strict
+   * parsers refuse them.
    */
   private void inside(byte[] text, int start, int count, boolean withHalves) {
     int end = start + count;

@@ -14,12 +14,12 @@ public final class MalformedFrameException extends RuntimeException {
     this.fatal = fatal;
   }
 
-  /** Creates one for lost frame boundaries or an unknown type. The connection must close. */
+  /** Creates a fatal exception, for lost frame boundaries or an unknown type. */
   public static MalformedFrameException fatal(String message) {
     return new MalformedFrameException(message, true);
   }
 
-  /** Creates one for a bad payload. The server answers NACK 400 and keeps the connection. */
+  /** Creates an exception for a bad payload. The server answers NACK 400 and stays connected. */
   public static MalformedFrameException payload(String message) {
     return new MalformedFrameException(message, false);
   }

@@ -86,7 +86,7 @@ public final class Tags {
     return Optional.ofNullable(values.get(name)).map(Tags::array);
   }
 
-  @SuppressWarnings("ByteBufferBackingArray") // each one wraps a whole array
+  @SuppressWarnings("ByteBufferBackingArray") // each buffer wraps a whole array
   private static byte[] array(ByteBuffer value) {
     return value.array();
   }

@@ -83,7 +83,9 @@ final class BlipSink implements Sink {
     }
   }
 
-  /** Only the last retained message must replace the topic's, so only that one is sent alone. */
+  /**
+   * Sends in order. Only the last retained message must replace the topic's, so only it goes alone.
+   */
   private void sendInOrder(List<Incoming> messages) {
     int last = messages.size() - 1;
     while (last >= 0 && !messages.get(last).isRetained()) {

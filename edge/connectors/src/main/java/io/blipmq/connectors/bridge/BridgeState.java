@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * only in memory, and there are no retained messages. Any thread.
  */
 final class BridgeState {
-  /** A smaller difference is the time between two readings of the clock. */
+  /** A smaller difference is only the time between two readings of the clock, not a jump. */
   private static final long JUMP_MILLIS = 1_000;
 
   private final @Nullable BrokerTables<Message> tables;

@@ -43,7 +43,7 @@ final class MqttConnection implements AutoCloseable {
    */
   private static final int V5_SUBSCRIPTION = 0x1D;
 
-  /** The same options without No Local, which a shared subscription forbids [MQTT-3.8.3-4]. */
+  /** The subscription options without No Local, which shared ones forbid [MQTT-3.8.3-4]. */
   private static final int V5_SHARED_SUBSCRIPTION = 0x19;
 
   /** Takes the place of a SUBACK's reason code until the SUBACK comes. */

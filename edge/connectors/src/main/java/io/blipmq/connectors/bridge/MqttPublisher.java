@@ -198,7 +198,7 @@ final class MqttPublisher implements Sink {
     return () -> {};
   }
 
-  /** The lowest identifiers belong to the subscriptions [MQTT-2.2.1-3]. */
+  /** Returns a free packet identifier; the lowest ones belong to subscriptions [MQTT-2.2.1-3]. */
   private int freeId() {
     do {
       lastId = Math.max(lastId % 0xFFFF, session.filters.size()) + 1;

@@ -15,7 +15,7 @@ public final class Waits {
     try {
       future.get(TimeUnit.NANOSECONDS.convert(time), TimeUnit.NANOSECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      // Either ends the wait.
+      // A failure or a timeout also ends the wait.
     } catch (InterruptedException e) {
       throw new IllegalStateException("a connector's thread was interrupted", e);
     }

@@ -142,7 +142,7 @@ public final class Webhook implements AutoCloseable {
         group.withPrefetch(requests).withMaxProcessingTime(ConnectorGroups.FOREVER);
     if (group.ackDeadline().isZero()) {
       // An older broker does not extend the deadline. Allow for all messages having one key, and so
-      // waiting in turn.
+      // being sent one after another.
       options = options.withAckDeadline(endpoint.timeout().multipliedBy(requests + 1L));
     }
     HttpExchange server;

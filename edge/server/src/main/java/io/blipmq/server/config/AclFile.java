@@ -43,7 +43,7 @@ final class AclFile {
   }
 
   private void line(String line) {
-    // It would become part of the topic, and a rule that denies would silently match nothing.
+    // A no-break space would join the topic, and a deny rule would silently match nothing.
     if (line.indexOf('\u00a0') >= 0) {
       throw invalid("the line contains a no-break space; replace it with a plain space");
     }

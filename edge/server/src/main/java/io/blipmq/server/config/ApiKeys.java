@@ -91,7 +91,7 @@ public final class ApiKeys {
     anonymous = withoutKey;
   }
 
-  /** A key without the line end, spaces or byte order mark that come with it from a file. */
+  /** Strips the line end, spaces and byte order mark that a key may bring from a file. */
   public static String stripped(String key) {
     return (key.startsWith("\uFEFF") ? key.substring(1) : key).strip();
   }

@@ -14,7 +14,7 @@ public final class ConfigException extends Exception {
     this.problems = List.copyOf(problems);
   }
 
-  /** One line each: where it was set, what is wrong, what was expected. */
+  /** Returns one line per problem: where it was set, what is wrong, and what was expected. */
   public List<String> problems() {
     return problems;
   }

@@ -1,9 +1,9 @@
 package io.blipmq.server.config;
 
-/** Where messages go that were given up on. */
+/** What happens to a message that has been given up on. */
 enum DeadLetterPolicy {
-  /** To the dead-letter topic of the subscription. */
+  /** It goes to the subscription's dead-letter topic. */
   TOPIC,
-  /** Nowhere; they are counted. */
+  /** It is discarded and counted. */
   DISCARD
 }

@@ -20,7 +20,7 @@ public final class EmbeddedConfig {
   /** Names the program's settings as the origin in error messages. */
   static final String PROGRAM = "program";
 
-  /** Opening a port must not open a second one for metrics, or limit messages to 1 MiB. */
+  /** An embedded broker that listens must not open a metrics port, or limit messages to 1 MiB. */
   private static final Map<String, String> DEFAULTS =
       Map.of(
           METRICS_ENABLED.path(),
@@ -56,8 +56,9 @@ public final class EmbeddedConfig {
   }
 
   /**
-   * Names unknown keys of the table {@code auth} too. Errors about a file hide those names, because
-   * an API key may stand where the name belongs; a program passes name and value separately.
+   * Reads the program's settings, and names unknown keys even in the table {@code auth}. Errors
+   * about a file hide those names, because an API key may stand where the name belongs; a program
+   * passes name and value separately.
    */
   private static ConfigLayer programLayer(Map<String, String> settings, List<String> problems) {
     Map<String, String> rest = new LinkedHashMap<>();

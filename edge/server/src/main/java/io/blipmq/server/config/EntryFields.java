@@ -86,7 +86,7 @@ final class EntryFields {
     return Optional.of(List.copyOf(entries));
   }
 
-  /** A field without a value is true; one that is repeated is a list. */
+  /** Splits a text into fields. A field without a value is true; a repeated one becomes a list. */
   private static Map<String, RawValue> split(String text) {
     Map<String, RawValue> members = new LinkedHashMap<>();
     for (String member : text.split(";", -1)) {
@@ -216,7 +216,7 @@ final class EntryFields {
     return new TlsOptions(file("tls_ca"), file("tls_certificate"), file("tls_key"));
   }
 
-  /** Checked now, because a node of a cluster reads it only when it begins to lead. */
+  /** Reads a file's path, and checks it now: a cluster node opens the file only once it leads. */
   private Optional<Path> file(String field) {
     Optional<Path> file = text(field).map(Path::of);
     file.filter(path -> !Files.isReadable(path))
@@ -260,7 +260,7 @@ final class EntryFields {
     return value.intValueExact();
   }
 
-  /** A field whose name ends in {@code _ms}, from 1 ms to a day. */
+  /** Reads a duration field whose name ends in {@code _ms}, from 1 ms to a day. */
   Duration millis(String field, int otherwise) {
     return Duration.ofMillis(integer(field, 1, 86_400_000, otherwise));
   }

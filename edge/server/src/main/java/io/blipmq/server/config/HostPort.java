@@ -27,7 +27,7 @@ public record HostPort(String host, OptionalInt port) {
         : host(text.substring(0, colon)).map(host -> new HostPort(host, port));
   }
 
-  /** The same host, to be combined with a port from elsewhere. */
+  /** Returns the host without its port, to be combined with a port from elsewhere. */
   HostPort withoutPort() {
     return new HostPort(host, OptionalInt.empty());
   }

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
  * @param protocol the only protocol that it serves, or {@code auto} for all
  * @param tls whether connections are encrypted
  * @param anonymous whether clients may connect without an API key
- * @param ignoresUnknownLogins whether an unknown login counts as none; needs {@code anonymous}
+ * @param ignoresUnknownLogins whether an unknown login is treated as anonymous; needs {@code
+ *     anonymous}
  * @param proxyProtocol whether connections begin with a PROXY header
  */
 record ListenerText(

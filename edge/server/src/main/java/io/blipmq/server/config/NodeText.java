@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * A node of the cluster as it is configured: {@code n1=10.0.0.1:7900}.
  *
- * @param address with a port
+ * @param address the node's address, including its port
  */
 record NodeText(String name, HostPort address) {
   private static final String NAME = "[A-Za-z0-9._-]{1,64}";

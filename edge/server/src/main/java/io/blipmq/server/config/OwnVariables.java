@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Judges the environment variables that begin with {@code BLIPMQ_} and name no key. One that is
+ * Checks the environment variables that begin with {@code BLIPMQ_} and name no key. One that is
  * meant for a table of the configuration stops the start. Any other may belong to a deployment
  * script or another program, and gets a warning.
  */
@@ -67,7 +67,7 @@ final class OwnVariables {
         .forEach(name -> (isMistake(name, known) ? problems : warnings).add(describe(name, known)));
   }
 
-  /** Whether it has a reserved prefix, or is one typing error away from a key of another table. */
+  /** Whether a name has a reserved prefix, or is one typing error away from a known variable. */
   private static boolean isMistake(String name, Collection<String> known) {
     return RESERVED.matcher(name).matches()
         || (ConfigKeys.tables().stream()

@@ -41,7 +41,7 @@ final class PackagedJournal {
     return other;
   }
 
-  /** A folder that cannot be read counts, so that the start fails and names it. */
+  /** Whether a folder may hold a journal. An unreadable one counts, so startup reports it. */
   private static boolean mayHoldJournal(Path folder) {
     if (!Files.isDirectory(folder)) {
       return false;

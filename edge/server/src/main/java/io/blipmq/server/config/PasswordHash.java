@@ -95,7 +95,7 @@ public final class PasswordHash {
     throw new BlipException.InvalidRequest(problem + "; make a hash with: blipmq passwd USER");
   }
 
-  /** Whether that is the password. May take a good part of a second. */
+  /** Whether a password matches this hash. May take a large part of a second. */
   public boolean matches(String password) {
     return MessageDigest.isEqual(hash, derive(password, salt, iterations));
   }

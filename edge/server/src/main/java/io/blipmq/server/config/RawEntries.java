@@ -15,7 +15,7 @@ import tools.jackson.core.TokenStreamLocation;
  * top-level tables. A deeper table becomes a single value that no key accepts.
  */
 final class RawEntries {
-  /** The text is not a sequence of keys, or goes on after them. */
+  /** Thrown if the text is not a table of keys, or continues after one. */
   static final class NotATable extends Exception {
     private static final long serialVersionUID = 1;
     private final int line;
@@ -92,7 +92,7 @@ final class RawEntries {
     };
   }
 
-  /** Templating tools write large integers as {@code 1.048576e+06}. */
+  /** Accepts whole floats, because templating tools write integers as {@code 1.048576e+06}. */
   private static RawValue number(double value) {
     return value == Math.rint(value) && Math.abs(value) <= 0x1p53
         ? new RawValue.Whole(BigInteger.valueOf((long) value))

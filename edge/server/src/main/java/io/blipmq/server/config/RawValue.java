@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** A value as a configuration file holds it, before a {@link KeyType} has judged it. */
+/** A value as a configuration file holds it, before a {@link KeyType} has validated it. */
 sealed interface RawValue {
   /** Marks PEM contents given instead of a path. They may be a private key, and are never shown. */
   String PEM = "-----BEGIN ";
@@ -78,6 +78,6 @@ sealed interface RawValue {
     }
   }
 
-  /** Anything that no key takes: a fraction, a nested table, nothing at all. */
+  /** A value that no key accepts: a fraction, a nested table, or an empty value. */
   record Other(String describe) implements RawValue {}
 }

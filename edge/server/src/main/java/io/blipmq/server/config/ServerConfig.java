@@ -11,20 +11,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Everything that the daemon is told, as its modules take it. Immutable, checked, any thread. Its
- * text shows no API key.
+ * The daemon's whole configuration, in the form that its modules use. Validated and immutable. Its
+ * string form shows no API key.
  *
- * @param gateway what clients come in by; the first listener is the server's own address
- * @param metrics what monitoring comes in by
- * @param journal empty for none
- * @param cluster how this node takes part in one; empty for a single node
- * @param keys who may come in
- * @param users who may come in with a password
+ * @param gateway the listeners for clients; the first is the server's own address
+ * @param metrics the status pages for monitoring
+ * @param journal empty if there is no journal
+ * @param cluster this node's cluster settings; empty for a single node
+ * @param keys the API keys
+ * @param users the users who log in with a password
  * @param console the web console
- * @param connectors what moves messages to other systems
- * @param shutdownTimeout for deliveries in flight to settle
+ * @param connectors the bridges and webhooks
+ * @param shutdownTimeout how long a shutdown waits for deliveries in flight to be settled
  * @param settings every key of the configuration, and where its value comes from
- * @param warnings what may be a mistake, but does not stop the start
+ * @param warnings possible mistakes that do not stop the start
  */
 public record ServerConfig(
     GatewayConfig gateway,
@@ -44,22 +44,22 @@ public record ServerConfig(
   /**
    * The status pages.
    *
-   * @param gateway where they are served; empty for nowhere
-   * @param maxSubscriptions how many are shown one by one
-   * @param maxTopics how many are shown one by one
+   * @param gateway their listener; empty if they are off
+   * @param maxSubscriptions how many subscriptions get their own series
+   * @param maxTopics how many topics get their own series
    */
   public record Metrics(Optional<GatewayConfig> gateway, int maxSubscriptions, int maxTopics) {}
 
   /**
    * The web console.
    *
-   * @param enabled whether there is one
-   * @param readOnly whether those who use it may only look
-   * @param payloads whether they see the payloads of messages
+   * @param enabled whether it is served
+   * @param readOnly whether it refuses all changes
+   * @param payloads whether it shows the payloads of messages
    */
   public record Console(boolean enabled, boolean readOnly, boolean payloads) {}
 
-  /** What moves messages to other systems. */
+  /** The connectors that move messages to and from other systems. */
   public record Connectors(List<WebhookEntry> webhooks, List<BridgeEntry> bridges) {}
 
   /**
@@ -77,13 +77,13 @@ public record ServerConfig(
   }
 
   /**
-   * Reads the configuration: the defaults, over them the file, over it the environment, over it the
-   * options.
+   * Reads the configuration: the defaults, the file, the environment and the options, each
+   * overriding the ones before it.
    *
    * @param file a TOML or YAML file
-   * @param environment variables, of which those of other programs are ignored
+   * @param environment the variables; those of other programs are ignored
    * @param options what the command line sets, by path: {@code server.port}
-   * @throws ConfigException with all that is wrong
+   * @throws ConfigException with every problem found
    */
   public static ServerConfig load(
       Optional<Path> file, Map<String, String> environment, Map<String, String> options)

@@ -1,9 +1,9 @@
 package io.blipmq.server.config;
 
 /**
- * What a key is set to, and where.
+ * The value of a key, and where it was set.
  *
- * @param value of the key's type
+ * @param value a value of the key's type
  * @param origin for messages: {@code blipmq.toml:3}, {@code environment PORT}
  */
 record Setting<T>(T value, String origin) {}

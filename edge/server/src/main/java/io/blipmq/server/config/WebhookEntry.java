@@ -19,8 +19,8 @@ import java.util.Optional;
 /**
  * A webhook of the configuration.
  *
- * @param topic or a pattern
- * @param longestBackoff empty to leave the group's
+ * @param topic a topic or a pattern
+ * @param longestBackoff the maximum retry backoff; empty to keep the group's
  * @param followsBroker whether {@code delivery.retry_backoff_max_ms} is set, and so takes the place
  *     of a webhook's default of 12 hours
  */
@@ -88,7 +88,7 @@ public record WebhookEntry(
         .toList();
   }
 
-  /** Only a warning, so that one webhook that cannot deliver does not stop the broker. */
+  /** Returns a warning if the webhook cannot deliver; that must not stop the broker. */
   Optional<String> warning() {
     return endpoint.isForbidden()
         ? Optional.of(

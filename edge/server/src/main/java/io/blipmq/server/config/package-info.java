@@ -15,8 +15,8 @@
  *                            ServerConfig
  * </pre>
  *
- * <p>{@code docs/configuration.md} is written from the same table. Nothing here is used after the
- * start; one thread.
+ * <p>{@code docs/configuration.md} is written from the same table. One thread uses this package,
+ * and only during startup.
  */
 @NullMarked
 package io.blipmq.server.config;

@@ -24,7 +24,7 @@ public class LogSetup extends ContextAwareBase implements Configurator {
   /** Called by Logback. */
   public LogSetup() {}
 
-  /** Sends warnings to standard error: right for any command until {@link #daemon} is called. */
+  /** Sends warnings to standard error, which suits any command until {@link #daemon} is called. */
   @Override
   public ExecutionStatus configure(LoggerContext context) {
     if (System.getProperty(OVERRIDE) != null) {

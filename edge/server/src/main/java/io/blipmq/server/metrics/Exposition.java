@@ -33,7 +33,9 @@ final class Exposition {
     SUMMARY
   }
 
-  /** A counter without labels. An old name without {@code _total} is written with it too. */
+  /**
+   * Writes a counter without labels. An old name that lacks {@code _total} is also written with it.
+   */
   Exposition counter(String name, String help, long value) {
     family(name, Type.COUNTER, help).sample(name, value);
     return name.endsWith("_total") ? this : counter(name + "_total", help, value);

@@ -24,7 +24,7 @@ public interface Cluster {
 
   /**
    * Blocks until a node answers health checks. A node that has just been added or started counts as
-   * silent until the next check, so one look is not enough to call it dead.
+   * silent until the next check, so one check is not enough to call it dead.
    *
    * @param node its name, or empty for any other node
    * @return false if it was silent for the whole timeout

@@ -130,7 +130,7 @@ public record ClusterRequests(Optional<Cluster> cluster) {
   }
 
   private static void moveLeader(Exchange exchange, Cluster changed, String to) {
-    // Audited first, because this broker ends once the lead has moved.
+    // Audit first, because this broker ends once leadership has moved.
     admin(exchange)
         .change(new AuditEvent("cluster.leader_moved", to, Map.of()), done -> done.complete(null));
     exchange.answer(Response.empty(HttpResponseStatus.ACCEPTED));

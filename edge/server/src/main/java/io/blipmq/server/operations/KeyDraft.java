@@ -99,7 +99,7 @@ final class KeyDraft {
     return writeStored(json, permissions).name("watch").value(permissions.mayWatch());
   }
 
-  /** The members that every release reads. */
+  /** Writes only the permissions that every release can read. */
   static JsonWriter writeStored(JsonWriter json, Permissions permissions) {
     json.name("publish").beginArray();
     permissions.publish().forEach(json::value);

@@ -26,9 +26,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks the passwords of users. Any thread.
  *
- * <p>Hashing is slow by design, so it runs on threads of its own, and users take turns: a flood of
- * wrong passwords for one user delays another user's login by a single hash. The last right
- * password of a user is remembered as a salted digest, so that a fleet with one login pays once.
+ * <p>Hashing is slow by design, so it runs on threads of its own, and serves users round-robin: a
+ * flood of wrong passwords for one user delays another user's login by a single hash. The last
+ * right password of a user is remembered as a salted digest, so that a fleet with one login pays
+ * once.
  */
 public final class PasswordUsers implements Users {
   private static final int MAX_WAITING_PER_USER = 1_000;
@@ -112,7 +113,7 @@ public final class PasswordUsers implements Users {
     return attempt.result();
   }
 
-  /** Returns whether the attempt is over. Under the lock. */
+  /** Tries to answer from the cache; returns whether the attempt is over. Requires the lock. */
   private boolean answerWithoutHashing(String userName, Attempt attempt) {
     User user = list.users().get(userName);
     if (user == null) {
