@@ -1,4 +1,4 @@
-/** What an application programs against: types only, no broker inside. */
+/** The API that applications use. It has only types, and no broker. */
 @SuppressWarnings("module") // the modules that may use the internal package are compiled later
 module io.blipmq.api {
   requires static transitive org.jspecify;

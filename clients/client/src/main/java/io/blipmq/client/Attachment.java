@@ -53,7 +53,7 @@ final class Attachment {
   private int number;
   private long creditLeft;
 
-  /** Credit that the options allow and that has not been granted. */
+  /** Credit that the options allow, but that has not been granted to the broker yet. */
   private long creditKept;
 
   /** Null if the prefetch is fixed, or the broker cannot take deliveries back. */

@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 
 /**
  * Carries the deliveries that the program is working on over to the next connection, if the group
- * keeps its leases. The next SUBSCRIBE names them, and a broker that has restarted or taken the
- * lead puts them in flight again. Until then, their settlements and extensions wait here; so do
+ * keeps its leases. The next SUBSCRIBE names them, and a broker that has restarted or become the
+ * leader puts them in flight again. Until then, their settlements and extensions wait here; so do
  * those that the lost connection never confirmed.
  *
  * <p>Any thread. This object's lock comes before that of {@link UnackedDeliveries}, and no future
@@ -96,7 +96,7 @@ final class CarriedDeliveries {
   }
 
   /**
-   * The connection is lost; call this before {@link UnackedDeliveries#reset}.
+   * Handles a lost connection; call this before {@link UnackedDeliveries#reset}.
    *
    * @param buffered the deliveries that the program has not taken
    */
@@ -114,7 +114,7 @@ final class CarriedDeliveries {
   }
 
   /**
-   * The broker has accepted a subscription.
+   * Handles the broker's acceptance of a subscription.
    *
    * @param cursors for each claimed delivery its cursor, or 0 if it is not in flight again
    */
@@ -135,7 +135,7 @@ final class CarriedDeliveries {
     due.forEach(this::send);
   }
 
-  /** The consumer has ended, so the waiting requests fail. */
+  /** Fails the waiting requests, because the consumer has ended. */
   void end(BlipException reason) {
     List<Request> failed;
     synchronized (this) {

@@ -159,7 +159,7 @@ final class ClientTls {
     channel.config().setAutoRead(true);
   }
 
-  /** A peer without TLS closes the connection, and the exception for that has no message. */
+  /** Describes a failure. A peer without TLS just closes, and that exception has no message. */
   private static String reason(Throwable cause) {
     return cause.getMessage() == null ? "the connection was closed" : cause.getMessage();
   }

@@ -22,7 +22,7 @@ import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-// style: one lock over the buffer and its receivers
+// style: one lock guards the buffer and its receivers
 /**
  * Buffers deliveries until the application takes them; the credit bounds their number. The event
  * loop adds, and any thread takes. One lock guards the state, and no future is completed while it
@@ -41,7 +41,7 @@ final class Inbox {
   private final Runnable wantsMore;
   private final Runnable firstStart;
 
-  /** Whether to report the next started delivery at once. */
+  /** Whether to report at once when the application next starts on a delivery. */
   private volatile boolean tellNextStart = true;
 
   /** QoS 1 deliveries taken since {@link #takeStarted}; null if starts are not tracked. */
@@ -60,9 +60,7 @@ final class Inbox {
   /** The credit that the broker has left, as last published by the event loop. */
   private volatile long brokerCredit = Long.MAX_VALUE;
 
-  /**
-   * Deliveries removed from the buffer, and those handed to a receiver. They differ only briefly.
-   */
+  /** The counts of deliveries removed from the buffer and handed to a receiver; briefly unequal. */
   private long takenOut;
 
   private long takenInAll;
@@ -87,13 +85,13 @@ final class Inbox {
 
   /** How the application receives messages. */
   enum Style {
-    /** It has not called a receive method yet. */
+    /** The application has not called a receive method yet. */
     UNKNOWN,
-    /** It blocks, so messages can be fetched on demand. */
+    /** The application blocks, so messages can be fetched on demand. */
     WAITS,
-    /** It polls, and finds only prefetched messages. */
+    /** The application polls, and finds only prefetched messages. */
     POLLS,
-    /** It selects messages with a predicate, and needs to see many. */
+    /** The application selects messages with a predicate, and needs to see many. */
     PICKS
   }
 
@@ -170,7 +168,7 @@ final class Inbox {
     }
   }
 
-  /** Makes the next start trigger a report at once. Event loop. */
+  /** Requests an immediate report when the application next starts on a delivery. Event loop. */
   void tellNextStart() {
     tellNextStart = true;
   }

@@ -5,9 +5,10 @@ package io.blipmq.client;
  *
  * <p>The <i>window</i> is the number of deliveries that may wait in the inbox or be on their way,
  * beyond those that receivers are waiting for. It grows when the program empties the inbox quickly.
- * When a delivery has waited for {@value #STALE_MILLIS} ms, the inbox goes back to the broker and
- * the window closes. So a slow worker holds only its current work, and a fast one a full window. A
- * program that does not wait for messages keeps its inbox, or it would never find any.
+ * When a delivery has waited for {@value #STALE_MILLIS} ms, the buffered deliveries return to the
+ * broker and the window shrinks to zero. So a slow worker holds only its current work, and a fast
+ * one a full window. A program that does not wait for messages keeps its inbox, or it would never
+ * find any.
  */
 final class Prefetch {
   private static final int STALE_MILLIS = 100;
@@ -67,7 +68,7 @@ final class Prefetch {
     return demand.wanted() > has || missing >= Math.max(1, window / 2) ? missing : 0;
   }
 
-  /** Returns whether the inbox should go back to the broker, and closes the window if so. */
+  /** Whether the buffered deliveries should return to the broker; if so, resets the window. */
   boolean isStale(int buffered, Inbox.Style style, long now) {
     if (arrived - buffered >= marked) {
       marked = arrived;

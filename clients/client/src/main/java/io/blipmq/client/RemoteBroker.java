@@ -145,7 +145,7 @@ final class RemoteBroker implements BlipMQ {
     void await(long nanos) throws InterruptedException, ExecutionException, TimeoutException;
   }
 
-  /** A cancelled task closes its client with the interrupt status set, and must lose nothing. */
+  /** Waits despite interrupts: a cancelled task closes its client, and must lose nothing. */
   private static void awaitUninterruptibly(long limitMillis, TimedWait wait) {
     long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limitMillis);
     boolean interrupted = false;

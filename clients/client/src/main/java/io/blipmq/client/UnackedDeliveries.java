@@ -263,7 +263,7 @@ final class UnackedDeliveries {
         .toList();
   }
 
-  /** A delivery of an earlier connection is in flight again. It took no credit, so frees none. */
+  /** Marks a delivery of an earlier connection as in flight. It took no credit, so frees none. */
   synchronized void resumed(int cursor, ClientFrame.Running delivery) {
     CursorState state = byCursor.get(cursor);
     if (state == null) {

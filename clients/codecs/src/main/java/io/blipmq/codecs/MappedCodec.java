@@ -49,7 +49,7 @@ final class MappedCodec<T> implements Codec<T> {
     }
   }
 
-  /** Jackson's own message has several lines, and a note that the source is redacted. */
+  /** Formats Jackson's message, which has several lines and a note about the redacted source. */
   private static String inOneLine(JacksonException malformed) {
     TokenStreamLocation at = malformed.getLocation();
     String what = String.valueOf(malformed.getOriginalMessage());

@@ -75,7 +75,10 @@ final class ApplicationJsonCodec implements Codec<Object> {
     return application.decode(array, start, length);
   }
 
-  /** A broken payload that is meant for the application's mapper must keep that mapper's error. */
+  /**
+   * Whether the standard mapping fits better. A broken payload that is meant for the application's
+   * mapper must keep that mapper's error.
+   */
   private boolean fitsBetter(MappingProbe.Result usual, Optional<MappingProbe.Result> own) {
     return own.isPresent()
         ? usual.skipped().size() < own.get().skipped().size()

@@ -35,7 +35,7 @@ final class AsyncResults {
     return future == null ? result : future.get();
   }
 
-  /** A stage need not support {@code toCompletableFuture}. */
+  /** Converts a stage to a future; not every stage supports {@code toCompletableFuture}. */
   private static Future<?> completion(CompletionStage<?> stage) {
     CompletableFuture<@Nullable Object> done = new CompletableFuture<>();
     var ignored =

@@ -77,7 +77,7 @@ public final class BlipAutoConfiguration {
     return new BlipListeners(beans, environment);
   }
 
-  /** Nothing asks for a bean that only listens, so lazy initialization would never create it. */
+  /** Creates listener beans eagerly: with lazy initialization, nothing would ask for them. */
   @Bean
   static LazyInitializationExcludeFilter blipEagerListeners() {
     return (name, definition, type) -> !BlipListeners.of(type).isEmpty();

@@ -52,7 +52,7 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
     this.environment = environment;
   }
 
-  /** An embedded broker calls this on the publisher's thread, whose context must not leak. */
+  /** Starts a thread without inherited context: an embedded broker calls from the publisher's. */
   private void startThread(Runnable task) {
     Thread thread =
         Thread.ofVirtual()
@@ -210,7 +210,7 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
     close(takeRunning());
   }
 
-  /** Does not wait itself, so that Spring's time limit holds for methods that hang. */
+  /** Stops in the background, so that Spring's time limit also applies to methods that hang. */
   @Override
   public void stop(Runnable stopped) {
     List<RunningListener> listeners = takeRunning();

@@ -84,7 +84,7 @@ final class BrokerConnection {
     }
   }
 
-  /** The client words its advice for the {@code blipmq} command. */
+  /** Removes the client's advice that applies only to the {@code blipmq} command. */
   private static String withoutCommandLineAdvice(String why) {
     return Arrays.stream(why.split("; ", -1))
         .filter(part -> !part.contains("--addr"))

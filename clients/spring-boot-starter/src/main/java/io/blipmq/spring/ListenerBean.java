@@ -94,7 +94,7 @@ record ListenerBean(Object key, List<ListenerMethod> methods, Function<Method, O
     return methods.stream().map(ListenerMethod::resolvedSettings).collect(Collectors.toSet());
   }
 
-  /** Beans may override {@code equals}. */
+  /** Compares beans by identity, because they may override {@code equals}. */
   private record Identity(Object bean) {
     @Override
     @SuppressWarnings("ReferenceEquality") // identity is the purpose

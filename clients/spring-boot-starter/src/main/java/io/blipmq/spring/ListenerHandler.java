@@ -71,7 +71,7 @@ final class ListenerHandler {
 
   /**
    * Leaves the jobs that wait behind a running one to the rest of the group. Running them first
-   * could take longer than a shutdown may, and they would then meet destroyed beans.
+   * could take longer than a shutdown may, and they would then call destroyed beans.
    */
   void startNoMoreJobs() {
     stopping = method.subscription().group().isPresent();
@@ -124,7 +124,7 @@ final class ListenerHandler {
     }
   }
 
-  /** A job that is done does not run again because its result cannot be kept. */
+  /** Stores a job's result. A failure here does not make the finished job run again. */
   private void keepResult(Delivery job, @Nullable Object result) throws InterruptedException {
     try {
       broker.reply(job, reply(result)).get();

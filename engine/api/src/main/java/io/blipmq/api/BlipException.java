@@ -49,7 +49,7 @@ public abstract sealed class BlipException extends RuntimeException {
     };
   }
 
-  /** The same error with the calling thread's stack, caused by this one. */
+  /** Returns a copy with the calling thread's stack trace, and this exception as its cause. */
   BlipException here() {
     BlipException copy = of(code, String.valueOf(getMessage()));
     copy.initCause(this);

@@ -27,7 +27,7 @@ final class CronExpression {
   private static final int MAX_LENGTH = 1_000;
   private static final long EVERY_HOUR = (1L << 24) - 1;
 
-  /** These years have every combination of a date and a weekday. */
+  /** These years contain every combination of a date and a weekday. */
   private static final LocalDate CYCLE_START = LocalDate.of(2000, 1, 1);
 
   private static final LocalDate CYCLE_END = LocalDate.of(2028, 1, 1);

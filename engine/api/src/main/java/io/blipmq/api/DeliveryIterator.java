@@ -35,7 +35,7 @@ final class DeliveryIterator implements Iterator<Delivery> {
     return true;
   }
 
-  /** Returns whether the end was intended. A failure must not look like the end of the messages. */
+  /** Whether the consumer ended normally. A failure must not look like the end of the messages. */
   static boolean isOrderly(Throwable reason) {
     return reason instanceof BlipException.Closed || reason instanceof BlipException.ShuttingDown;
   }

@@ -219,7 +219,7 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  /** Queues a delivery if its lane is busy. Otherwise counts it as running and returns false. */
+  /** Queues a delivery if its key or partition is busy; else marks it running and returns false. */
   private boolean queues(@Nullable Object name, Delivery delivery, boolean extended) {
     lock.lock();
     try {
@@ -253,7 +253,7 @@ public final class Listening implements AutoCloseable {
     final ArrayDeque<Delivery> behind = new ArrayDeque<>(1);
     long runningOffset;
 
-    /** Whether a delivery that waits has been extended until its start. */
+    /** Whether the deadline of a waiting delivery has been extended until it starts. */
     boolean extended;
 
     /** When the running delivery started. */
@@ -359,7 +359,7 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  /** Starts the ack deadline again for a delivery and those behind it, which have only waited. */
+  /** Restarts the ack deadline of a delivery and those behind it, which have only been waiting. */
   private void restart(Delivery next) {
     if (tracker == null) {
       return;
@@ -426,7 +426,7 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  /** Returns the next delivery of the same lane. If there is none, frees the lane. */
+  /** Returns the next delivery with the same key or partition, or frees that key or partition. */
   private @Nullable Delivery successor(Delivery delivery) {
     Object lane = lane(delivery);
     lock.lock();

@@ -30,7 +30,7 @@ public final class Message {
   /** The header that {@link Builder#keepResult} sets to {@code true}. */
   public static final String KEEP_RESULT = "blip-keep-result";
 
-  /** What a message costs in memory beside its payload, key and headers, in bytes. */
+  /** The memory overhead of a message without its payload, key and headers, in bytes. */
   private static final int OVERHEAD_BYTES = 96;
 
   private static final byte[] NO_BYTES = {};
@@ -45,10 +45,10 @@ public final class Message {
   private final long ttlMillis;
   private final long delayMillis;
 
-  /** 0 until it is published, or somebody asks. */
+  /** The creation time; 0 until the message is published or the time is first read. */
   private long createdMillis;
 
-  /** 0 until somebody asks; every thread that counts comes to the same. */
+  /** Computed lazily; 0 until then. A race is harmless, because the result is always the same. */
   private int memoryBytes;
 
   private Message(Builder builder) {
@@ -91,8 +91,9 @@ public final class Message {
   }
 
   /**
-   * Begins a message that holds an object in place of bytes, for {@code Codec.reference()}: in
-   * memory only. It has an empty payload, and a journal and a socket refuse it.
+   * Returns a builder for a message that holds an object instead of bytes, for {@code
+   * Codec.reference()}. Its payload is empty, and it can be neither journaled nor sent over a
+   * socket.
    */
   static Builder holding(Object reference) {
     Builder builder = new Builder(NO_BYTES, 0, 0);

@@ -64,7 +64,7 @@ public final class DeadLetterShowCommand implements Callable<Integer> {
       String path = HttpApi.path("topics", topic, "messages");
       Map<String, String> query = new TreeMap<>(Map.of("max", "1000", "filter", filter));
       String after = "offset:0";
-      // A page may be empty in the middle, where the broker has only skipped letters.
+      // A page in the middle may be empty, if the broker has only skipped dead letters there.
       while (!after.equals(query.put("after", after))) {
         JsonNode page = api.get(HttpApi.query(path, query));
         for (JsonNode letter : page.path("messages")) {
@@ -77,7 +77,7 @@ public final class DeadLetterShowCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  /** The group of a pattern has letters from several topics, so its table names them. */
+  /** Builds a row. For a pattern's group, which reads several topics, it names the topic. */
   private List<String> row(String topic, List<String> cells) {
     return TopicName.isPattern(group.pattern())
         ? Stream.concat(Stream.of(topic), cells.stream()).toList()
@@ -95,7 +95,7 @@ public final class DeadLetterShowCommand implements Callable<Integer> {
             headers.path("blip-dead-time").asString("-").replaceFirst("\\.\\d+Z$", "Z"),
             payload(letter),
             headers.path("blip-dead-attempts").asString("-"),
-            // Letters of earlier releases have only a reason.
+            // Dead letters from earlier releases have only a reason.
             headers
                 .path("blip-dead-cause")
                 .asString(headers.path("blip-dead-reason").asString("-")),
@@ -113,7 +113,7 @@ public final class DeadLetterShowCommand implements Callable<Integer> {
         : text.substring(0, text.offsetByCodePoints(0, PAYLOAD_LENGTH - 3)) + "...";
   }
 
-  /** The broker chooses another name where the usual one would be too long. */
+  /** Returns the dead-letter topics; looks them up for a pattern or an overlong name. */
   private List<String> lettersTopics(HttpApi api) {
     String usual = "$dlq/" + group.pattern() + "/" + group.name();
     if (!TopicName.isPattern(group.pattern())

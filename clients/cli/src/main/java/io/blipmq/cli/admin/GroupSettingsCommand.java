@@ -123,7 +123,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  /** Joins only a missing group, because the first consumer of an idle group sets its filter. */
+  /** Creates a missing group. Joining an existing, idle group would replace its filter. */
   private void createIfMissing(BlipMQ broker) {
     try {
       broker.topics().groupSettings(group.pattern(), group.name());

@@ -92,7 +92,7 @@ public final class GroupsCommand implements Callable<Integer> {
     return String.join(", ", notes);
   }
 
-  /** An older broker does not send a group's settings. */
+  /** Formats a duration that may be missing: an older broker does not send a group's settings. */
   private static String duration(JsonNode millis) {
     return millis.isNumber() ? Units.text(Duration.ofMillis(millis.asLong())) : "-";
   }

@@ -104,8 +104,8 @@ public final class ClusterCommand implements Callable<Integer> {
   }
 
   /**
-   * A single broker does not count as a healthy cluster. Older nodes send no {@code healthy}
-   * member, so it is derived from the others.
+   * Returns whether the cluster is healthy; a single broker never is. Older nodes send no {@code
+   * healthy} member, so it is derived from the other members.
    */
   private static boolean isHealthy(JsonNode cluster) {
     return cluster

@@ -80,7 +80,7 @@ public final class Converters {
 
   /**
    * Takes what follows the {@code =} of an option as its value, even if it looks like another
-   * option: {@code --group=--json}. For options whose value is any text.
+   * option: {@code --group=--json}. For options that accept any text.
    */
   public static final class Literal implements IParameterPreprocessor {
     @Override

@@ -41,7 +41,7 @@ final class AckBatcher {
     this.window = window;
   }
 
-  /** Takes a delivery that is on its way to standard output; QoS 0 needs no acknowledgement. */
+  /** Adds a delivery that is about to be printed; QoS 0 needs no acknowledgement. */
   void add(Delivery delivery) {
     if (delivery.message().qos().min(qos) == QoS.AT_LEAST_ONCE) {
       waiting.add(delivery);

@@ -30,7 +30,7 @@ final class DeliveryPrinter {
   /** How long the last acknowledgements may take. */
   static final Duration GRACE = Duration.ofSeconds(10);
 
-  /** Not zero, which would make the client treat this as polling and fetch ahead. */
+  /** The shortest wait. Zero would make the client treat the call as polling, and prefetch. */
   private static final Duration AT_ONCE = Duration.ofNanos(1);
 
   private static final int BUFFER_BYTES = 64 * 1024;

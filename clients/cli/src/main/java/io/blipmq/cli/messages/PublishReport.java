@@ -13,11 +13,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * What a publishing command says when it is done: as JSON on standard output if that was asked for,
- * else to a person on standard error. One thread.
+ * Reports the result of a publishing command: as JSON on standard output if requested, and
+ * otherwise as text on standard error. One thread.
  */
 public final class PublishReport {
-  /** What no message can exceed, whatever the broker is configured to take: a frame's limit. */
+  /** The largest message that fits into a frame, regardless of the broker's configuration. */
   public static final int MAX_MESSAGE_BYTES = 16 * 1024 * 1024 - 4 * 1024;
 
   private final Blipmq blipmq;
@@ -27,9 +27,9 @@ public final class PublishReport {
   }
 
   /**
-   * Refuses what no broker would take.
+   * Refuses a message that is too large for any broker.
    *
-   * @throws CommandException that says how to split it
+   * @throws CommandException with advice on how to split the message
    */
   public static void checkSize(String what, long bytes) {
     if (bytes > MAX_MESSAGE_BYTES) {

@@ -23,7 +23,7 @@ final class ReaderPace {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** Below 1, because even a slow reader takes its first message at once. */
+  /** The lowest batch estimate. Below 1, since even a slow reader takes one message at once. */
   private static final double MIN_BATCH = 0.5;
 
   private final int maxBatch;

@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a command sees of the shell that started it. One thread, the one that runs the command.
+ * The streams and environment of a command. Used only by the thread that runs the command.
  *
  * @param in standard input, unbuffered; reading ends with an {@link IOException} when interrupted
  * @param rawOut standard output, unbuffered; fails with an {@link IOException} once nobody reads it
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param err standard error, flushed line by line, UTF-8
  * @param interactive whether a person reads standard error
  * @param environment the environment variables, null for those that are not set
- * @param interruption where Ctrl+C arrives
+ * @param interruption receives Ctrl+C
  */
 public record Shell(
     InputStream in,
@@ -40,7 +40,7 @@ public record Shell(
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
     boolean interactive = isTerminal(2);
     return new Shell(
-        // A channel, because a read through it ends when its thread is interrupted.
+        // Use a channel, because a read through it ends when its thread is interrupted.
         Channels.newInputStream(new FileInputStream(FileDescriptor.in).getChannel()),
         Pipe.isStandardOutput()
             ? new Pipe.StandardOutput()

@@ -28,7 +28,7 @@ final class RecordPrinter {
     return text.toString();
   }
 
-  /** Uses JSON, so that any content stays on one line. */
+  /** Formats a message as JSON, so that any content stays on one line. */
   private String message(Message message) {
     var line = new JsonWriter();
     line.beginObject();

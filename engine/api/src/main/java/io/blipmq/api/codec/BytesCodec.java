@@ -3,7 +3,7 @@ package io.blipmq.api.codec;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** Bytes as they are. */
+/** Passes bytes through unchanged. */
 final class BytesCodec implements Codec<byte[]> {
   static final BytesCodec BYTES = new BytesCodec();
 

@@ -7,5 +7,5 @@ package io.blipmq.api.codec;
  * @param contentType the {@code content-type} header, or an empty string for none
  * @param contentEncoding the {@code content-encoding} header, or an empty string for none
  */
-@SuppressWarnings("ArrayRecordComponent") // handed on at once, never compared
+@SuppressWarnings("ArrayRecordComponent") // passed on at once, and never compared
 public record Encoded(byte[] payload, String contentType, String contentEncoding) {}

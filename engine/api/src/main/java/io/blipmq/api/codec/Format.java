@@ -97,8 +97,7 @@ public final class Format<T> {
    *
    * @throws RuntimeException if the codec or a coding throws it
    */
-  @SuppressWarnings(
-      "ReferenceEquality") // the very same array is a coding's way to say: not worth it
+  @SuppressWarnings("ReferenceEquality") // a coding returns the same array to skip a payload
   public Encoded encode(T value) {
     byte[] bytes = codec.encode(value);
     List<String> applied = List.of();

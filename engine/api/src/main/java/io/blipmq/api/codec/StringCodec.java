@@ -6,7 +6,7 @@ import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
-/** Strict UTF-8, both ways. */
+/** Encodes and decodes strings as strict UTF-8. */
 final class StringCodec implements Codec<String> {
   static final StringCodec STRING = new StringCodec();
 
@@ -28,7 +28,7 @@ final class StringCodec implements Codec<String> {
     return bytes;
   }
 
-  /** An unpaired surrogate would silently become a question mark. */
+  /** Refuses an unpaired surrogate, which would silently become a question mark. */
   private static void checkPairs(String value) {
     for (int i = 0; i < value.length(); i++) {
       char c = value.charAt(i);

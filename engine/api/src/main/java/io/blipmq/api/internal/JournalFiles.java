@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * delete or move a file while somebody has it open, such as a backup or a virus scanner.
  */
 public final class JournalFiles {
-  /** The names of segments, indexes and the notes of deleted segments. */
+  /** The names of segments, indexes and the marker files of deleted segments. */
   static final Pattern NAME = Pattern.compile("\\d{20}\\.(wal|idx|reclaimed)");
 
   /** Those names, and the names of the files that save damaged or unsynced bytes. */
