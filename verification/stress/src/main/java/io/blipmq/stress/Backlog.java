@@ -25,7 +25,7 @@ import org.HdrHistogram.Histogram;
 /**
  * A broker with a small heap takes a backlog that is many times larger, is restarted with it, and
  * serves it to two groups while new messages go to a third one at the head. Arguments: the broker's
- * jar, a folder for the journal, the size of the backlog in GiB, the heap in MiB. Ends with 0 if
+ * jar, a folder for the journal, the size of the backlog in GiB, the heap in MiB. Exits with 0 if
  * every message came to every group, in order.
  */
 final class Backlog {
@@ -49,7 +49,7 @@ final class Backlog {
     watch = new BacklogWatch(broker);
   }
 
-  /** Runs it. */
+  /** Runs the test. */
   public static void main(String[] arguments) throws Exception {
     Path jar = Path.of(arguments[0]).toAbsolutePath();
     Path folder = Files.createTempDirectory(Path.of(arguments[1]), "backlog");

@@ -2,27 +2,27 @@ package io.blipmq.stress;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** Looks at a broker's memory every second and says what it saw. */
+/** Samples a broker's memory every second, and reports the results. */
 final class BacklogWatch {
   private static final long PERIOD_NANOS = 1_000_000_000;
 
   private final BrokerProcess broker;
   private volatile boolean running;
 
-  /** The looking thread, while there is one. */
+  /** The sampling thread, while it runs. */
   private Thread thread = Thread.currentThread();
 
   BacklogWatch(BrokerProcess broker) {
     this.broker = broker;
   }
 
-  /** Begins to look. */
+  /** Starts sampling. */
   void start(String what) {
     running = true;
     thread = Thread.ofPlatform().daemon().start(() -> run(what));
   }
 
-  /** Looks no more, and says what it has seen. */
+  /** Stops sampling, and prints the results. */
   void stop() throws InterruptedException {
     running = false;
     thread.join();

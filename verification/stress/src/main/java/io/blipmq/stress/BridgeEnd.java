@@ -8,7 +8,7 @@ interface BridgeEnd extends AutoCloseable {
   /** The topics that the bridge carries, in both directions. */
   String TOPICS = "load/#";
 
-  /** Where a bridge finds it, once it has been started. */
+  /** Returns the address that a bridge connects to, once the broker has started. */
   String url();
 
   /** Starts the broker and its reader. */
@@ -17,7 +17,7 @@ interface BridgeEnd extends AutoCloseable {
   /** Publishes at QoS 1; completes normally only if the broker confirms. Any thread. */
   CompletableFuture<?> publish(String topic, Message message);
 
-  /** SIGKILL. */
+  /** Kills the broker with SIGKILL. */
   void kill();
 
   @Override

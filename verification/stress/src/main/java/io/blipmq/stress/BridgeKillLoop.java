@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * Kills both ends of a bridge again and again while {@link BridgeTraffic} crosses it in both
  * directions. The bridge runs in the near daemon. Arguments: the broker's jar, the far end ({@code
  * daemon} or {@code mosquitto}), how often each end is killed, and the seed for the order and the
- * moments of the kills. Ends with 0 if every rule was kept.
+ * moments of the kills. Exits with 0 if every rule was kept.
  */
 final class BridgeKillLoop {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -41,7 +41,7 @@ final class BridgeKillLoop {
     this.random = new Random(seed);
   }
 
-  /** Runs it. */
+  /** Runs the test. */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     Path jar = Path.of(arguments[0]).toAbsolutePath();
     String far = arguments[1];
@@ -49,7 +49,7 @@ final class BridgeKillLoop {
     long seed = arguments.length > 3 ? Long.parseLong(arguments[3]) : System.nanoTime();
     Path folder = Files.createTempDirectory("bridge-kill-loop");
     say("daemon and %s, %d kills each, seed %d, in %s".formatted(far, kills, seed, folder));
-    // Also when this is interrupted: no broker may stay.
+    // Stop the brokers even if this program is interrupted.
     Runtime.getRuntime()
         .addShutdownHook(
             new Thread(
@@ -112,7 +112,7 @@ final class BridgeKillLoop {
         .withJvmFlag("-XX:TieredStopAtLevel=1");
   }
 
-  /** The second end dies while the first is down, during the catch-up, or after it. */
+  /** Kills both ends: the second while the first is down, during the catch-up, or after it. */
   private void round(BridgeEnd first, BridgeEnd second) {
     kill(first);
     switch (random.nextInt(4)) {
@@ -154,7 +154,7 @@ final class BridgeKillLoop {
       if (traffic.owed().cardinality() < MOST_OWED) {
         CompletableFuture<?>[] burst = new CompletableFuture<?>[BURST];
         Arrays.setAll(burst, _ -> traffic.publish(source::publish));
-        // What is not confirmed may arrive or not. Paho sometimes never answers after a kill.
+        // An unconfirmed message may or may not arrive. Paho sometimes never answers after a kill.
         CompletableFuture.allOf(burst)
             .orTimeout(1, TimeUnit.SECONDS)
             .exceptionally(_ -> null)

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 final class BridgeTraffic {
-  /** A topic without keys, and one with two. */
+  /** The number of ordered sequences: one topic without keys, and one with two keys. */
   private static final int LANES = 3;
 
-  /** Within so many kills after an arrival, its acknowledgement must have reached the source. */
+  /** A message's acknowledgement must reach the source within this many kills after its arrival. */
   private static final int KILLS_TO_SETTLE = 4;
 
   private final String direction;
@@ -32,7 +32,7 @@ final class BridgeTraffic {
   private final BitSet arrived = new BitSet();
   private final int[] newest = new int[LANES];
 
-  /** What {@link #arrivedUpTo} was at each kill. */
+  /** The value of {@link #arrivedUpTo} at each kill. */
   private final List<Integer> arrivedAtKills = new ArrayList<>();
 
   private int published;
@@ -96,12 +96,12 @@ final class BridgeTraffic {
     violation = violation == null ? what : violation;
   }
 
-  /** The bridge is up. It does not owe what was published before. */
+  /** Notes that the bridge is up. It need not deliver messages that were published earlier. */
   synchronized void bridged() {
     firstOwed = arrivedUpTo();
   }
 
-  /** A broker has been killed, and not started again yet. */
+  /** Notes that a broker has been killed, and not restarted yet. */
   synchronized void killed() {
     publishedAtLastKill = published;
     arrivedAtKills.add(arrivedUpTo());
@@ -111,7 +111,7 @@ final class BridgeTraffic {
     return published;
   }
 
-  /** The number that every lane has reached. */
+  /** Returns the message number that every topic and key has reached. */
   synchronized int arrivedUpTo() {
     return Arrays.stream(newest).min().orElseThrow();
   }

@@ -16,14 +16,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** A real broker on the same port in each of its lives, with its figures. */
+/** A real broker process that keeps its port across restarts, with access to its statistics. */
 final class BrokerProcess extends DaemonProcess {
   private final Path folder;
   private final int sparePort;
   private final HttpClient http =
       HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(5)).build();
 
-  /** Its journal and its output go to that folder. */
+  /** Creates a broker whose journal and output go to this folder. */
   BrokerProcess(Path folder, Path jar) {
     super(folder, jar, Duration.ofMinutes(10));
     this.folder = folder;
@@ -35,40 +35,40 @@ final class BrokerProcess extends DaemonProcess {
     settings().put("WAL_PATH", folder.resolve("wal").toString());
   }
 
-  /** An environment variable for its next lives. */
+  /** Sets an environment variable for later starts. */
   BrokerProcess with(String variable, String value) {
     settings().put(variable, value);
     return this;
   }
 
-  /** A flag for the JVM of its next lives. */
+  /** Adds a JVM flag for later starts. */
   BrokerProcess withJvmFlag(String flag) {
     jvmFlags().add(flag);
     return this;
   }
 
-  /** The network namespace of its next lives. */
+  /** Sets the network namespace for later starts. */
   BrokerProcess inNamespace(String name) {
     wrapper().addAll(List.of("ip", "netns", "exec", name));
     return this;
   }
 
-  /** A free port beside its own two. */
+  /** Returns a free port other than the broker's two. */
   int sparePort() {
     return sparePort;
   }
 
-  /** Starts it and waits until it serves; says how long that took. */
+  /** Starts the broker and waits until it serves; returns how long that took. */
   Duration start() {
     return beginAndWait();
   }
 
-  /** A client with a connection of its own, which is tried again for so long. */
+  /** Returns a new client, which tries to reconnect for the given time. */
   BlipMQ client(Duration reconnects) {
     return BlipMQ.connect(ConnectOptions.to("127.0.0.1:" + port()).withReconnectLimit(reconnects));
   }
 
-  /** The sum of a metric over its labels, as it is served now; 0 if there is none. */
+  /** Returns the current sum of a metric over its labels; 0 if there is none. */
   double metric(String name) throws IOException, InterruptedException {
     HttpResponse<String> answer =
         http.send(
@@ -84,7 +84,7 @@ final class BrokerProcess extends DaemonProcess {
     return sum;
   }
 
-  /** What the segments take on disk, in bytes. */
+  /** Returns the size of the journal's segments, in bytes. */
   long walBytes() {
     try (var files = Files.list(folder.resolve("wal"))) {
       return files.mapToLong(file -> file.toFile().length()).sum();
@@ -93,7 +93,7 @@ final class BrokerProcess extends DaemonProcess {
     }
   }
 
-  /** Its heap in use now, garbage included; 0 if it does not say. */
+  /** Returns the broker's used heap, including garbage; 0 if it is not reported. */
   long heapBytes() {
     try {
       return (long) metric("jvm_heap_used_bytes");
@@ -105,7 +105,7 @@ final class BrokerProcess extends DaemonProcess {
     }
   }
 
-  /** Its heap in use after a full collection. */
+  /** Returns the broker's used heap after a full collection. */
   long liveHeapBytes() {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     try {

@@ -15,9 +15,9 @@ import java.util.stream.Stream;
 import org.eclipse.paho.client.mqttv3.MqttException;
 
 /**
- * Does one {@link Fault} after the other to a cluster under load, and checks its promises from
+ * Injects one {@link Fault} after another into a cluster under load, and checks its guarantees from
  * outside. Arguments: the broker's jar, a folder, {@code loopback} or {@code namespaces}, the
- * faults, how often, and the seed. Ends with 0 if every promise was kept.
+ * faults, how often, and the seed. Exits with 0 if every guarantee held.
  */
 final class ClusterKillLoop {
   private static final int DRAIN_ROUNDS = 10;
@@ -39,7 +39,7 @@ final class ClusterKillLoop {
     workers = new KillLoopWorkers(load, seed);
   }
 
-  /** Runs it. */
+  /** Runs the test. */
   public static void main(String[] arguments) throws IOException {
     Path folder = Path.of(arguments[1]);
     var cluster =
@@ -52,7 +52,7 @@ final class ClusterKillLoop {
     long seed = Long.parseLong(arguments[5]);
     System.out.printf("cluster: %d rounds, seed %d, in %s%n", rounds, seed, folder);
     var loop = new ClusterKillLoop(cluster, seed);
-    // Also when this is interrupted: no broker may stay.
+    // Stop the brokers even if this program is interrupted.
     Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
     CompletableFuture.delayedExecutor(5 + 2L * rounds, TimeUnit.MINUTES)
         .execute(() -> {

@@ -33,7 +33,7 @@ final class ClusterProcesses implements AutoCloseable {
           .build();
 
   /**
-   * Each has a folder of its own in that one.
+   * Creates the nodes, each with its own subfolder.
    *
    * @param namespaces whether they run on the machines of {@code cluster-faults.sh}, or on loopback
    */
@@ -76,7 +76,7 @@ final class ClusterProcesses implements AutoCloseable {
       if (namespaces) {
         node.broker()
             .inNamespace(node.name())
-            // As the launcher sets them.
+            // The same flags as the launcher sets.
             .withJvmFlag("-Dsun.net.inetaddr.ttl=2")
             .withJvmFlag("-Dsun.net.inetaddr.negative.ttl=1")
             .with("BLIPMQ_CLUSTER_ADVERTISE", node.host())
@@ -104,7 +104,7 @@ final class ClusterProcesses implements AutoCloseable {
     nodes.forEach(node -> node.broker().start());
   }
 
-  /** The node that clients are sent to; waits for one. */
+  /** Returns the current leader, and waits for one if necessary. */
   Machine leader() {
     List<Machine> found = new ArrayList<>();
     await("a leader", () -> found.addAll(nodes.stream().filter(this::leads).toList()));
@@ -139,7 +139,7 @@ final class ClusterProcesses implements AutoCloseable {
     return isOk(send(method, leader().address() + "/api/v1/cluster" + path, body));
   }
 
-  /** What a node says about the cluster, as JSON. */
+  /** Returns a node's view of the cluster, as JSON. */
   String status(Machine node) {
     return send("GET", node.address() + "/api/v1/cluster", "")
         .map(HttpResponse::body)
@@ -181,7 +181,7 @@ final class ClusterProcesses implements AutoCloseable {
         .join();
   }
 
-  /** A client that knows all nodes, and looks for another leader for so long. */
+  /** Returns a client that knows all nodes, and looks for a new leader for the given time. */
   BlipMQ client(Duration reconnects) {
     return BlipMQ.connect(
         ConnectOptions.to(String.join(",", addresses()))

@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A TCP proxy that passes on what a server says only after the server has saved its state. To its
+ * A TCP proxy that forwards a server's output only after the server has saved its state. To its
  * clients, a server that saves late looks like one that saves before it answers. Any thread.
  */
 final class CommitProxy implements AutoCloseable {
@@ -44,7 +44,7 @@ final class CommitProxy implements AutoCloseable {
     server = new Server(port, save);
   }
 
-  /** Ends all connections, and turns clients away until there is another server. */
+  /** Closes all connections, and refuses clients until {@link #forwardTo} is called again. */
   void disconnect() {
     server = null;
     copying.forEach(Thread::interrupt);
@@ -57,7 +57,7 @@ final class CommitProxy implements AutoCloseable {
         Thread.startVirtualThread(() -> serve(client));
       }
     } catch (IOException e) {
-      // Closed.
+      // The listening socket was closed.
     }
   }
 

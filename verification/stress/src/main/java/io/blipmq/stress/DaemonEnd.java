@@ -14,12 +14,12 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A daemon at one end of a bridge. Each of its lives has a new client, which resends nothing. */
+/** A daemon at one end of a bridge. Each restart gets a new client, which resends nothing. */
 final class DaemonEnd implements BridgeEnd {
   private final BrokerProcess broker;
   private final BridgeTraffic incoming;
 
-  /** By topic: what is redelivered to the reader is no duplicate of the bridge's. */
+  /** The last offset by topic, so that a redelivery to the reader is not blamed on the bridge. */
   private final Map<String, Long> lastOffsets = new HashMap<>();
 
   private volatile @Nullable BlipMQ client;

@@ -11,7 +11,7 @@ import java.util.concurrent.locks.LockSupport;
 final class FailoverProbe {
   private final AtomicLong longestGapNanos = new AtomicLong();
 
-  /** When the last message that was confirmed had been sent. */
+  /** When the last confirmed message was sent. */
   private volatile long sentNanos = System.nanoTime();
 
   /** Publishes until the program ends. */

@@ -1,23 +1,23 @@
 package io.blipmq.stress;
 
-/** What a cluster has to survive. {@link Faults} makes it happen. */
+/** The failures that a cluster has to survive. {@link Faults} injects them. */
 enum Fault {
-  /** SIGKILL. */
+  /** The leader gets SIGKILL. */
   LEADER_KILLED,
-  /** Its machine vanishes without closing a connection, and it returns at another address. */
+  /** The leader's machine vanishes without closing connections, and returns at another address. */
   LEADER_MOVED,
-  /** The same for a follower, whose old connections the leader has to replace. */
+  /** A follower moves to another address, so the leader has to replace its old connections. */
   FOLLOWER_MOVED,
   /** The next leader is killed too, as soon as it serves. */
   TWO_LEADERS_KILLED,
   ALL_KILLED,
-  /** Clients reach it, the other nodes do not. */
+  /** Clients reach the leader, but the other nodes do not. */
   LEADER_ALONE,
-  /** Nobody reaches it, and no connection is reset. */
+  /** Nobody reaches the leader, and no connection is reset. */
   LEADER_UNPLUGGED,
-  /** Its packets arrive, but it gets none from the other nodes. */
+  /** The leader's packets arrive, but it gets none from the other nodes. */
   LEADER_DEAF,
-  /** It gets the packets of the other nodes, but its own are lost. */
+  /** The leader gets the other nodes' packets, but its own are lost. */
   LEADER_MUTE,
   FOLLOWER_ALONE,
   /** The leader and one follower do not see each other; the third node sees both. */
@@ -28,7 +28,7 @@ enum Fault {
   LEADER_PAUSED,
   /** SIGSTOP for more than the minute after which Ratis closes its server. */
   LEADER_FROZEN,
-  /** Less is free than {@code cluster.min_free_bytes}. */
+  /** The leader's disk has less free space than {@code cluster.min_free_bytes}. */
   LEADER_DISK_LOW,
   LEADER_DISK_FULL,
   FOLLOWER_DISK_FULL,
@@ -41,10 +41,10 @@ enum Fault {
   CLOCKS_APART,
   /** The leader dies, and comes back with an empty disk. */
   LEADER_WIPED,
-  /** While a node with an empty disk copies the journal, it is killed; and then the leader is. */
+  /** A node with an empty disk is killed while it copies the journal, and then the leader is. */
   COPY_INTERRUPTED,
   /** A node is removed, and a new one takes its place. */
   NODE_REPLACED,
-  /** As docs/cluster.md describes an upgrade. */
+  /** The nodes restart one by one, as docs/cluster.md describes for an upgrade. */
   ROLLING_RESTART
 }

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 
-/** Does one {@link Fault} to a healthy cluster, and takes its cause away again. One thread. */
+/** Injects one {@link Fault} into a healthy cluster, and then removes its cause. One thread. */
 final class Faults {
   private static final Duration A_WHILE = Duration.ofSeconds(3);
 
@@ -103,7 +103,7 @@ final class Faults {
     }
   }
 
-  /** Waits until publishes are confirmed, and has consumers join whichever node leads. */
+  /** Waits until publishes are confirmed, and then lets consumers join the current leader. */
   void expectService() {
     awaitConfirmation();
     load.rejoin();
@@ -119,7 +119,7 @@ final class Faults {
     expectService();
   }
 
-  /** Consumers get their messages from that node's journal, which shows whether it is whole. */
+  /** Makes a node the leader, so that consumers read its journal and show whether it is intact. */
   private void letLead(Machine node) {
     cluster.awaitHealthy();
     cluster.moveLeader(node);
@@ -172,7 +172,7 @@ final class Faults {
   }
 
   private void setClocksApart() throws InterruptedException {
-    // They go by the leader's clock, and would come an hour early or late.
+    // Delayed messages follow the leader's clock, and would come an hour early or late.
     load.delayMessages(false);
     pause(A_WHILE);
     followers.getFirst().setClock("+1h");

@@ -45,7 +45,7 @@ final class HttpJobs implements KillLoopJobs.Protocol {
     send(node, "PUT", topic + "/groups/" + GROUP, settings);
   }
 
-  /** Lets the values of a Redis list be retried as often as a test can manage. */
+  /** Raises the retry limit of a Redis list beyond what a test can reach. */
   void allowRetries(String node, String list) throws IOException {
     send(node, "PUT", list + "/groups/redis", "{\"max_retries\":1000000}");
   }

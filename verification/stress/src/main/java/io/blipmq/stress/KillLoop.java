@@ -16,9 +16,9 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Kills a broker at random instants, again and again, while publishers, consumers and the deletion
- * of topics keep it busy, and checks from outside what it promises. Arguments: the broker's jar,
- * the rounds, and the seed, which decides when it is killed and what is done (how the processes
- * take turns, it cannot). Ends with 0 if every promise was kept.
+ * of topics keep it busy, and checks its guarantees from outside. Arguments: the broker's jar, the
+ * rounds, and the seed, which decides when it is killed and what is done (but not how the processes
+ * are scheduled). Exits with 0 if every guarantee held.
  */
 final class KillLoop {
   private static final String[] POLICIES = {"always", "every_n:16", "interval_ms:20", "none"};
@@ -46,7 +46,7 @@ final class KillLoop {
     workers = new KillLoopWorkers(load, seed);
   }
 
-  /** Runs it. */
+  /** Runs the test. */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     Path jar = Path.of(arguments[0]).toAbsolutePath();
     int rounds = Integer.parseInt(arguments[1]);
@@ -54,7 +54,7 @@ final class KillLoop {
     Path folder = Files.createTempDirectory("kill-loop");
     System.out.printf("kill-loop: %d rounds, seed %d, in %s%n", rounds, seed, folder);
     var loop = new KillLoop(folder, jar, rounds, seed);
-    // Also when this is interrupted: no broker may stay.
+    // Stop the broker even if this program is interrupted.
     Runtime.getRuntime().addShutdownHook(new Thread(loop.broker::close));
     try {
       loop.run();
@@ -108,7 +108,7 @@ final class KillLoop {
     drain();
   }
 
-  /** Everything that is owed comes, and then a journal that was full has space again. */
+  /** Waits until every expected message has arrived, and a full journal has space again. */
   private void drain() throws InterruptedException {
     broker.start();
     list.drain();

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** A group of the kill loop; each consumer runs in a thread of its own. */
 final class KillLoopGroup {
-  /** Reads all dead letters. */
+  /** The group that reads all dead letters. */
   static final String UNDERTAKER = "undertaker";
 
   private static final Duration A_MOMENT = Duration.ofMillis(100);
@@ -40,7 +40,7 @@ final class KillLoopGroup {
     owed = load.promises().opened(pattern, name);
   }
 
-  /** How many consumers it is to have. */
+  /** Returns how many consumers the group should have. */
   int members() {
     return undertaker ? 1 : 2;
   }
@@ -52,7 +52,7 @@ final class KillLoopGroup {
         .withRetryBackoff(Duration.ofMillis(20));
   }
 
-  /** Makes the subscription. */
+  /** Creates the subscription. */
   void make(BlipMQ client) {
     client.subscribe(pattern, options().withPrefetch(1)).close();
   }
@@ -67,7 +67,8 @@ final class KillLoopGroup {
           int turns = 20 + random.nextInt(200);
           for (int i = 0; i < turns && load.alive(); i++) {
             List<Delivery> batch = consumer.receiveBatch(20, A_MOMENT);
-            // All first: a retry hands the later ones of its key to another consumer.
+            // Report all deliveries first: a retry hands the later ones of its key to another
+            // consumer.
             batch.forEach(one -> got(receiver, one));
             batch.forEach(one -> settle(receiver, consumer, one, random.nextInt(100)));
           }
@@ -143,7 +144,7 @@ final class KillLoopGroup {
         });
   }
 
-  /** Takes and acknowledges everything, until it has been quiet and no more is to come. */
+  /** Receives and acknowledges messages until none has come for a while and none is expected. */
   void drain(BlipMQ client, Duration quiet) {
     Receiver receiver = owed.joined();
     try (Consumer consumer = client.subscribe(pattern, options().withPrefetch(2_000))) {

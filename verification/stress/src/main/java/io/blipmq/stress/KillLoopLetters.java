@@ -17,8 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A group of the kill loop that rejects all it gets, and somebody who sends its dead letters back,
- * again and again. In the end it accepts, and has to get every message that was confirmed.
+ * A group of the kill loop that rejects every message, while a client keeps resending its dead
+ * letters. At the end it accepts messages, and must get every one that was confirmed.
  */
 final class KillLoopLetters {
   private static final String TOPIC = "letters";
@@ -29,7 +29,7 @@ final class KillLoopLetters {
 
   private final KillLoopLoad load;
 
-  /** Confirmed and not accepted yet. */
+  /** The messages that were confirmed and have not been accepted yet. */
   private final Set<Integer> open = ConcurrentHashMap.newKeySet();
 
   private final AtomicLong resent = new AtomicLong();
@@ -44,7 +44,7 @@ final class KillLoopLetters {
     client.subscribe(TOPIC, GROUP).close();
   }
 
-  /** Publishes, rejects and sends back, until the broker is gone. */
+  /** Publishes, rejects and resends messages, until the broker is gone. */
   void run(BlipMQ client) {
     try (Consumer consumer = client.subscribe(TOPIC, GROUP)) {
       while (load.alive()) {
@@ -73,7 +73,7 @@ final class KillLoopLetters {
     try {
       consumer.settle(settlement).join();
     } catch (CompletionException e) {
-      // "Not in flight" is right if the connection was lost, and then this throws instead.
+      // "Not in flight" is correct after a lost connection, in which case this call throws instead.
       var _ = client.topics().list();
       throw e;
     }
@@ -87,7 +87,7 @@ final class KillLoopLetters {
     }
   }
 
-  /** Accepts everything. */
+  /** Accepts all remaining messages. */
   void drain(BlipMQ client, Duration quiet) {
     try (Consumer consumer = client.subscribe(TOPIC, GROUP)) {
       List<Delivery> some;

@@ -7,7 +7,7 @@ import java.util.function.IntSupplier;
 
 /**
  * A Redis client that pushes numbers to a list and works them off with the reliable pattern. Each
- * confirmed push must come out, and none again once its LREM has been confirmed.
+ * confirmed push must be delivered, and never again once its LREM has been confirmed.
  */
 final class KillLoopList {
   private static final int PIPELINE = 8;
@@ -38,7 +38,7 @@ final class KillLoopList {
     try (RedisSocket redis = connect()) {
       while (true) {
         push(redis);
-        // One less than it has pushed, so that every kill finds a backlog.
+        // Take one less than was pushed, so that every kill finds a backlog.
         for (int i = 1; i < PIPELINE; i++) {
           take(redis);
         }
@@ -108,7 +108,7 @@ final class KillLoopList {
     return new RedisSocket("127.0.0.1:" + port.getAsInt(), 60);
   }
 
-  /** The next reply. The only error that is right is that of a full journal. */
+  /** Returns the next reply. The only acceptable error is a full journal. */
   private static String reply(RedisSocket redis) throws IOException {
     String reply = redis.reply();
     if (reply.startsWith("-") && !reply.startsWith("-OOM")) {

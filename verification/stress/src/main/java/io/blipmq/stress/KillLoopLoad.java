@@ -35,9 +35,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The load of a {@link KillLoop}: publishers, which live through the kills and send again what was
- * not confirmed; consumers of several groups, which begin anew with each broker; and someone who
- * makes and deletes topics.
+ * The load of a {@link KillLoop}. Publishers outlive the kills, and resend unconfirmed messages.
+ * The consumers of several groups start anew with each broker. Another client creates and deletes
+ * topics.
  */
 final class KillLoopLoad implements AutoCloseable {
   static final String[] TOPICS = {"orders", "area/north", "area/south", "parts"};
@@ -46,10 +46,10 @@ final class KillLoopLoad implements AutoCloseable {
   private static final int DRAIN_ATTEMPTS = 3;
   private static final Duration QUIET = Duration.ofSeconds(2);
 
-  /** For what is owed; less than the ack deadline, which would bring back a forgotten message. */
+  /** How long to wait for missing messages; below the ack deadline, which would hide a lost one. */
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-  /** Of publishers; a consumer belongs to one life of the broker. */
+  /** The reconnect limit of publishers. Consumers end with the broker's process instead. */
   private static final Duration RECONNECTS = Duration.ofMinutes(5);
 
   private final Function<Duration, BlipMQ> broker;
@@ -68,7 +68,7 @@ final class KillLoopLoad implements AutoCloseable {
   /** Names of topics, and of groups of {@code orders}, whose deletion was answered. */
   private final Set<String> deletedNames = ConcurrentHashMap.newKeySet();
 
-  /** Publishers share it; whoever pauses them takes it alone. */
+  /** Publishers hold the read lock; the write lock pauses them. */
   private final ReadWriteLock publishing = new ReentrantReadWriteLock(true);
 
   private final boolean cluster;
@@ -79,11 +79,11 @@ final class KillLoopLoad implements AutoCloseable {
   private final AtomicInteger deleted = new AtomicInteger();
 
   /**
-   * A load.
+   * Creates a load.
    *
-   * @param broker makes clients of it, which reconnect for so long
-   * @param cluster whether it is for three nodes: they get less, because they share the machine,
-   *     and may hold an election or have full disks at any time
+   * @param broker creates a client that reconnects for the given time
+   * @param cluster whether the load is for three nodes. They get less, because they share the
+   *     machine, and may hold an election or have full disks at any time.
    */
   KillLoopLoad(Function<Duration, BlipMQ> broker, Promises promises, long seed, boolean cluster) {
     this.cluster = cluster;
@@ -102,7 +102,7 @@ final class KillLoopLoad implements AutoCloseable {
     return promises;
   }
 
-  /** Whether the broker lives and is to be kept busy. */
+  /** Whether the broker is running and should be kept busy. */
   boolean alive() {
     return alive;
   }
@@ -111,7 +111,7 @@ final class KillLoopLoad implements AutoCloseable {
     return cluster;
   }
 
-  /** Whether some of the messages from now on have a delay. */
+  /** Sets whether some of the following messages are delayed. */
   void delayMessages(boolean on) {
     delays = on;
   }
@@ -120,7 +120,7 @@ final class KillLoopLoad implements AutoCloseable {
     return delays;
   }
 
-  /** Runs a step of a publisher, as soon as publishers may. */
+  /** Runs a step of a publisher; waits while publishers are paused. */
   void asPublisher(Runnable step) {
     publishing.readLock().lock();
     try {
@@ -130,7 +130,7 @@ final class KillLoopLoad implements AutoCloseable {
     }
   }
 
-  /** Has the publishers wait meanwhile. */
+  /** Runs work while the publishers are paused. */
   void withoutPublishers(Runnable work) {
     publishing.writeLock().lock();
     try {
@@ -144,7 +144,7 @@ final class KillLoopLoad implements AutoCloseable {
     return groups;
   }
 
-  /** Runs until it is done; what it throws fails the loop. */
+  /** Runs work in the background; an exception from it fails the loop. */
   Future<?> start(Runnable work) {
     return threads.submit(() -> {
       try {
@@ -164,7 +164,7 @@ final class KillLoopLoad implements AutoCloseable {
         });
   }
 
-  /** The first time: topics, groups, and then publishers. */
+  /** Creates the topics and groups, and starts the publishers. Called once. */
   void begin() {
     try (BlipMQ client = broker.apply(RECONNECTS)) {
       client.topics().create("parts", io.blipmq.api.TopicOptions.defaults().withPartitions(3));
@@ -181,7 +181,7 @@ final class KillLoopLoad implements AutoCloseable {
     }
   }
 
-  /** A broker is there: its consumers. */
+  /** Starts the consumers for a newly started broker. */
   void join() {
     Iterator<BlipMQ> next = connect(groups.stream().mapToInt(KillLoopGroup::members).sum() + 1);
     for (KillLoopGroup group : groups) {
@@ -197,7 +197,7 @@ final class KillLoopLoad implements AutoCloseable {
     consumers.add(start(() -> letters.run(client)));
   }
 
-  /** Connections that all end with the same life of the broker. */
+  /** Opens clients that do not reconnect, and so all end with the current broker process. */
   private Iterator<BlipMQ> connect(int count) {
     Stream.generate(() -> CompletableFuture.supplyAsync(() -> broker.apply(Duration.ZERO), threads))
         .limit(count)
@@ -217,7 +217,7 @@ final class KillLoopLoad implements AutoCloseable {
     }
   }
 
-  /** In a cluster, whose leader may change at any time: new consumers if the last ones are gone. */
+  /** Starts new consumers if the last ones are gone, as after a change of the cluster's leader. */
   void rejoin() {
     while (!alive || !isConnected()) {
       brokerDied();
@@ -229,10 +229,10 @@ final class KillLoopLoad implements AutoCloseable {
     }
   }
 
-  /** What was deleted before the broker was killed is not back. */
+  /** Checks that no topic or group that was deleted before the kill has come back. */
   private void checkGone(BlipMQ client) {
     for (TopicStats topic : client.topics().list()) {
-      // A group whose deletion the kill came before would hold back the journal.
+      // Delete temporary groups that outlived the kill, or they would keep the journal full.
       topic.subscriptions().stream()
           .map(SubscriptionStats::name)
           .filter(name -> name.startsWith(BRIEF) && !deletedNames.contains(name))
@@ -246,7 +246,7 @@ final class KillLoopLoad implements AutoCloseable {
     }
   }
 
-  /** The broker is gone: the consumers go too. */
+  /** Closes the consumers after the broker has died. */
   void brokerDied() {
     alive = false;
     clients.forEach(BlipMQ::close);
@@ -271,7 +271,7 @@ final class KillLoopLoad implements AutoCloseable {
     consumers.clear();
   }
 
-  /** Makes topics, publishes to them, deletes them: again and again. */
+  /** Repeatedly creates a topic, publishes to it and deletes it. */
   private void makeAndDelete(BlipMQ client) {
     try {
       while (alive) {
@@ -319,7 +319,7 @@ final class KillLoopLoad implements AutoCloseable {
     pause(50);
   }
 
-  /** An error that is right only if the broker is being killed, or has no space. */
+  /** Accepts an error only if the broker is being killed, or has no space. */
   void expectDeath(RuntimeException e) {
     Throwable cause = cause(e);
     boolean right =
@@ -343,7 +343,7 @@ final class KillLoopLoad implements AutoCloseable {
     }
   }
 
-  /** Publishers pause, and consumers take all there is. Throws if anything is owed after that. */
+  /** Pauses the publishers and drains all groups. Throws if a message is still missing. */
   void drain() {
     withoutPublishers(() -> {
       publishers.forEach(KillLoopPublisher::awaitAnswers);

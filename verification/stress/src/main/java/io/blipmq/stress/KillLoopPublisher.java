@@ -15,7 +15,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Publishes through one connection, which reconnects; some messages on their way at a time. */
+/** Publishes through one reconnecting client, with several messages in flight. */
 final class KillLoopPublisher implements AutoCloseable {
   private static final int WINDOW = 40;
 
@@ -51,7 +51,7 @@ final class KillLoopPublisher implements AutoCloseable {
             });
   }
 
-  /** Publishes something, and tells the promises before and after. */
+  /** Publishes messages, and reports that to the {@code Promises} model before and after. */
   static CompletableFuture<Confirmation> publish(
       KillLoopLoad load, BlipMQ client, String topic, Random random) {
     int dice = random.nextInt(20);
@@ -103,7 +103,7 @@ final class KillLoopPublisher implements AutoCloseable {
         });
   }
 
-  /** Everything that was sent has been answered. */
+  /** Waits until every publish has been answered. */
   void awaitAnswers() {
     window.acquireUninterruptibly(WINDOW);
     window.release(WINDOW);

@@ -29,7 +29,7 @@ final class KillLoopWorkers {
     var _ = load.start(() -> client.run(http));
   }
 
-  /** Fails unless everything that was confirmed gets done. */
+  /** Fails unless every confirmed job gets finished. */
   void drain() {
     queues.forEach(KillLoopJobs::drain);
     transactions.ifPresent(KillLoopTransactions::drain);

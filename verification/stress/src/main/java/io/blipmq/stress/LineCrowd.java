@@ -21,9 +21,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Very many connections by JSON lines, each of which subscribes to a topic of its own and sends to
- * those of others. Arguments: the broker's jar, a folder for its files, the number of connections.
- * Ends with 0 if each got each message that was for it, once, with the index that follows.
+ * Opens very many JSON lines connections, each of which subscribes to its own topic and publishes
+ * to those of others. Arguments: the broker's jar, a folder for its files, and the number of
+ * connections. Exits with 0 if each got its messages once, with consecutive indexes.
  */
 final class LineCrowd {
   private static final int MESSAGES = 10;
@@ -42,7 +42,7 @@ final class LineCrowd {
     this.count = count;
   }
 
-  /** Runs it. */
+  /** Runs the test. */
   public static void main(String[] arguments) throws Exception {
     Path jar = Path.of(arguments[0]).toAbsolutePath();
     Path folder = Files.createTempDirectory(Path.of(arguments[1]), "line-crowd");

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A node of a cluster, and what can happen to the machine that it runs on. Network and disk are its
- * own only where {@code cluster-faults.sh} has made them.
+ * A node of a cluster, and what can happen to the machine that it runs on. It has its own network
+ * and disk only if {@code cluster-faults.sh} has set them up.
  */
 record Machine(String name, String host, int clusterPort, Path folder, BrokerProcess broker) {
   /** Its name in the hosts file of {@code cluster-faults.sh}. */
@@ -77,7 +77,7 @@ record Machine(String name, String host, int clusterPort, Path folder, BrokerPro
     return folder.resolve("wal");
   }
 
-  /** Takes all space but so many bytes. */
+  /** Fills the disk until only this many bytes are free. */
   void fillDisk(long leftBytes) {
     File disk = disk().toFile();
     byte[] block = new byte[1 << 20];
@@ -86,7 +86,7 @@ record Machine(String name, String host, int clusterPort, Path folder, BrokerPro
         filler.write(block);
       }
     } catch (IOException full) {
-      // That was the purpose.
+      // A full disk is the goal.
     }
   }
 

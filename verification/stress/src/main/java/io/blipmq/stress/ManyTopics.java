@@ -19,9 +19,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Very many topics with one durable subscription each: memory for each, how long a start takes with
- * and without them, and how fast messages go to all of them. Arguments: the broker's jar, a folder
- * for the journal, the number of topics. Ends with 0 if a sample of the groups got its messages.
+ * Creates very many topics with one durable subscription each. It measures the memory for each, the
+ * startup time with and without them, and the rate of publishing to all. Arguments: the broker's
+ * jar, a folder for the journal, and the number of topics. Exits with 0 if a sample of the groups
+ * got its messages.
  */
 final class ManyTopics {
   private static final int CLIENTS = 8;
@@ -39,7 +40,7 @@ final class ManyTopics {
     this.topics = topics;
   }
 
-  /** Runs it. */
+  /** Runs the test. */
   public static void main(String[] arguments) throws Exception {
     Path jar = Path.of(arguments[0]).toAbsolutePath();
     Path folder = Files.createTempDirectory(Path.of(arguments[1]), "many-topics");

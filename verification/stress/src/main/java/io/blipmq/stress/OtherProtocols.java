@@ -31,9 +31,9 @@ import org.eclipse.paho.client.mqttv3.MqttMessage;
 import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 
 /**
- * Load by other protocols: clients publish by MQTT, HTTP, and Redis's LPUSH and XADD, and an MQTT
- * session has to get all that was confirmed to them, in order. None sends a message twice, so their
- * messages are in the load's model too, and its groups read them.
+ * Load through the other protocols: clients publish by MQTT, HTTP, and Redis's LPUSH and XADD, and
+ * an MQTT session has to get all that was confirmed to them, in order. None sends a message twice,
+ * so their messages are in the load's model too, and its groups read them.
  */
 final class OtherProtocols {
   private static final String BY_MQTT = "area/mqtt";
@@ -43,12 +43,12 @@ final class OtherProtocols {
   private static final List<String> TOPICS = List.of(BY_MQTT, BY_HTTP, BY_LPUSH, BY_XADD);
   private static final int TIMEOUT_SECONDS = 3;
 
-  /** Paho reports each lost connection here. Held, or its level is forgotten. */
+  /** Paho logs each lost connection here. The JDK forgets an unreferenced logger's level. */
   private static final Logger PAHO = Logger.getLogger("org.eclipse.paho");
 
   private final KillLoopLoad load;
 
-  // Guarded by this: the numbers of messages.
+  // The numbers of the confirmed messages, by topic. Guarded by this.
   private final Map<String, List<Integer>> confirmed =
       TOPICS.stream().collect(toMap(topic -> topic, _ -> new ArrayList<>()));
   private final Set<Integer> arrived = new LinkedHashSet<>();
@@ -95,7 +95,7 @@ final class OtherProtocols {
     keepSending(BY_XADD, payload -> add(anyOf(nodes, payload), payload));
   }
 
-  /** Two times in three it is a follower. */
+  /** Picks a node by the payload's hash; two times in three it is a follower. */
   private static String anyOf(List<String> nodes, String payload) {
     return nodes.get(Math.floorMod(payload.hashCode(), nodes.size()));
   }
@@ -199,7 +199,10 @@ final class OtherProtocols {
         });
   }
 
-  /** Tells whether the session has what is confirmed now; throws if it came out of order. */
+  /**
+   * Returns a test for whether the session has received all messages that are confirmed now. The
+   * test throws if they came out of order.
+   */
   synchronized BooleanSupplier hasArrived() {
     List<List<Integer>> owed = confirmed.values().stream().map(List::copyOf).toList();
     return () -> owed.stream().allMatch(this::hasArrived);

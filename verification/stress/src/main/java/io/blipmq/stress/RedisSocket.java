@@ -40,8 +40,8 @@ final class RedisSocket implements AutoCloseable {
   }
 
   /**
-   * A value, empty for null; an array's values with spaces between them; or an integer or an error,
-   * with its type.
+   * Reads a reply as text: a value (empty for null), an array's values separated by spaces, or an
+   * integer or error with its type prefix.
    */
   String reply() throws IOException {
     String line = line();

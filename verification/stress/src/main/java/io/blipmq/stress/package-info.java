@@ -1,5 +1,5 @@
 /**
- * Programs that put a real broker, a process of its own, under load and look at it from outside.
+ * Programs that put a real broker process under load, and check it from outside.
  *
  * <pre>
  *   kill-loop.sh     ──▶ KillLoop     kills it again and again; nothing confirmed may be lost

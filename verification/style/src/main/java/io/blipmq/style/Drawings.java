@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 
 /** Checks that the drawings on package pages name only classes that exist. */
 final class Drawings extends TreeScanner<Void, Void> {
-  /** A name of two words at least: others may be plain English. */
+  /** Matches a name of at least two words; a single word may be plain English. */
   private static final Pattern TYPE_NAME =
       Pattern.compile("(?<![\\w$])[A-Z][a-z0-9]+(?:[A-Z][a-z0-9]*)+(?!\\w)");
 
@@ -36,7 +36,7 @@ final class Drawings extends TreeScanner<Void, Void> {
     return null;
   }
 
-  /** To be called once all files have been scanned. */
+  /** Checks one file. Call it only after all files have been scanned. */
   List<Finding> check(CompilationUnitTree unit) throws IOException {
     Path file = Path.of(unit.getSourceFile().toUri());
     if (!file.endsWith("package-info.java")) {

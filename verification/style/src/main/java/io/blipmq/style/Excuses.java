@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The lines of a file, asked for {@code // style: <reason>}, the mark that lets one declaration go
- * beyond a limit.
+ * Finds the comments {@code // style: <reason>} in a file, each of which lets one declaration
+ * exceed a limit.
  */
 final class Excuses {
-  /** How far above a declaration its reason may stand. */
+  /** How many lines above a declaration its reason may be. */
   private static final int LINES_ABOVE = 3;
 
   private static final Pattern EXCUSE = Pattern.compile("// style: \\S.{9,}");
@@ -19,14 +19,12 @@ final class Excuses {
     this.lines = lines;
   }
 
-  /**
-   * Whether a reason stands on one of the few lines above {@code line}, or on it; counted from 1.
-   */
+  /** Whether there is a reason on {@code line} or just above it; lines are counted from 1. */
   boolean at(long line) {
     return between(line - LINES_ABOVE, line);
   }
 
-  /** Whether a reason stands on or above {@code line}, wherever that is. */
+  /** Whether there is a reason on {@code line} or anywhere above it. */
   boolean upTo(long line) {
     return between(1, line);
   }

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * google-java-format as it comes: two spaces, a hundred columns, imports sorted and unused ones
- * gone.
+ * Applies google-java-format's defaults: an indent of two, 100 columns, and sorted imports without
+ * unused ones.
  */
 final class Formatting {
   private final Formatter formatter = new Formatter();

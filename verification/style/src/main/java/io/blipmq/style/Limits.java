@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/** Walks one parsed file and notes where it goes beyond a limit without saying why. */
+/** Walks one parsed file, and reports where it exceeds a limit without a reason. */
 final class Limits extends TreePathScanner<Void, Void> {
   private static final int FILE_LINES = 500;
   private static final int METHOD_LINES = 60;
@@ -95,7 +95,7 @@ final class Limits extends TreePathScanner<Void, Void> {
           "method %s of %d lines, at most %d: split it"
               .formatted(method.getName(), lines, METHOD_LINES));
     }
-    // The canonical constructor of a record has as many as the record has components.
+    // A record's canonical constructor has as many parameters as the record has components.
     int parameters = method.getParameters().size();
     boolean override =
         method.getModifiers().getAnnotations().stream()
@@ -109,7 +109,7 @@ final class Limits extends TreePathScanner<Void, Void> {
     return super.visitMethod(method, null);
   }
 
-  /** A switch without {@code default} is as long as what it is over; the compiler counts cases. */
+  /** Counts the lines of switches without {@code default}, which may be as long as they must be. */
   private long exhaustiveSwitchLines(MethodTree method) {
     long[] longest = {0};
     new TreeScanner<Void, Void>() {

@@ -16,8 +16,8 @@ import java.util.Objects;
 import javax.tools.ToolProvider;
 
 /**
- * {@code check|apply <folder> <mark>}: lists what is to mend on standard error, or makes the file
- * {@code mark}, without which the build stops.
+ * {@code check|apply <folder> <mark>}: lists the problems on standard error. If there are none, it
+ * creates the file {@code mark}, without which the build stops.
  */
 final class Main {
   private Main() {}
@@ -54,7 +54,7 @@ final class Main {
     List<Finding> findings = new ArrayList<>();
     try (var manager = compiler.getStandardFileManager(null, Locale.ROOT, null)) {
       var sources = manager.getJavaFileObjectsFromPaths(files);
-      // What does not parse is the compiler's to report.
+      // The compiler reports files that do not parse.
       var task =
           (JavacTask)
               compiler.getTask(null, manager, _ -> {}, List.of("-proc:none"), null, sources);

@@ -1,7 +1,7 @@
 /**
- * What the build asks of every Java file here, beyond compiling: google-java-format, and the limits
- * that keep a file readable in one sitting. {@link io.blipmq.style.Main} runs them over the whole
- * source tree, before anything else is built.
+ * The style checks for every Java file: google-java-format, and the limits that keep a file
+ * readable in one sitting. {@link io.blipmq.style.Main} runs them over the whole source tree,
+ * before anything else is built.
  *
  * <pre>
  *   Main ──▶ Formatting   is it formatted, or: format it

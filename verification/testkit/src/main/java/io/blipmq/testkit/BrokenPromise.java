@@ -1,6 +1,6 @@
 package io.blipmq.testkit;
 
-/** The broker did what it promised not to do; the text says what. */
+/** Thrown when the broker has violated one of its guarantees; the message says which. */
 public final class BrokenPromise extends AssertionError {
   BrokenPromise(String text) {
     super(text);

@@ -2,10 +2,10 @@ package io.blipmq.testkit;
 
 /** How a broker ended. */
 public enum Ending {
-  /** It was closed, and wrote everything down. */
+  /** The broker was closed, and stored everything. */
   CLOSED,
-  /** Its process was killed: what it had written is there. */
+  /** The broker's process was killed; written data survives. */
   PROCESS,
-  /** The power failed: what it had synced is there. */
+  /** The power failed; only synced data survives. */
   POWER
 }

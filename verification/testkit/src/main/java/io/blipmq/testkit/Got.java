@@ -3,7 +3,7 @@ package io.blipmq.testkit;
 /**
  * A delivery as a consumer saw it.
  *
- * @param text of the message, which begins with its number
+ * @param text the message's text, which begins with its number
  */
 public record Got(String topic, int partition, long offset, int attempt, String text) {
   /** The number of the message. */

@@ -12,52 +12,50 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What one named subscription is owed, and what it has settled. */
+/** The model of one group: which messages it must get, and which it has settled. */
 public final class GroupPromises {
   private final Promises promises;
   private final String pattern;
   private final String name;
 
-  /** What was sent before is not owed: the group was not there, or has been moved since. */
+  /** The first message that the group must get; it was created or moved after the earlier ones. */
   private int since;
 
   private int maxRetries = Integer.MAX_VALUE - 1;
 
-  /** Told to be settled; whether the broker knows is another question. */
+  /** The messages whose acknowledgement was sent, though the broker may not have received it. */
   private final BitSet asked = new BitSet();
 
-  /** Settled with the broker that runs now. */
+  /** The messages whose acknowledgement the current broker process has accepted. */
   private final BitSet accepted = new BitSet();
 
-  /** Settled, and the broker said that its log has it. */
+  /** The messages whose acknowledgement the broker has confirmed as stored. */
   private final BitSet recorded = new BitSet();
 
   private final List<Recorded> recordings = new ArrayList<>();
 
-  /** Given up, and the dead letter is to come. */
+  /** The messages that were given up on, whose dead letters are still expected. */
   private final BitSet buried = new BitSet();
 
-  /** Delivered so often that it may have been given up. */
+  /** The messages that were delivered so often that the broker may have given up on them. */
   private final BitSet failing = new BitSet();
 
-  /** Their dead letters came. */
+  /** The messages whose dead letters have arrived. */
   private final BitSet deadLetters = new BitSet();
 
-  /** Delivered at most once, and that has happened. */
+  /** The QoS 0 messages that have had their one delivery. */
   private final BitSet once = new BitSet();
 
-  /** What was delivered by the broker that runs now, and is not settled. */
+  /** The unsettled deliveries of the current broker process. */
   private final Map<Integer, Flight> flights = new HashMap<>();
 
-  /** What has still to be settled of a key, by offset. */
+  /** The unsettled messages of each key, by offset. */
   private final Map<Lane, TreeMap<Long, Integer>> lanes = new HashMap<>();
 
-  /**
-   * Of which something came back while copies of what lies behind were on the way to a consumer.
-   */
+  /** The keys that had a message returned while their later ones were on the way to a consumer. */
   private final Set<Lane> repeating = new HashSet<>();
 
-  /** The last offset that came for the first time. */
+  /** The last offset that was delivered for the first time, to check the order. */
   private final Map<Stretch, Long> fresh = new HashMap<>();
 
   private record Recorded(int number, long at) {}
@@ -66,7 +64,7 @@ public final class GroupPromises {
 
   private record Stretch(TopicLife topic, int partition, @Nullable Receiver receiver) {}
 
-  /** The highest attempt of each message in earlier lives of the broker, which it may remember. */
+  /** The highest attempt of each message before a restart, which the broker may remember. */
   private final Map<Integer, Integer> beforeRestart = new HashMap<>();
 
   private final Map<Integer, Integer> highestAttempts;
@@ -92,7 +90,7 @@ public final class GroupPromises {
     return name;
   }
 
-  /** It gives messages up that failed more often. */
+  /** Sets the group's retry limit, beyond which it gives up on a message. */
   public GroupPromises givesUpAfter(int retries) {
     synchronized (promises) {
       maxRetries = retries;
@@ -100,12 +98,12 @@ public final class GroupPromises {
     }
   }
 
-  /** A consumer joins. */
+  /** Notes that a consumer has joined, and returns its model. */
   public Receiver joined() {
     return new Receiver(promises, this);
   }
 
-  /** It was moved: what was sent before may come, settled or not, and may not. */
+  /** Notes a seek. Earlier messages may or may not be delivered, whether settled or not. */
   public void sought() {
     synchronized (promises) {
       since = promises.nextNumber();
@@ -121,14 +119,14 @@ public final class GroupPromises {
     }
   }
 
-  /** The dead letter of a message that this group gave up has been seen. */
+  /** Notes the arrival of a dead letter for a message that this group gave up on. */
   public void deadLetterSeen(int number) {
     synchronized (promises) {
       deadLetters.set(number);
     }
   }
 
-  // ---- what its receivers tell
+  // ---- called by the group's receivers
 
   void got(Receiver receiver, Got got, long nowMillis) {
     int number = got.number();
@@ -209,7 +207,7 @@ public final class GroupPromises {
     }
   }
 
-  /** Everything of the key that lies before and is not settled is with the same consumer. */
+  /** Checks that all earlier unsettled messages of the key are with the same consumer. */
   private void checkKey(SentBatch batch, int number, String key, Receiver receiver) {
     TreeMap<Long, Integer> lane = lanes.get(new Lane(batch.topic, batch.partition, key));
     if (lane == null) {
@@ -237,7 +235,7 @@ public final class GroupPromises {
     unlane(number);
   }
 
-  /** Also where it was rejected before, and the dead-letter topic had no room for it. */
+  /** Notes an acknowledgement, even of a rejected message whose dead letter found no room. */
   void accepted(int number) {
     asked(number);
     accepted.set(number);
@@ -259,9 +257,8 @@ public final class GroupPromises {
   }
 
   /**
-   * The consumer, which gets messages over a wire, has it no more. What lies behind it with the
-   * same key comes again with it, also what the consumer settles before it learns of that; until
-   * the broker ends.
+   * Notes that a remote consumer has returned a message. Until the broker ends, the later messages
+   * of its key may be redelivered too, even if the consumer settles them before it learns of that.
    */
   void returnedOverWire(int number) {
     returned(number);
@@ -272,7 +269,7 @@ public final class GroupPromises {
     return new Lane(batch.topic, batch.partition, String.valueOf(batch.key(number)));
   }
 
-  /** The consumer has it no more; it is to come again. */
+  /** Notes that a consumer has returned a message, which must be redelivered. */
   void returned(int number) {
     flights.computeIfPresent(number, (_, flight) -> new Flight(null, flight.attempt()));
   }
@@ -282,9 +279,9 @@ public final class GroupPromises {
         receiver.equals(flight.receiver()) ? new Flight(null, flight.attempt()) : flight);
   }
 
-  // ---- what the model tells
+  // ---- called by the model
 
-  /** A batch is stored, and where is known. */
+  /** Notes that a batch is stored at a known position. */
   void expect(SentBatch batch) {
     if (batch.first < since || !batch.owed() || !Promises.reads(pattern, batch.topic.name)) {
       return;

@@ -16,20 +16,20 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a broker owes those who use it. It is told what is done, in the order in which it is done,
- * and throws {@link BrokenPromise} when what it is told cannot be.
+ * A model of the broker's guarantees. A test reports each event to it in order, and it throws
+ * {@link BrokenPromise} if an event violates one of them:
  *
  * <ul>
- *   <li>What was confirmed, and is worth enough for the way in which brokers ended since, comes to
- *       every group that was there before it was sent, until that group settles it.
- *   <li>What was settled and recorded does not come back.
- *   <li>A message has one place for ever, and a place one message.
- *   <li>A batch is all there, at neighbouring places, or not at all.
- *   <li>What was refused is never delivered; QoS 0 is delivered once at most.
+ *   <li>A confirmed message that is durable enough for the crashes since then reaches every group
+ *       that existed before it was sent, until that group settles it.
+ *   <li>A message whose settlement was recorded is not redelivered.
+ *   <li>A message keeps its offset for ever, and an offset has only one message.
+ *   <li>A batch is stored completely, at consecutive offsets, or not at all.
+ *   <li>A refused message is never delivered; QoS 0 is delivered once at most.
  *   <li>A group gets messages of a partition in order, those of one key always, and attempts count.
- *   <li>What a late reader gets of a topic begins somewhere, and from there on all is there.
- *   <li>What was purged does not come any more.
- *   <li>Nothing comes before it is due, after it expired, or of a topic that is gone.
+ *   <li>A late reader's messages may begin anywhere, but have no gaps from there on.
+ *   <li>A purged message is not delivered.
+ *   <li>No message is delivered before it is due, after it has expired, or from a deleted topic.
  * </ul>
  */
 public final class Promises {
@@ -41,36 +41,36 @@ public final class Promises {
   private final List<SentBatch> batchOf = new ArrayList<>();
   private final Map<String, TopicLife> topics = new HashMap<>();
 
-  /** Deleted, and the log may not have that: they may be back after the broker's end. */
+  /** Deleted topics whose deletion may not be stored, so that a restart may bring them back. */
   private final List<TopicLife> deletedTopics = new ArrayList<>();
 
   private final List<GroupPromises> groups = new ArrayList<>();
 
-  /** Messages that nobody is owed, because they may have been purged. */
+  /** The messages that need not be delivered, because they may have been purged. */
   private final BitSet excused = new BitSet();
 
   private final List<Purge> purges = new ArrayList<>();
 
-  /** Messages that must not come any more. Guarded by its {@link Promises}. */
+  /** Purged messages, which must not be delivered any more. Guarded by its {@link Promises}. */
   public static final class Purge {
     private final BitSet numbers = new BitSet();
 
-    /** When the log had that, by the model's clock; 0 if that is not known. */
+    /** When the log stored the purge, by the model's clock; 0 if that is not known. */
     private long recordedAt;
   }
 
-  /** Counts what the model is told. */
+  /** A logical clock, which counts the reported events. */
   private long clock = 1;
 
-  /** What was confirmed or recorded before is durable against everything. */
+  /** Everything that was confirmed or recorded before this time survives any crash. */
   private long durableBefore;
 
   /**
-   * A model of a broker that has done nothing yet.
+   * Creates the model of an empty broker.
    *
-   * @param policy what its confirmations are worth at least
-   * @param exact whether the model is told of deliveries as the broker makes them; not so for a
-   *     client on a network, which sees them later, and not those that were lost on the way
+   * @param policy the least durability of the broker's confirmations
+   * @param exact whether deliveries are reported as the broker makes them. False for a remote
+   *     client, which sees them later, and misses those that were lost on the way.
    */
   public Promises(Durability policy, boolean exact) {
     this.policy = policy;
@@ -79,7 +79,7 @@ public final class Promises {
 
   // ---- topics
 
-  /** A topic is being made that keeps so many messages, whoever wants more. */
+  /** Notes that a topic is being created, whose retention keeps at least this many messages. */
   public synchronized void topicMade(String name, long keeps) {
     clock++;
     TopicLife lost = topics.put(name, new TopicLife(name, keeps));
@@ -93,14 +93,12 @@ public final class Promises {
     }
   }
 
-  /** Whether the topic that a batch was sent to is the one that has its name now. */
+  /** Whether the topic that a batch was sent to has not been replaced by a new one. */
   public synchronized boolean hasTopic(SentBatch batch) {
     return topics.get(batch.topic.name) == batch.topic;
   }
 
-  /**
-   * A topic is being deleted, and the groups of that name with it: nothing of it is owed any more.
-   */
+  /** Notes that a topic is being deleted with its groups; its messages need not be delivered. */
   public synchronized TopicLife topicDeleted(String name) {
     clock++;
     TopicLife life = topic(name);
@@ -112,12 +110,12 @@ public final class Promises {
     return life;
   }
 
-  /** The log has the deletion: the topic does not come back. */
+  /** Notes that the log has stored a topic's deletion, so that the topic must not come back. */
   public synchronized void deletionRecorded(TopicLife life) {
     life.deletionRecordedAt = clock++;
   }
 
-  /** The messages of a topic are purged that lie before an offset of each partition. */
+  /** Notes the purge of a topic's messages before one offset for each partition. */
   public synchronized Purge purged(String name, List<Long> upTo) {
     Purge purge = new Purge();
     TopicLife life = topic(name);
@@ -136,7 +134,7 @@ public final class Promises {
     return purge;
   }
 
-  /** The log has that purge: what it took does not come back. */
+  /** Notes that the log has stored a purge, so that its messages must not come back. */
   public synchronized void purgeRecorded(Purge purge) {
     purge.recordedAt = clock++;
   }
@@ -155,7 +153,7 @@ public final class Promises {
 
   // ---- publishing
 
-  /** Messages are being sent as a unit, one for each key. */
+  /** Notes that messages are being sent as a unit, one for each key. */
   public synchronized SentBatch sends(String topic, Terms terms, List<@Nullable String> keys) {
     TopicLife life = topic(topic);
     SentBatch batch = new SentBatch(life, terms, batchOf.size(), clock++, new ArrayList<>(keys));
@@ -165,21 +163,21 @@ public final class Promises {
     return batch;
   }
 
-  /** One message is being sent. */
+  /** Notes that one message is being sent. */
   public synchronized SentBatch sends(String topic, @Nullable String key) {
     return sends(topic, Terms.AT_LEAST_ONCE, Collections.singletonList(key));
   }
 
-  /** The client sends a batch again that was not answered. */
+  /** Notes that the client resends a batch that was not answered. */
   public synchronized void sendsAgain(SentBatch batch) {
-    // The first copy may have taken places that a retention counts.
+    // The first copy may have taken offsets that count towards the retention.
     batch.topic.sent += batch.count();
     if (batch.outcome != SentBatch.Outcome.STORED) {
       batch.displace();
     }
   }
 
-  /** The broker confirmed it. */
+  /** Notes that the broker has confirmed a batch. */
   public synchronized void confirmed(SentBatch batch, Confirmation confirmation) {
     if (batch.outcome == SentBatch.Outcome.REFUSED) {
       throw broken(batch.first, "was refused and then confirmed");
@@ -200,7 +198,7 @@ public final class Promises {
     stored(batch, confirmation.durability());
   }
 
-  /** The broker refused it, or the client gave up. */
+  /** Notes that the broker has refused a batch, or that the client gave up. */
   public synchronized void refused(SentBatch batch, ErrorCode code) {
     boolean unclear =
         switch (code) {
@@ -215,7 +213,7 @@ public final class Promises {
     }
   }
 
-  /** The batch is known to be stored: it was confirmed or delivered. */
+  /** Notes that a batch is known to be stored, because it was confirmed or delivered. */
   void stored(SentBatch batch, Durability worth) {
     batch.worth = worth.compareTo(batch.worth) > 0 ? worth : batch.worth;
     if (batch.worth.compareTo(Durability.SYNCED) >= 0) {
@@ -230,7 +228,7 @@ public final class Promises {
     }
   }
 
-  /** Messages are at a place, and nothing else is. */
+  /** Records a batch's offsets, and checks that no other message has them. */
   void place(SentBatch batch, int partition, long offset) {
     if (batch.placed() && (batch.partition != partition || batch.offset != offset)) {
       throw broken(batch.first, "is now in partition %d at offset %d".formatted(partition, offset));
@@ -251,15 +249,15 @@ public final class Promises {
   }
 
   /**
-   * The next leader of a cluster may give the offsets of QoS 0 again, before a client can tell the
-   * model that the last one has ended.
+   * Whether a batch's offsets are final. A cluster's next leader may reuse those of QoS 0 messages
+   * before a client can report that the last leader has ended.
    */
   private boolean holdsPlace(SentBatch batch) {
     return (exact && !overlap) || batch.terms.journaled() || policy != Durability.REPLICATED;
   }
 
   /**
-   * Says whether the next broker is a cut-off leader whose successor has served already. It may
+   * Sets whether the next broker is a cut-off leader whose successor has served already. It may
    * give QoS 0 messages offsets that the successor has used; all other promises hold.
    */
   public synchronized void overlaps(boolean now) {
@@ -268,7 +266,7 @@ public final class Promises {
 
   // ---- groups
 
-  /** A named subscription is there, from now on if it was not. */
+  /** Notes that a group exists; a new one must get the messages from now on. */
   public synchronized GroupPromises opened(String pattern, String name) {
     for (GroupPromises group : groups) {
       if (group.pattern().equals(pattern) && group.name().equals(name)) {
@@ -280,14 +278,14 @@ public final class Promises {
     return group;
   }
 
-  /** A named subscription is deleted: it is owed nothing any more. */
+  /** Notes that a group was deleted, so that it need not get any more messages. */
   public synchronized void closed(GroupPromises group) {
     groups.remove(group);
   }
 
   /**
-   * A reader that came late has read a topic from the earliest message to the end: history begins
-   * somewhere and has no holes.
+   * Checks what a late reader got, from a topic's earliest message to its end: the history may
+   * begin anywhere, but must have no gaps.
    *
    * @param complete whether there was space for all of it
    */
@@ -312,7 +310,7 @@ public final class Promises {
 
   // ---- the end of a broker
 
-  /** The broker ended; what follows is told of another one on what was left. */
+  /** Notes that the broker has ended; later events concern a new broker on the same data. */
   public synchronized void ended(Ending ending) {
     clock++;
     if (ending == Ending.CLOSED) {
@@ -362,7 +360,7 @@ public final class Promises {
     }
   }
 
-  /** Throws if a group is still owed anything. */
+  /** Throws if a group has not received a message that it must get. */
   public synchronized void checkNothingOwed() {
     groups.forEach(GroupPromises::checkNothingOwed);
   }

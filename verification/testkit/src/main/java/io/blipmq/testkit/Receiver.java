@@ -10,61 +10,61 @@ public final class Receiver {
     this.group = group;
   }
 
-  /** The group it belongs to. */
+  /** Returns the consumer's group. */
   public GroupPromises group() {
     return group;
   }
 
-  /** A message came to it. */
+  /** Notes that the consumer has received a message. */
   public void got(Got got, long nowMillis) {
     synchronized (promises) {
       group.got(this, got, nowMillis);
     }
   }
 
-  /** It acknowledges a message, and nobody knows yet what the broker says. */
+  /** Notes that the consumer has sent an acknowledgement, which is not answered yet. */
   public void asks(int number) {
     synchronized (promises) {
       group.asked(number);
     }
   }
 
-  /** It acknowledged a message that was in flight with it, and the broker took that. */
+  /** Notes that the broker has accepted the acknowledgement of a message in flight. */
   public void accepted(int number) {
     synchronized (promises) {
       group.accepted(number);
     }
   }
 
-  /** The broker said that the log has the acknowledgement. */
+  /** Notes that the broker has confirmed an acknowledgement as stored. */
   public void recorded(int number) {
     synchronized (promises) {
       group.recorded(number);
     }
   }
 
-  /** It gave a message back for another attempt. */
+  /** Notes that the consumer has returned a message for another attempt. */
   public void returned(int number) {
     synchronized (promises) {
       group.returned(number);
     }
   }
 
-  /** The same where copies of others may be on their way to it. */
+  /** Like {@link #returned}, for a remote consumer, to which later messages may be on their way. */
   public void returnedOverWire(int number) {
     synchronized (promises) {
       group.returnedOverWire(number);
     }
   }
 
-  /** It gave a message up: there will be a dead letter, or the message comes again. */
+  /** Notes that the consumer has rejected a message. It becomes a dead letter or is redelivered. */
   public void rejected(int number) {
     synchronized (promises) {
       group.rejected(number);
     }
   }
 
-  /** It left; what it had not settled is to come again. */
+  /** Notes that the consumer has left; its unsettled messages must be redelivered. */
   public void left() {
     synchronized (promises) {
       group.left(this);

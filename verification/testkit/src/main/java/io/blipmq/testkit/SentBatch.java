@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 public final class SentBatch {
   /** How the publication ended, as far as that is known. */
   enum Outcome {
-    /** Not yet. */
+    /** The outcome is not known yet. */
     OPEN,
     /** It was confirmed, or one of its messages was delivered: it is stored. */
     STORED,
     /** It was refused: it must not be delivered. */
     REFUSED,
-    /** The broker ended before it said, or could not say: both are right. */
+    /** The broker ended or failed before it answered, so the batch may or may not be stored. */
     UNKNOWN
   }
 
@@ -24,7 +24,7 @@ public final class SentBatch {
   final int first;
   final long sentAt;
 
-  /** The topic's messages sent before these. */
+  /** How many messages were sent to the topic before this batch. */
   final long before;
 
   private final List<@Nullable String> keys;
@@ -33,10 +33,10 @@ public final class SentBatch {
   long confirmedAt;
   int partition;
 
-  /** When its place became known, by the model's clock. */
+  /** When the batch's offset became known, by the model's clock. */
   long placedAt;
 
-  /** The first message's; negative while it is not known. */
+  /** The first message's offset; negative while it is not known. */
   long offset = -1;
 
   SentBatch(TopicLife topic, Terms terms, int first, long sentAt, List<@Nullable String> keys) {
@@ -48,7 +48,7 @@ public final class SentBatch {
     this.keys = keys;
   }
 
-  /** How many messages. */
+  /** Returns the number of messages. */
   public int count() {
     return keys.size();
   }
@@ -76,7 +76,7 @@ public final class SentBatch {
     return keys.get(number - first);
   }
 
-  /** Whether the broker may have had it already when it was last heard of. */
+  /** Whether the broker may have stored the batch. */
   boolean mayBeStored() {
     return outcome == Outcome.STORED || outcome == Outcome.UNKNOWN;
   }
@@ -85,7 +85,7 @@ public final class SentBatch {
     return offset >= 0;
   }
 
-  /** Nobody knows where it is, or will be. */
+  /** Forgets the batch's offset, which is no longer known. */
   void displace() {
     if (placed()) {
       numbers().forEach(number -> topic.free(partition, offset(number)));
@@ -97,7 +97,7 @@ public final class SentBatch {
     return offset + number - first;
   }
 
-  /** Whether all of it must come to every group that was there before it, as things stand. */
+  /** Whether the batch must reach every group that existed before it, as far as is known now. */
   boolean owed() {
     boolean passed = placed() && topic.isBehind(partition, offset, topic.keeps);
     boolean retained = topic.sent - before + 2 * topic.delayed <= topic.keeps && !passed;

@@ -9,18 +9,18 @@ import io.blipmq.api.QoS;
  * @param expiresMillis when they may not be delivered any more; 0 for never
  */
 public record Terms(QoS qos, long dueMillis, long expiresMillis) {
-  /** At least once, at once, for ever. */
+  /** QoS 1, without a delay or a time to live. */
   public static final Terms AT_LEAST_ONCE = new Terms(QoS.AT_LEAST_ONCE, 0, 0);
 
-  /** At most once. */
+  /** QoS 0. */
   public static final Terms AT_MOST_ONCE = new Terms(QoS.AT_MOST_ONCE, 0, 0);
 
-  /** At least once, from that time on. */
+  /** Returns QoS 1 terms with a delay until this time. */
   public static Terms delayedUntil(long millis) {
     return new Terms(QoS.AT_LEAST_ONCE, millis, 0);
   }
 
-  /** At least once, before that time. */
+  /** Returns QoS 1 terms with an expiry at this time. */
   public static Terms expiringAt(long millis) {
     return new Terms(QoS.AT_LEAST_ONCE, 0, millis);
   }

@@ -5,17 +5,17 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A topic from its making to its deletion. Guarded by its {@link Promises}. */
+/** A topic from its creation to its deletion. Guarded by its {@link Promises}. */
 public final class TopicLife {
   final String name;
 
-  /** How many messages its retention keeps at the least. */
+  /** The least number of messages that its retention keeps. */
   long keeps;
 
   /** Messages sent to it, those that were refused included. */
   long sent;
 
-  /** Those of them that were delayed, and got their place later. */
+  /** How many of those messages were delayed, and so got their offset later. */
   long delayed;
 
   boolean deleted;
@@ -23,13 +23,13 @@ public final class TopicLife {
   /** Whether the broker that deleted it still runs. */
   boolean deletedNow;
 
-  /** When the log had that, by the model's clock; 0 if that is not known. */
+  /** When the log stored the deletion, by the model's clock; 0 if that is not known. */
   long deletionRecordedAt;
 
   /** For each partition and offset the number of the message there, plus one. */
   private final List<int[]> places = new ArrayList<>();
 
-  /** For each partition the offset behind the last that is known to have been given. */
+  /** For each partition, the offset after the last one that is known to be assigned. */
   private final List<Long> ends = new ArrayList<>();
 
   TopicLife(String name, long keeps) {
@@ -38,14 +38,14 @@ public final class TopicLife {
   }
 
   /**
-   * After the broker's end this one, of which all that was made may be lost, may have been replaced
-   * by an earlier one, whose deletion was.
+   * Notes that a crash may have replaced this topic with an earlier one of its name, if both the
+   * earlier one's deletion and this one's creation were lost.
    */
   void mayBe(TopicLife earlier) {
     keeps = Math.min(keeps, earlier.keeps);
   }
 
-  /** The number of another message that is known to be at a place, or null. */
+  /** Records a message's offset; returns the number of another message there, or null. */
   @Nullable Integer put(int partition, long offset, int number) {
     while (places.size() <= partition) {
       places.add(new int[16]);
@@ -65,12 +65,12 @@ public final class TopicLife {
     return null;
   }
 
-  /** Whether that many offsets, or more, are known to have been given behind one. */
+  /** Whether at least {@code many} offsets are known to be assigned after this one. */
   boolean isBehind(int partition, long offset, long many) {
     return partition < ends.size() && ends.get(partition) - offset > many;
   }
 
-  /** The place is free for another message. */
+  /** Frees an offset for another message. */
   void free(int partition, long offset) {
     places.get(partition)[Math.toIntExact(offset)] = 0;
   }

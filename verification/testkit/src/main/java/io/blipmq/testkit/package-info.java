@@ -1,6 +1,6 @@
 /**
- * What the broker promises, as a model that a test tells what it did and saw, and that throws when
- * a promise is broken.
+ * A model of the broker's guarantees. A test reports what it did and saw, and the model throws if a
+ * guarantee is violated.
  *
  * <pre>
  *   test ──▶ Promises        topics, messages sent and how that ended, ends of the broker
@@ -16,8 +16,8 @@
  * the order in which they happen; all methods may be called by any thread. It does not run the
  * broker and knows nothing of how it works.
  *
- * <p>What it relies on beside the promises themselves: the log of a broker is a sequence, so where
- * something is known to be durable, so is everything that was confirmed before that was sent.
+ * <p>It relies on one fact besides the guarantees: a broker's log is a sequence. So if a record is
+ * known to be durable, so is everything that was confirmed before that record was sent.
  */
 @NullMarked
 package io.blipmq.testkit;

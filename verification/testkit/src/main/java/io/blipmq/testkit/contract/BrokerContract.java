@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** What all contracts share: each test has a broker of its own. */
+/** The base class of all contracts; each test has its own broker. */
 public abstract class BrokerContract {
   static final Duration LONG = Duration.ofSeconds(30);
 

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What workers are promised, whichever broker is behind them. */
+/** The guarantees for workers, which embedded and remote brokers must both keep. */
 public abstract class JobContract extends BrokerContract {
   private static final SubscribeOptions GROUP = SubscribeOptions.group("g");
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What listeners are promised, whichever broker is behind them. */
+/** The guarantees for listeners, which embedded and remote brokers must both keep. */
 public abstract class ListeningContract extends BrokerContract {
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private Topic topic;

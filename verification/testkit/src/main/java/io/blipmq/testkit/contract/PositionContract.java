@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What positions, partitions and credit promise, whichever broker is behind them. */
+/** The guarantees of positions, partitions and credit, for embedded and remote brokers. */
 public abstract class PositionContract extends BrokerContract {
   private static final Duration MOMENT = Duration.ofMillis(20);
 

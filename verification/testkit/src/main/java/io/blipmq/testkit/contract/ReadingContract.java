@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What every way of reading promises, whichever broker is behind it. */
+/** The guarantees of every way to receive, for embedded and remote brokers. */
 public abstract class ReadingContract extends BrokerContract {
 
   private static Predicate<Delivery> is(String text) {

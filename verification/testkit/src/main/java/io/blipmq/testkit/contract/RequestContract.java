@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import org.junit.jupiter.api.Test;
 
-/** What requests and their answers are promised, whichever broker is between them. */
+/** The guarantees of requests and replies, for embedded and remote brokers. */
 public abstract class RequestContract extends BrokerContract {
   @Test
   void eachRequestGetsItsOwnAnswerWhoeverElseAsks() throws Exception {

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/** What recurring jobs promise. */
+/** The guarantees of recurring jobs. */
 public abstract class ScheduleContract extends BrokerContract {
   /** Not due while a test runs: the next such day is in 2044. */
   private static final String RARELY = "0 0 * FEB MON#5";

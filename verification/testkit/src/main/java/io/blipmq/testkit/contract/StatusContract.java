@@ -15,7 +15,7 @@ import io.blipmq.api.SubscribeOptions;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The ids, statuses and results of jobs, whichever broker is behind them. */
+/** The ids, statuses and results of jobs, for embedded and remote brokers. */
 public abstract class StatusContract extends BrokerContract {
   private static final SubscribeOptions GROUP = SubscribeOptions.group("g");
 

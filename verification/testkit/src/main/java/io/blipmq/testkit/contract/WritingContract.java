@@ -30,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** How one writes and manages, the same for a broker in this process and one behind a socket. */
+/** The guarantees of publishing and administration, for embedded and remote brokers. */
 public abstract class WritingContract extends BrokerContract {
   private static final SubscribeOptions EARLIEST =
       SubscribeOptions.unnamed().from(new StartPosition.Earliest());

@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real broker in a process of its own, as the launcher starts it, once or in several lives. One
- * thread starts and ends it.
+ * A real broker in its own process, started as the launcher does, and perhaps restarted. One thread
+ * starts and stops it.
  */
 public class DaemonProcess implements AutoCloseable {
   private static final Pattern STARTED =
@@ -40,7 +40,7 @@ public class DaemonProcess implements AutoCloseable {
   private @Nullable Process process;
 
   /**
-   * Not started yet.
+   * Creates the daemon without starting it.
    *
    * @param folder where it runs and where its output goes
    * @param jar blipmq.jar of the distribution
@@ -52,14 +52,14 @@ public class DaemonProcess implements AutoCloseable {
     this.patience = patience;
   }
 
-  // ---- what it is started with, in its next lives
+  // ---- settings for later starts
 
   /** Environment variables by name. */
   protected final Map<String, String> settings() {
     return settings;
   }
 
-  /** A command that prepares something and then becomes the JVM. */
+  /** A command prefix that prepares something, and then executes the JVM. */
   protected final List<String> wrapper() {
     return wrapper;
   }
@@ -68,14 +68,14 @@ public class DaemonProcess implements AutoCloseable {
     return jvmFlags;
   }
 
-  /** Those of the {@code blipmq} command. */
+  /** The arguments of the {@code blipmq} command. */
   protected final List<String> arguments() {
     return arguments;
   }
 
-  // ---- its life
+  // ---- starting and running
 
-  /** Starts it and does not wait. */
+  /** Starts the daemon without waiting. */
   protected final Process begin() {
     List<String> command = new ArrayList<>(wrapper);
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -95,7 +95,7 @@ public class DaemonProcess implements AutoCloseable {
     }
   }
 
-  /** Starts it and waits until it serves; how long that took. */
+  /** Starts the daemon and waits until it serves; returns how long that took. */
   protected final Duration beginAndWait() {
     long before = System.nanoTime();
     begin();
@@ -103,7 +103,7 @@ public class DaemonProcess implements AutoCloseable {
     return Duration.ofNanos(System.nanoTime() - before);
   }
 
-  /** Waits until one that has begun serves. */
+  /** Waits until the started daemon serves. */
   protected final void awaitServing() {
     long before = System.nanoTime();
     Process begun = process();
@@ -132,12 +132,12 @@ public class DaemonProcess implements AutoCloseable {
     return folder.resolve("broker-" + lives + "." + what);
   }
 
-  /** What it has written to standard output in this life. */
+  /** Returns what the daemon has written to standard output since its last start. */
   public final String output() {
     return read(file("out"));
   }
 
-  /** Likewise to standard error. */
+  /** Returns what the daemon has written to standard error since its last start. */
   public final String errors() {
     return read(file("err"));
   }
@@ -150,12 +150,12 @@ public class DaemonProcess implements AutoCloseable {
     }
   }
 
-  /** Where clients connect. */
+  /** Returns the port for clients. */
   public final int port() {
     return port;
   }
 
-  /** Where its metrics are. */
+  /** Returns the port for metrics. */
   public final int httpPort() {
     return httpPort;
   }
@@ -172,27 +172,27 @@ public class DaemonProcess implements AutoCloseable {
     return BlipMQ.connect(ConnectOptions.to("127.0.0.1:" + port));
   }
 
-  /** Resident memory now, in bytes; Linux. */
+  /** Returns the current resident memory in bytes. Linux only. */
   public final long residentBytes() {
     String status = read(Path.of("/proc/" + process().pid() + "/status"));
     Matcher line = Pattern.compile("VmRSS:\\s+(\\d+) kB").matcher(status);
     return line.find() ? Long.parseLong(line.group(1)) * 1_024 : 0;
   }
 
-  // ---- its end
+  // ---- stopping
 
-  /** SIGKILL. */
+  /** Kills the daemon with SIGKILL. */
   public final void kill() {
     process().destroyForcibly().onExit().join();
   }
 
-  /** SIGTERM, and waits for the end; the exit code. */
+  /** Sends SIGTERM, waits for the daemon to exit, and returns its exit code. */
   public final int stop() throws InterruptedException {
     process().destroy();
     return exitCode();
   }
 
-  /** Waits for the end; the exit code. */
+  /** Waits for the daemon to exit, and returns its exit code. */
   public final int exitCode() throws InterruptedException {
     if (!process().waitFor(END_SECONDS, TimeUnit.SECONDS)) {
       throw new AssertionError("the broker does not end: " + output());

@@ -10,7 +10,7 @@ import java.security.KeyStore;
 import java.util.Base64;
 
 /**
- * A certificate that signs itself, made by the JDK's keytool, and its key.
+ * A self-signed certificate, made by the JDK's keytool, and its key.
  *
  * @param certificate a PEM file
  * @param key a PEM file, PKCS#8
