@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Job;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.connectors.webhook.SigningKey;
 import java.io.IOException;
@@ -15,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -164,6 +168,31 @@ final class ConsoleSystemTest {
   }
 
   @Test
+  void followsAJobToItsResultOrItsError() throws Exception {
+    try (Consumer workers = broker.subscribe("exports", SubscribeOptions.group("workers"))) {
+      Job job = broker.enqueue("exports", Message.builder("report").keepResult().build());
+      Delivery delivery = workers.receive(LONG).orElseThrow();
+      ConsoleWindow page = console().go("topics/exports?tab=job");
+      page.fill("Job id", "none").press("Look up").see("is not a message id");
+      Awaitility.await()
+          .atMost(LONG)
+          .untilAsserted(
+              () -> assertThat(browser.complaints()).singleElement().asString().contains("400"));
+      page.fill("Job id", job.id()).press("Look up").see("A worker has it");
+      broker.reply(delivery, Message.of("<b>17 rows</b>")).join();
+      workers.ack(delivery);
+      page.see("A worker has finished it").see("<b>17 rows</b>").checkAccess();
+
+      page.go("publish").fill("Topic", "exports").press("Publish").see("Its id is");
+      delivery = workers.receive(LONG).orElseThrow();
+      workers.settle(new Settlement.Reject(List.of(delivery)), "<i>no such report</i>").join();
+      page.press("0-1-").see("It is a dead letter").see("<i>no such report</i>");
+      page.go("topics/exports?tab=messages&at=0").press("Status and result").see("17 rows");
+    }
+    broker.topics().delete("$dlq/exports/workers");
+  }
+
+  @Test
   void deliversAndCancelsDelayedMessages() throws Exception {
     Message later = Message.builder("Call Ada").delay(Duration.ofHours(2)).build();
     broker.topic("reminders").publishAsync(later).join();
@@ -275,6 +304,12 @@ final class ConsoleSystemTest {
         .checkAccess()
         .press("Save")
         .see("Ack deadline\n90s")
+        .see("running jobs are redelivered")
+        .press("Change")
+        .press("Apply the preset for jobs")
+        .press("Save")
+        .see("Retries\n32")
+        .see("running jobs stay with their workers")
         .press("Move")
         .see("2 messages will be redelivered")
         .checkAccess()

@@ -5,6 +5,7 @@ import { curlCommand, publishCommand } from './commands.js';
 import { explain } from './findings.js';
 import { bytes, time } from './format.js';
 import { icon } from './icons.js';
+import { jobLink } from './job.js';
 import { format, payload, payloadBytes } from './payload.js';
 
 /** @typedef {import('./app.js').app} App */
@@ -30,6 +31,7 @@ export function messageView(app, message, actions) {
         ${actions?.(message) ?? (app.may.publish ? html`<button class="small" @click=${() => again(app, message)}>Publish again</button>` : '')}
         ${app.may.watch && !message.topic.startsWith('$') ? html`<button class="small" @click=${() => explain(app, `Offset ${message.offset} of ${message.topic}`,
           { topic: message.topic, partition: message.partition, offset: message.offset })}>Who received it?</button>` : ''}
+        ${message.topic.startsWith('$') ? '' : html`<a class="button small" href=${jobLink(message.topic, `${message.partition}:${message.offset}`)}>Status and result</a>`}
         ${commands(app, message)}
       </div>
     </div>

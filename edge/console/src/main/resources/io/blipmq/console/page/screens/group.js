@@ -108,7 +108,8 @@ export default function group(app, pattern, name) {
       ${now?.ack_deadline_ms ? html`<section class="card" aria-label="Settings">
         <div class="title"><h2>Settings</h2><span class="space"></span>
           ${app.may.change ? html`<button class="small" @click=${() => configure(app, path, now)}>Change</button>` : ''}</div>
-        <dl class="body facts">${SETTINGS.map(([member, title]) => html`<dt>${title}</dt><dd>${shown(now, member)}</dd>`)}</dl>
+        <dl class="body facts">${SETTINGS.map(([member, title]) => html`<dt>${title}</dt><dd>${shown(now, member)}</dd>`)}
+          <dt>After a restart</dt><dd>${now.keep_leases ? 'running jobs stay with their workers' : 'running jobs are redelivered'}</dd></dl>
       </section>` : ''}
       ${now ? html`<section class="card" aria-label="Since the broker started">
         <div class="title"><h2>Since the broker started</h2></div>
@@ -136,12 +137,20 @@ function configure(app, path, group) {
     button: 'Save',
     body: () => html`<div class="fields">${SETTINGS.map(([member, title, hint]) => html`<label>${title} <small>${hint}</small>
         <input name=${member} type=${member.endsWith('_ms') ? 'text' : 'number'} min="0" value=${shown(group, member)} placeholder="default" autocomplete="off"
-          pattern=".*[A-Za-z].*" title=${member.endsWith('_ms') ? 'A duration with its unit, such as 30s or 5m' : ''}></label>`)}</div>
+          pattern=".*[A-Za-z].*" title=${member.endsWith('_ms') ? 'A duration with its unit, such as 30s or 5m' : ''}></label>`)}
+        <label class="check wide"><input type="checkbox" name="keep_leases" ?checked=${group.keep_leases}> Keep running jobs with their workers through a restart</label>
+        <label class="check wide"><input type="checkbox" name="preset"> Apply the preset for jobs, which keeps running jobs and retries for about a day</label></div>
       <p class="hint">Changes apply to all consumers immediately. Leave a field empty to use the broker’s default. A consumer that subscribes with its own values overwrites these.</p>`,
     submit: async data => {
       const changes = SETTINGS.map(([member]) => [member, String(data.get(member)).trim()])
         .filter(([member, text]) => text !== shown(group, member))
         .map(([member, text]) => [member, text === '' ? null : member.endsWith('_ms') ? text : Number(text)]);
+      if (data.has('keep_leases') !== (group.keep_leases ?? false)) {
+        changes.push(['keep_leases', data.has('keep_leases')]);
+      }
+      if (data.has('preset')) {
+        changes.push(['preset', 'jobs']);
+      }
       if (changes.length > 0) {
         await api.change('PUT', path, Object.fromEntries(changes));
         app.say(`The settings of ${group.group} were saved.`);

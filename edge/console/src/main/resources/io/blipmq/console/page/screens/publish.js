@@ -3,6 +3,7 @@ import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { head } from '../frame.js';
 import { icon } from '../icons.js';
+import { jobLink } from '../job.js';
 import { repeat } from '../directives/repeat.js';
 
 const TEMPLATES = 'blipmq-templates';
@@ -73,7 +74,7 @@ export default function publish(app) {
     busy = true;
     app.draw();
     const answer = await app.attempt(
-      api.change('POST', api.path('topics', topic, 'messages'), JSON.stringify(message) + '\n', {}, { 'Content-Type': 'application/x-ndjson' }));
+      api.change('POST', api.path('topics', topic, 'messages'), JSON.stringify(message) + '\n', { ids: true }, { 'Content-Type': 'application/x-ndjson' }));
     busy = false;
     done = answer && { topic, ...answer.results[0] };
     app.draw();
@@ -114,7 +115,8 @@ export default function publish(app) {
       <button class="primary" ?disabled=${busy}>Publish</button>
       <button type="button" @click=${save}>Save as template</button>
       <span role="status">${done ? html`<span class="tag ok">published</span> ${done.offset === undefined ? 'It will be delivered when it is due.' : html`
-        <a href=${`#${api.path('topics', done.topic)}?tab=messages&at=${done.offset}`}>Offset ${done.offset}</a> of partition ${done.partition}`}` : ''}</span>
+        <a href=${`#${api.path('topics', done.topic)}?tab=messages&at=${done.offset}`}>Offset ${done.offset}</a> of partition ${done.partition}.`}
+        ${done.ids ? html`Its id is <a class="mono" href=${jobLink(done.topic, done.ids[0])}>${done.ids[0]}</a>` : ''}` : ''}</span>
     </div>
   </div></form>`;
 

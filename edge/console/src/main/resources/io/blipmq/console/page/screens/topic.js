@@ -6,12 +6,13 @@ import { blipmq } from '../commands.js';
 import { bytes, compact, count, duration, number, rate } from '../format.js';
 import { head } from '../frame.js';
 import { groupsTable } from '../group-table.js';
+import { jobLookup } from '../job.js';
 import { messageBrowser } from '../messages.js';
 import { table } from '../table.js';
 import { tail } from '../tail.js';
 import { changeTopic, deleteTopic, purgeTopic } from '../topic-dialogs.js';
 
-const tabs = { '': 'Figures', messages: 'Messages', live: 'Live tail' };
+const tabs = { '': 'Figures', messages: 'Messages', live: 'Live tail', job: 'Job status' };
 
 /** @param {import('../app.js').app} app @param {string} name */
 export default function topic(app, name) {
@@ -39,7 +40,7 @@ export default function topic(app, name) {
     const wanted = app.query.get('tab') ?? (app.may.watch ? '' : 'messages');
     if (wanted !== tab) {
       tab = wanted;
-      part = tab === 'messages' ? messageBrowser(app, name) : tab === 'live' ? tail(app, name) : undefined;
+      part = tab === 'messages' ? messageBrowser(app, name) : tab === 'live' ? tail(app, name) : tab === 'job' ? jobLookup(app, name) : undefined;
     } else {
       part?.changed?.();
     }
@@ -116,7 +117,7 @@ export default function topic(app, name) {
             <button @click=${() => purgeTopic(app, name)}>Purge</button>
             <button class="danger" @click=${() => deleteTopic(app, name)}>Delete</button>` : ''}`,
       })}
-      <nav class="choice" aria-label="Parts">${Object.entries(tabs).filter(([value]) => value === 'messages' || app.may.watch).map(([value, title]) => html`
+      <nav class="choice" aria-label="Parts">${Object.entries(tabs).filter(([value]) => value === 'messages' || value === 'job' || app.may.watch).map(([value, title]) => html`
         <a href=${`#${api.path('topics', name)}${value ? `?tab=${value}` : ''}`} aria-current=${value === tab ? 'page' : 'false'}>${title}</a>`)}</nav>
       ${missing ? html`<p class="notice error">${missing}</p>` : part ? part.view() : now ? figures() : ''}`,
   };

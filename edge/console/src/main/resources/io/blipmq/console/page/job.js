@@ -1,0 +1,92 @@
+// Looks up a job by its id, and shows its status and its result.
+import { html } from './lit-html.js';
+import * as api from './api.js';
+import { ago, time } from './format.js';
+import { format, payload } from './payload.js';
+
+/** The tag and the meaning of each status. @type {Record<string, [string, string]>} */
+const STATUSES = {
+  scheduled: ['', 'It is delayed, and not due yet.'],
+  waiting: ['', 'It waits for a worker.'],
+  running: ['', 'A worker has it.'],
+  retrying: ['warning', 'An attempt has failed, and another will follow.'],
+  done: ['ok', 'A worker has finished it.'],
+  dead: ['error', 'It is a dead letter.'],
+  dropped: ['error', 'It will not be delivered.'],
+  unknown: ['warning', 'The broker does not know what became of it.'],
+};
+
+/** A job with one of these statuses is looked up again with each update of the live figures. */
+const UNFINISHED = ['scheduled', 'waiting', 'running', 'retrying'];
+
+/** Returns the address of a job's page. @param {string} topic @param {string} id */
+export const jobLink = (topic, id) => `#${api.path('topics', topic)}?tab=job&id=${encodeURIComponent(id)}`;
+
+/** @param {import('./app.js').app} app @param {string} topic */
+export function jobLookup(app, topic) {
+  /** @type {any} */
+  let job;
+  let failure = '';
+  let requests = 0;
+  let loading = false;
+
+  async function load() {
+    const request = ++requests;
+    const id = app.query.get('id');
+    let answer;
+    let error = '';
+    loading = true;
+    try {
+      answer = id ? await api.get(api.path('topics', topic, 'messages', id), { group: app.query.get('group') }) : undefined;
+    } catch (e) {
+      error = /** @type {Error} */ (e).message;
+    }
+    if (request === requests) {
+      [job, failure, loading] = [answer, error, false];
+      app.draw();
+    }
+  }
+
+  /** @param {SubmitEvent} event */
+  function submit(event) {
+    event.preventDefault();
+    const data = new FormData(/** @type {HTMLFormElement} */ (event.target));
+    app.set({ id: String(data.get('id')).trim(), group: String(data.get('group')).trim() });
+  }
+
+  function status() {
+    const [tag, meaning] = STATUSES[job.status] ?? ['', ''];
+    return html`<section class="card message" aria-label="Job">
+      <div class="title"><h2>Job</h2><span class=${`tag ${tag}`}>${job.status}</span></div>
+      <div class="body">
+        <p>${meaning} ${job.status === 'dead' && app.may.watch ? html`<a href="#/dead-letters">See the dead letters</a>` : ''}</p>
+        <dl class="facts">
+          <dt>Id</dt><dd class="mono">${job.id}</dd>
+          ${job.attempts ? html`<dt>Attempts</dt><dd>${job.attempts}</dd>` : ''}
+          ${job.due ? html`<dt>Due</dt><dd>${time(job.due)}, ${ago(job.due)}</dd>` : ''}
+          ${job.detail ? html`<dt>${job.status === 'dead' ? 'Error' : 'Detail'}</dt><dd>${job.detail}</dd>` : ''}
+        </dl>
+        ${job.result ? html`<h3>Result</h3>${payload(job.result, format(job.result))}` : ''}
+      </div>
+    </section>`;
+  }
+
+  load();
+
+  return {
+    changed: load,
+    tick() {
+      if (!loading && UNFINISHED.includes(job?.status)) {
+        load();
+      }
+    },
+    view: () => html`
+      <form class="filters" @submit=${submit}>
+        <input class="wide" name="id" required aria-label="Job id" placeholder="Job id" autocomplete="off" spellcheck="false" .value=${app.query.get('id') ?? ''}>
+        <input name="group" aria-label="Group" placeholder="Group (optional)" autocomplete="off" spellcheck="false" .value=${app.query.get('group') ?? ''}>
+        <button class="primary">Look up</button>
+      </form>
+      ${failure ? html`<p class="notice error" role="alert">${failure}</p>` : job ? status() : html`
+        <div class="card empty">Enter the id that a publish returned, or a partition and an offset such as 0:17.</div>`}`,
+  };
+}
