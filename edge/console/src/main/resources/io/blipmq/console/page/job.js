@@ -22,7 +22,7 @@ const UNFINISHED = ['scheduled', 'waiting', 'running', 'retrying'];
 /** Returns the address of a job's page. @param {string} topic @param {string} id */
 export const jobLink = (topic, id) => `#${api.path('topics', topic)}?tab=job&id=${encodeURIComponent(id)}`;
 
-/** @param {import('./app.js').app} app @param {string} topic */
+/** @param {typeof import('./app.js').app} app @param {string} topic */
 export function jobLookup(app, topic) {
   /** @type {any} */
   let job;
