@@ -1,7 +1,7 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.core.registry.PendingDeadLetters;
-import io.blipmq.core.subscription.ConsumerStatus;
+import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Subscription;
@@ -26,9 +26,10 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
         .forEach(found::add);
     // A request that is only waiting says nothing about the worker that sent it.
     boolean polled = subscription.progress().polled();
-    List<ConsumerStatus> consumers =
+    List<ConsumerState.Status> consumers =
         subscription.consumers().stream().filter(one -> !polled || one.inFlight() > 0).toList();
-    List<ConsumerStatus> nameless = consumers.stream().filter(one -> one.peer().isEmpty()).toList();
+    List<ConsumerState.Status> nameless =
+        consumers.stream().filter(one -> one.peer().isEmpty()).toList();
     if (nameless.size() > 1) {
       found.add(together(nameless));
     }
@@ -83,7 +84,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
     }
     Duration oldest =
         subscription.consumers().stream()
-            .map(ConsumerStatus::oldest)
+            .map(ConsumerState.Status::oldest)
             .max(Comparator.naturalOrder())
             .orElse(Duration.ZERO);
     if (oldest.compareTo(GroupCheck.PATIENCE) >= 0) {
@@ -151,7 +152,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
         "");
   }
 
-  private Finding consumer(ConsumerStatus consumer) {
+  private Finding consumer(ConsumerState.Status consumer) {
     boolean plural = Names.isPlural(consumer.peer());
     String why =
         consumer.inFlight() == 0
@@ -166,10 +167,13 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
   }
 
   /** Consumers without an address cannot be told apart, so they share one finding. */
-  private Finding together(List<ConsumerStatus> consumers) {
-    long inFlight = consumers.stream().mapToLong(ConsumerStatus::inFlight).sum();
+  private Finding together(List<ConsumerState.Status> consumers) {
+    long inFlight = consumers.stream().mapToLong(ConsumerState.Status::inFlight).sum();
     Duration oldest =
-        consumers.stream().map(ConsumerStatus::oldest).max(Comparator.naturalOrder()).orElseThrow();
+        consumers.stream()
+            .map(ConsumerState.Status::oldest)
+            .max(Comparator.naturalOrder())
+            .orElseThrow();
     return holder(
         Amounts.count(consumers.size(), "consumer") + " hold",
         inFlight,

@@ -455,7 +455,7 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /** Returns its status; the subscription's lock is held. */
-  ConsumerStatus status() {
+  Status status() {
     long now = subscription.services().nanos();
     Duration since =
         Duration.ofNanos(
@@ -465,7 +465,7 @@ public final class ConsumerState implements AutoCloseable {
                     .min()
                     .orElse(now));
     boolean more = byBytes && creditBytes <= 0;
-    return new ConsumerStatus(peer(), more ? 0 : credit, inFlight.size(), since);
+    return new Status(peer(), more ? 0 : credit, inFlight.size(), since);
   }
 
   void signal() {
@@ -685,6 +685,16 @@ public final class ConsumerState implements AutoCloseable {
       });
     }
   }
+
+  /**
+   * The status of a consumer.
+   *
+   * @param peer as {@link ConsumerState#peer}
+   * @param credit how many more messages it may take now
+   * @param inFlight the number of its unsettled messages
+   * @param oldest how long it has had the oldest of them; zero if it has none
+   */
+  public record Status(String peer, long credit, int inFlight, Duration oldest) {}
 
   /** An action on deliveries. */
   sealed interface Disposition {

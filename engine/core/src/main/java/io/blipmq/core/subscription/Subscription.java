@@ -737,7 +737,7 @@ public final class Subscription {
   }
 
   /** Returns the status of each consumer. */
-  public List<ConsumerStatus> consumers() {
+  public List<ConsumerState.Status> consumers() {
     return lock.call(() -> consumers.stream().map(ConsumerState::status).toList());
   }
 
