@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The tables of docs/mqtt-clauses.md and the tests say the same: a clause that a test names is in
- * its version's table with that test, and nothing else is.
+ * its version's column with that test, and nothing else is.
  */
 final class ClausesTest {
   private static final Path PAGE = Path.of("../../docs/mqtt-clauses.md");
@@ -36,8 +36,7 @@ final class ClausesTest {
   private static final Pattern WRAPPED = Pattern.compile(" ?\"\\s*\\+\\s*\" ?|\\s*\\n\\s*\\* ");
 
   /** One or more clauses that have the same tests, separated by commas. */
-  private static final Pattern ROW =
-      Pattern.compile("\\| (MQTT-[^|]+) \\| ([^|]+) \\| ([^|]+) \\|");
+  private static final Pattern CELL = Pattern.compile("(MQTT-[^:]+): (.+)");
 
   @Test
   void everyClauseHasTheTestsThatNameItOrAReason() throws IOException {
@@ -62,17 +61,21 @@ final class ClausesTest {
   /** What the page says of each clause: tests, or why there is none. */
   private static Map<String, String> page() throws IOException {
     Map<String, String> clauses = new TreeMap<>();
-    String version = "";
+    List<String> columns = List.of();
     for (String line : Files.readAllLines(PAGE)) {
-      if (line.startsWith("## ")) {
-        version = line.contains("3.1.1") ? "3.1.1: " : "";
-      }
-      Matcher row = ROW.matcher(line);
-      if (row.matches()) {
-        for (String clause : row.group(1).split(", ", -1)) {
-          assertThat(clause).matches("MQTT-\\d+\\.\\d+\\.\\d+-\\d+");
-          String before = clauses.put(version + clause.replace("MQTT-", ""), row.group(3));
-          assertThat(before).as("%s is there once", clause).isNull();
+      List<String> cells = Stream.of(line.split("\\|", -1)).map(String::strip).toList();
+      if (cells.contains("requirement")) {
+        columns = cells;
+      } else if (line.startsWith("| ")) {
+        for (int i = 2; i < cells.size() - 1; i++) {
+          Matcher cell = CELL.matcher(cells.get(i));
+          assertThat(cell.matches()).as("%s names clauses and their tests", line).isTrue();
+          String version = columns.get(i).contains("3.1.1") ? "3.1.1: " : "";
+          for (String clause : cell.group(1).split(", ", -1)) {
+            assertThat(clause).matches("MQTT-\\d+\\.\\d+\\.\\d+-\\d+");
+            String before = clauses.put(version + clause.replace("MQTT-", ""), cell.group(2));
+            assertThat(before).as("%s is there once", clause).isNull();
+          }
         }
       }
     }
