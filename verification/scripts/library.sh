@@ -90,7 +90,7 @@ END
 
 expect "the BOM in README.md" "$(versions docs/library.md)" "$(versions README.md)"
 project shop README.md docs/library.md docs/testing.md
-source_of shop/src/main/java/shop/FirstOrder.java README.md
+source_of shop/src/main/java/shop/FirstJob.java README.md
 source_of shop/src/main/java/shop/FirstBill.java docs/library.md
 source_of shop/src/test/java/shop/BillingTest.java docs/testing.md
 echo "module shop { requires io.blipmq.api; }" >"$work/shop/src/main/java/module-info.java"
@@ -111,7 +111,7 @@ blipmq=$work/blipmq
 printf '#!/bin/sh\nexec "%s" -jar "%s" "$@"\n' "$java" "$broker_jar" >"$blipmq"
 chmod +x "$blipmq"
 start broker
-orders=0
+runs=0
 for home in "$JAVA_HOME" /usr/lib/jvm/*; do
   [[ -x $home/bin/java && ! -L $home ]] && (($(jdk_version "$home") >= 21)) || continue
   for path in "-cp target/classes:$work/lib/* shop." "-p target/classes:$work/lib -m shop/shop."; do
@@ -119,13 +119,12 @@ for home in "$JAVA_HOME" /usr/lib/jvm/*; do
     # shellcheck disable=SC2086 # options and their values
     run "billed: one pair of shoes" ${path}FirstBill
     # shellcheck disable=SC2086
-    run "" ${path}FirstOrder
+    run "shipped: two hats" ${path}FirstJob
     set +f
-    orders=$((orders + 1))
+    runs=$((runs + 1))
   done
 done
-expect "orders" "$(yes 'one pair of shoes' | head -n "$orders")" \
-  "$(blip sub orders --from earliest --count "$orders")"
+expect "jobs" "$(yes 'two hats' | head -n "$runs")" "$(blip sub parcels --from earliest --count "$runs")"
 
 project spring docs/spring.md
 source_of spring/src/main/java/shop/ShopApplication.java docs/spring.md application
