@@ -67,7 +67,7 @@ record SegmentExplainer(Broker broker, Optional<Journal> journal)
             "segment-held",
             Severity.INFO,
             title,
-            "Group %s of %s has unsettled messages in it.".formatted(group, holder.topic()),
+            "Group \"%s\" of \"%s\" has unsettled messages in it.".formatted(group, holder.topic()),
             "Consume them, or delete the group if it is no longer needed.")
         .about(holder.topic(), group)
         .with(new Action.ExplainGroup(holder.topic(), group));

@@ -56,7 +56,7 @@ class DeadLetterExplanationTest {
     reject("mail/normal", "mail/+", GROUP, 2);
     engine = engine.restart();
     assertThat(group("mail/+").getFirst().title())
-        .isEqualTo("Group g of mail/+ has 3 dead letters");
+        .isEqualTo("Group \"g\" of \"mail/+\" has 3 dead letters");
     assertThat(group("mail/+").stream().skip(1).map(Finding::why))
         .containsExactlyInAnyOrder(
             "1 dead letter is in $dlq/mail/urgent/g. The last attempt was rejected by the worker"

@@ -118,7 +118,7 @@ final class GroupExplanationTest {
     engine.advance(Duration.ofMinutes(5));
 
     assertThat(group().getFirst().title())
-        .isEqualTo("Group billing of orders has held a message for 5 minutes");
+        .isEqualTo("Group \"billing\" of \"orders\" has held a message for 5 minutes");
   }
 
   @Test
@@ -132,7 +132,7 @@ final class GroupExplanationTest {
     assertThat(group())
         .extracting(Finding::title)
         .containsExactly(
-            "Group billing of orders is making progress",
+            "Group \"billing\" of \"orders\" is making progress",
             "7 consumers hold 7 unacknowledged messages");
 
     engine.advance(Duration.ofSeconds(31));

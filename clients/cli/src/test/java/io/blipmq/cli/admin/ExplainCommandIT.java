@@ -46,7 +46,7 @@ final class ExplainCommandIT {
             Run run = served.run();
             assertThat(run.exit("explain")).isZero();
             assertThat(run.outText())
-                .startsWith("WARNING: Group billing of orders has given up on messages\n")
+                .startsWith("WARNING: Group \"billing\" of \"orders\" has given up on messages\n")
                 .contains("\n  $ blipmq resend orders --group billing\n");
           });
       Run run = served.run();

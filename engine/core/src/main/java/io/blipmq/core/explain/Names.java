@@ -34,7 +34,7 @@ final class Names {
           ? "MQTT session " + subscription.name()
           : "MQTT client " + subscription.name();
     }
-    String kind = subscription.named() ? "Group " : "Subscription ";
-    return kind + subscription.name() + " of " + subscription.pattern();
+    String kind = subscription.named() ? "Group" : "Subscription";
+    return "%s \"%s\" of \"%s\"".formatted(kind, subscription.name(), subscription.pattern());
   }
 }
