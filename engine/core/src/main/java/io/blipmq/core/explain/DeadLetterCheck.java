@@ -59,7 +59,8 @@ record DeadLetterCheck(EngineView engine) implements Check {
     return new Finding(
             "dead-letters",
             acknowledged < letters ? Severity.WARNING : Severity.INFO,
-            "Group \"%s\" of \"%s\" has given up on messages".formatted(count.group(), count.topic()),
+            "Group \"%s\" of \"%s\" has given up on messages"
+                .formatted(count.group(), count.topic()),
             "%s in %s. %s%s"
                 .formatted(
                     Plural.subject(letters, "dead letter", "is", "are"),
