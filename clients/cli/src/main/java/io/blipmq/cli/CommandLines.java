@@ -60,10 +60,15 @@ import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.MissingParameterException;
@@ -71,69 +76,97 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Puts the commands together, and says how their errors end. */
+/** Builds the tree of commands, and turns their errors into messages and exit codes. */
 final class CommandLines {
+  /** These subcommands describe the others, so they need the whole tree. */
+  private static final Set<String> DESCRIBE_ALL = Set.of("completion", "help");
+
   private CommandLines() {}
 
-  /** The whole {@code blipmq} command. */
-  static CommandLine of(Shell shell, Function<ConnectOptions, BlipMQ> connector, Daemon daemon) {
-    return build(shell, connector, daemon, new ArgumentFiles());
+  /**
+   * Builds as much of {@code blipmq} as these arguments need. If the first one names a subcommand,
+   * the others are left out, because building them all takes longer than most commands run.
+   */
+  static CommandLine of(
+      Shell shell, Function<ConnectOptions, BlipMQ> connector, Daemon daemon, String... arguments) {
+    return build(shell, connector, daemon, new ArgumentFiles(), arguments);
   }
 
   private static CommandLine build(
-      Shell shell, Function<ConnectOptions, BlipMQ> connector, Daemon daemon, ArgumentFiles files) {
+      Shell shell,
+      Function<ConnectOptions, BlipMQ> connector,
+      Daemon daemon,
+      ArgumentFiles files,
+      String[] typed) {
     var blipmq = new Blipmq(shell, connector);
-    var start = new CommandLine(new StartCommand(daemon));
-    CommandLine command = new CommandLine(blipmq).addSubcommand(start);
-    StartCommand.describe(start);
+    Map<String, Supplier<Object>> subcommands = subcommands(blipmq, daemon);
+    if (typed.length > 0 && subcommands.containsKey(typed[0]) && !DESCRIBE_ALL.contains(typed[0])) {
+      subcommands.keySet().retainAll(Set.of(typed[0]));
+    }
+    var command = new CommandLine(blipmq);
+    subcommands.forEach((name, subcommand) -> command.addSubcommand(name, subcommand.get()));
+    Optional.ofNullable(command.getSubcommands().get("start")).ifPresent(StartCommand::describe);
     command
-        .addSubcommand(new PubCommand(blipmq))
-        .addSubcommand(new PubFileCommand(blipmq))
-        .addSubcommand(new SubCommand(blipmq))
-        .addSubcommand(new JobCommand(blipmq))
-        .addSubcommand(new UnsubCommand(blipmq))
-        .addSubcommand(new SeekCommand(blipmq))
-        .addSubcommand(new ResendCommand(blipmq))
-        .addSubcommand(
-            listing(new GroupsCommand(blipmq)).addSubcommand(new GroupSettingsCommand(blipmq)))
-        .addSubcommand(
-            listing(new DeadLettersCommand(blipmq))
-                .addSubcommand(new DeadLetterShowCommand(blipmq)))
-        .addSubcommand(listing(new DelayedCommand(blipmq)))
-        .addSubcommand(
-            listing(new SchedulesCommand(blipmq)).addSubcommand(new ScheduleDeclareCommand(blipmq)))
-        .addSubcommand(topics(blipmq))
-        .addSubcommand(new StatsCommand(blipmq))
-        .addSubcommand(new TopCommand(blipmq))
-        .addSubcommand(new ExplainCommand(blipmq))
-        .addSubcommand(new BackupCommand(blipmq))
-        .addSubcommand(new RestoreCommand(blipmq))
-        .addSubcommand(cluster(blipmq))
-        .addSubcommand(listing(new ConnectionsCommand(blipmq)))
-        .addSubcommand(listing(new SessionsCommand(blipmq)))
-        .addSubcommand(listing(new RetainedCommand(blipmq)))
-        .addSubcommand(listing(new KeysCommand(blipmq)))
-        .addSubcommand(new PasswdCommand(blipmq))
-        .addSubcommand(new ConnectorsCommand(blipmq))
-        .addSubcommand(new SettingsCommand(blipmq))
-        .addSubcommand(new AuditCommand(blipmq))
-        .addSubcommand(wal(blipmq))
-        .addSubcommand(new BenchCommand(blipmq))
-        .addSubcommand(new CompletionCommand(blipmq))
-        .addSubcommand(new VersionCommand(blipmq))
-        .addSubcommand(new HelpCommand())
         .setExpandAtFiles(false)
         .setOut(new PrintWriter(shell.out(), true, StandardCharsets.UTF_8))
         .setColorScheme(CommandLine.Help.defaultColorScheme(Ansi.OFF))
         .setParameterExceptionHandler((error, arguments) ->
             files
                 .expand(error, arguments)
-                .map(expanded -> build(shell, connector, daemon, files).execute(expanded))
+                .map(expanded -> build(shell, connector, daemon, files, expanded).execute(expanded))
                 .orElseGet(() -> usage(error, arguments, blipmq)))
         .setExecutionExceptionHandler((error, _, _) -> failure(error, blipmq));
     registerConverters(command);
     HelpPages.layOut(command);
     return command;
+  }
+
+  /** Returns a factory for each subcommand, in the order of the help page. */
+  private static Map<String, Supplier<Object>> subcommands(Blipmq blipmq, Daemon daemon) {
+    Map<String, Supplier<Object>> all = new LinkedHashMap<>();
+    all.put("start", () -> new StartCommand(daemon));
+    all.put("pub", () -> new PubCommand(blipmq));
+    all.put("pubfile", () -> new PubFileCommand(blipmq));
+    all.put("sub", () -> new SubCommand(blipmq));
+    all.put("job", () -> new JobCommand(blipmq));
+    all.put("unsub", () -> new UnsubCommand(blipmq));
+    all.put("seek", () -> new SeekCommand(blipmq));
+    all.put("resend", () -> new ResendCommand(blipmq));
+    all.put(
+        "groups",
+        () -> listing(new GroupsCommand(blipmq)).addSubcommand(new GroupSettingsCommand(blipmq)));
+    all.put(
+        "dead-letters",
+        () ->
+            listing(new DeadLettersCommand(blipmq))
+                .addSubcommand(new DeadLetterShowCommand(blipmq)));
+    all.put("delayed", () -> listing(new DelayedCommand(blipmq)));
+    all.put(
+        "schedules",
+        () ->
+            listing(new SchedulesCommand(blipmq))
+                .addSubcommand(new ScheduleDeclareCommand(blipmq)));
+    all.put("topics", () -> topics(blipmq));
+    all.put("stats", () -> new StatsCommand(blipmq));
+    all.put("top", () -> new TopCommand(blipmq));
+    all.put("explain", () -> new ExplainCommand(blipmq));
+    all.put("backup", () -> new BackupCommand(blipmq));
+    all.put("restore", () -> new RestoreCommand(blipmq));
+    all.put("cluster", () -> cluster(blipmq));
+    all.put("connections", () -> listing(new ConnectionsCommand(blipmq)));
+    all.put("sessions", () -> listing(new SessionsCommand(blipmq)));
+    all.put("retained", () -> listing(new RetainedCommand(blipmq)));
+    all.put("keys", () -> listing(new KeysCommand(blipmq)));
+    all.put("passwd", () -> new PasswdCommand(blipmq));
+    all.put("connectors", () -> new ConnectorsCommand(blipmq));
+    all.put("settings", () -> new SettingsCommand(blipmq));
+    all.put("audit", () -> new AuditCommand(blipmq));
+    all.put("wal", () -> wal(blipmq));
+    all.put("bench", () -> new BenchCommand(blipmq));
+    all.put("completion", () -> new CompletionCommand(blipmq));
+    all.put("version", () -> new VersionCommand(blipmq));
+    all.put("help", HelpCommand::new);
+    return all;
   }
 
   private static void registerConverters(CommandLine command) {

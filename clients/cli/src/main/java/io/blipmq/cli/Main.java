@@ -51,7 +51,7 @@ public final class Main {
     System.exit(
         start.isPresent()
             ? daemon.run(start.get().config(), start.get().settings(), start.get().checkOnly())
-            : CommandLines.of(shell, BlipMQ::connect, daemon).execute(arguments));
+            : CommandLines.of(shell, BlipMQ::connect, daemon, arguments).execute(arguments));
   }
 
   /** Java replaces bytes that it cannot decode with U+FFFD, which a name may also really have. */

@@ -48,10 +48,10 @@ public final class Run {
   }
 
   public int exit(String... arguments) {
-    return commandLine().execute(arguments);
+    return commandLine(arguments).execute(arguments);
   }
 
-  CommandLine commandLine() {
+  CommandLine commandLine(String... arguments) {
     Shell shell =
         new Shell(
             in,
@@ -61,7 +61,7 @@ public final class Run {
             interactive,
             name -> environment.get(name),
             interruption);
-    return CommandLines.of(shell, connector, daemon);
+    return CommandLines.of(shell, connector, daemon, arguments);
   }
 
   public String outText() {

@@ -152,6 +152,21 @@ final class UsageTest {
                 .collect(Collectors.joining(", ")));
   }
 
+  @Test
+  void buildsOnlyTheCommandThatIsNamedFirst() {
+    CommandLine whole = Run.with(broker).commandLine();
+    List<String> names = new ArrayList<>(whole.getSubcommands().keySet());
+    names.removeAll(List.of("completion", "help"));
+
+    for (String name : names) {
+      CommandLine part = Run.with(broker).commandLine(name, "--json");
+      assertThat(part.getSubcommands()).containsOnlyKeys(name);
+      assertThat(part.getSubcommands().values())
+          .map(CommandLine::getCommandName)
+          .containsExactly(name);
+    }
+  }
+
   /** With those below it. */
   private static Stream<String> commands(String name, CommandLine command) {
     return Stream.concat(

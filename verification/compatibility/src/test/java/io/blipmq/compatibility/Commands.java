@@ -16,6 +16,7 @@ import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,7 +50,7 @@ final class Commands {
     var in = new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8));
     var out = new ByteArrayOutputStream();
     var err = new ByteArrayOutputStream();
-    CommandLine command = commandLine(in, out, err, environment);
+    CommandLine command = commandLine(in, out, err, environment, arguments);
     // A subscriber whose message never comes ends like one that somebody interrupts.
     Thread thread = Thread.currentThread();
     var overdue = new CompletableFuture<Boolean>().completeOnTimeout(true, 40, TimeUnit.SECONDS);
@@ -70,7 +71,8 @@ final class Commands {
   static List<Facts> describe() throws ReflectiveOperationException {
     OutputStream none = OutputStream.nullOutputStream();
     List<Facts> all = new ArrayList<>();
-    describe("blipmq", commandLine(InputStream.nullInputStream(), none, none, Map.of()), all);
+    CommandLine whole = commandLine(InputStream.nullInputStream(), none, none, Map.of(), List.of());
+    describe("blipmq", whole, all);
     return all;
   }
 
@@ -93,7 +95,11 @@ final class Commands {
   }
 
   private static CommandLine commandLine(
-      InputStream in, OutputStream out, OutputStream err, Map<String, String> environment)
+      InputStream in,
+      OutputStream out,
+      OutputStream err,
+      Map<String, String> environment,
+      List<String> arguments)
       throws ReflectiveOperationException {
     UnaryOperator<@Nullable String> variables = name -> name == null ? null : environment.get(name);
     Object interruption = method("Interruption", "byHand").invoke(null, Thread.currentThread());
@@ -115,16 +121,16 @@ final class Commands {
     shell.setAccessible(true);
     Class<?> daemon = part("Daemon");
     Function<ConnectOptions, BlipMQ> connector = BlipMQ::connect;
-    return (CommandLine)
-        method("CommandLines", "of")
-            .invoke(
-                null,
-                shell.newInstance(Stream.of(shell.getParameterTypes()).map(parts::get).toArray()),
-                connector,
-                Proxy.newProxyInstance(
-                    daemon.getClassLoader(),
-                    new Class<?>[] {daemon},
-                    (_, _, given) -> check(given)));
+    Object[] values = {
+      shell.newInstance(Stream.of(shell.getParameterTypes()).map(parts::get).toArray()),
+      connector,
+      Proxy.newProxyInstance(
+          daemon.getClassLoader(), new Class<?>[] {daemon}, (_, _, given) -> check(given)),
+      arguments.toArray(String[]::new)
+    };
+    // Earlier releases do not take the arguments.
+    Method of = method("CommandLines", "of");
+    return (CommandLine) of.invoke(null, Arrays.copyOf(values, of.getParameterCount()));
   }
 
   @SuppressWarnings(

@@ -164,12 +164,12 @@ final class DocumentationSystemTest {
   private static void moveIn(Path home) throws Exception {
     Files.createDirectories(home.resolve(".local/bin"));
     Path command = home.resolve("blipmq");
-    // With -v, because a terminal gets those words too.
+    // With -v, which prints what a terminal would show. After the command's name it costs less.
     String java =
         "'" + java() + "' -XX:+UseSerialGC '" + String.join("' '", QuickStart.commandFlags()) + "'";
     String nodes = " '-Dblipmq.daemon=-XX:+UseSerialGC -XX:TieredStopAtLevel=1'"; // of the demo
-    Files.writeString(
-        command, "#!/bin/sh\nexec " + java + nodes + " -jar '" + Daemon.jar() + "' -v \"$@\"\n");
+    String start = "exec " + java + nodes + " -jar '" + Daemon.jar() + "'";
+    Files.writeString(command, "#!/bin/sh\nname=$1\nshift\n" + start + " \"$name\" -v \"$@\"\n");
     assertThat(command.toFile().setExecutable(true)).isTrue();
     Files.write(home.resolve("photo.jpg"), new byte[] {(byte) 0xff, (byte) 0xd8, 0, '\n'});
     Files.writeString(home.resolve("app.log"), "started\nready\n");
