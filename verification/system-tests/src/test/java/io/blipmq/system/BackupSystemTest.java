@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,11 +59,16 @@ final class BackupSystemTest {
     }
   }
 
-  private static void publish(BlipMQ client, AtomicInteger confirmed, AtomicBoolean over) {
+  /** Publishes at full speed while a backup copies, and slowly while the command's JVM starts. */
+  private void publish(BlipMQ client, AtomicInteger confirmed, AtomicBoolean over) {
     Topic topic = client.topic("t");
+    Path copying = folder.resolve("backup/incoming");
     while (!over.get()) {
       topic.publishAsync(Message.of(confirmed.get() + TEXT)).join();
       confirmed.incrementAndGet();
+      if (!Files.exists(copying)) {
+        LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
+      }
     }
   }
 

@@ -23,6 +23,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,16 +44,20 @@ final class BridgeKillSystemTest {
   /** What gets through between one kill and the next. */
   private static final int MESSAGES = 500;
 
+  /** A writer goes on for this many messages after a wait, so that a kill falls into traffic. */
+  private static final int OVERRUN = 5_000;
+
   private static final int KEYS = 3;
   private static final Duration LONG = Duration.ofSeconds(100);
 
   @TempDir Path nearFolder;
   @TempDir Path farFolder;
 
-  /** Publishes numbers as fast as they are confirmed, each with one of a few keys. */
+  /** Publishes the allowed numbers as fast as they are confirmed, each with one of a few keys. */
   private static final class Writer implements AutoCloseable {
     private final BlipMQ broker;
     private final Queue<Integer> confirmed = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger allowed = new AtomicInteger();
     private final Thread thread;
     private volatile boolean open = true;
 
@@ -62,7 +68,7 @@ final class BridgeKillSystemTest {
 
     private void publish(String topic) {
       Semaphore window = new Semaphore(100);
-      for (int i = 0; open; i++) {
+      for (int i = 0; awaitAllowance(); i++) {
         int number = i;
         window.acquireUninterruptibly();
         var _ =
@@ -79,8 +85,13 @@ final class BridgeKillSystemTest {
       window.acquireUninterruptibly(100);
     }
 
-    void await(int messages) {
-      Awaitility.await().atMost(LONG).until(() -> confirmed.size() >= messages);
+    /** Returns false once the writer has been stopped. */
+    private boolean awaitAllowance() {
+      while (open && allowed.get() == 0) {
+        LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
+      }
+      allowed.decrementAndGet();
+      return open;
     }
 
     Set<Integer> stop() throws InterruptedException {
@@ -94,6 +105,20 @@ final class BridgeKillSystemTest {
       open = false;
       broker.close();
     }
+  }
+
+  /** Lets the writers publish, and waits until each has had more messages confirmed. */
+  private static void awaitMore(Writer... writers) {
+    Map<Writer, Integer> goals = new HashMap<>();
+    for (Writer writer : writers) {
+      goals.put(writer, writer.confirmed.size() + MESSAGES);
+      writer.allowed.set(MESSAGES + OVERRUN);
+    }
+    goals.forEach((writer, goal) ->
+        Awaitility.await()
+            .atMost(LONG)
+            .pollInterval(Duration.ofMillis(2))
+            .until(() -> writer.confirmed.size() >= goal));
   }
 
   private static Daemon daemon(Path folder) {
@@ -118,12 +143,12 @@ final class BridgeKillSystemTest {
           Writer down = new Writer(far.client(), "down/t");
           Writer both = new Writer(near.client(), "both")) {
         for (int kill = 1; kill <= KILLS; kill++) {
-          up.await(kill * MESSAGES);
-          down.await(kill * MESSAGES);
+          awaitMore(up, down, both);
           Daemon victim = kill % 2 == 0 ? near : far;
           victim.kill();
           victim.start();
         }
+        awaitMore(up, down, both);
         checkArrived(far, "up/t", up.stop());
         checkArrived(near, "down/t", down.stop());
         checkArrived(far, "both", both.stop());

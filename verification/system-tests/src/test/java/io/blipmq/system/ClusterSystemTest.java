@@ -25,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -69,6 +70,7 @@ class ClusterSystemTest {
     private final BitSet read = new BitSet();
     private final Consumer consumer;
     private final Future<Void> published;
+    private volatile Duration pause = Duration.ZERO;
 
     Traffic(String topic) {
       this.topic = topic;
@@ -88,8 +90,22 @@ class ClusterSystemTest {
         }
         window.clear();
         confirmed.addAndGet(50);
+        LockSupport.parkNanos(pause.toNanos());
       }
       return null;
+    }
+
+    /** Starts a node. Traffic is slow while its JVM starts, and at full speed as it catches up. */
+    void start(String name) {
+      pause = Duration.ofMillis(100);
+      cluster.node(name).start();
+      pause = Duration.ZERO;
+      cluster.awaitReady(name);
+    }
+
+    void restart(String name) throws InterruptedException {
+      assertThat(cluster.node(name).stop()).isZero();
+      start(name);
     }
 
     /** Waits until more has been confirmed than now. */
@@ -136,8 +152,7 @@ class ClusterSystemTest {
       assertThat(traffic.publisher.topic("ids").publishAsync(once).get().offset())
           .as("the next leader knows the id")
           .isEqualTo(Confirmation.UNKNOWN_OFFSET);
-      cluster.node(killed).start();
-      cluster.awaitReady(killed);
+      traffic.start(killed);
       traffic.goesOn();
       traffic.check();
     }
@@ -150,21 +165,15 @@ class ClusterSystemTest {
       String last = cluster.leader();
       for (String name : cluster.names()) {
         if (!name.equals(last)) {
-          restart(name);
+          traffic.restart(name);
           traffic.goesOn();
         }
       }
       cluster.moveLeader();
-      restart(last);
+      traffic.restart(last);
       traffic.goesOn();
       traffic.check();
     }
-  }
-
-  private static void restart(String name) throws Exception {
-    assertThat(cluster.node(name).stop()).isZero();
-    cluster.node(name).start();
-    cluster.awaitReady(name);
   }
 
   // ---- what a node says that does not lead

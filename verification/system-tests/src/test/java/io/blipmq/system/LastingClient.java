@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.eclipse.paho.client.mqttv3.IMqttDeliveryToken;
@@ -36,6 +37,7 @@ final class LastingClient implements MqttCallbackExtended, AutoCloseable {
   private final Set<Integer> unsure = ConcurrentHashMap.newKeySet();
 
   private final AtomicInteger tried = new AtomicInteger();
+  private volatile int limit;
   private volatile boolean open = true;
 
   LastingClient(int port, String name) throws MqttException {
@@ -72,7 +74,12 @@ final class LastingClient implements MqttCallbackExtended, AutoCloseable {
     client.disconnectForcibly(0, 1, false);
   }
 
-  /** Publishes one number after the other, as fast as they are acknowledged, in a thread. */
+  /** Lets the publishing thread send that many more messages; it then waits for the next call. */
+  void allow(int messages) {
+    limit = tried.get() + messages;
+  }
+
+  /** Starts a thread that publishes the allowed numbers as fast as they are acknowledged. */
   void publishAsLongAsOpen(String topic, int qos) {
     publishing =
         Thread.startVirtualThread(() -> {
@@ -80,17 +87,16 @@ final class LastingClient implements MqttCallbackExtended, AutoCloseable {
             if (isReady()) {
               publish(topic, qos);
             } else {
-              Awaitility.await()
-                  .atMost(Duration.ofSeconds(100))
-                  .pollInterval(Duration.ofMillis(1))
-                  .until(() -> !open || isReady());
+              LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
             }
           }
         });
   }
 
   private boolean isReady() {
-    return client.isConnected() && tried.get() - unsure.size() - completed.get() < WINDOW;
+    return client.isConnected()
+        && tried.get() < limit
+        && tried.get() - unsure.size() - completed.get() < WINDOW;
   }
 
   private void publish(String topic, int qos) {

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.testkit.daemon.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +27,9 @@ class MqttKillSystemTest {
 
   /** The least that gets through between one SIGKILL and the next. */
   private static final int MESSAGES = 300;
+
+  /** The writer goes on for this many messages after a wait, so that a kill falls into traffic. */
+  private static final int OVERRUN = 2_000;
 
   private static final Duration LONG = Duration.ofSeconds(100);
 
@@ -70,7 +75,7 @@ class MqttKillSystemTest {
       for (LastingClient client : readers) {
         Awaitility.await()
             .atMost(LONG)
-            .untilAsserted(() -> assertThat(client.got()).as(client.name()).containsAll(all));
+            .untilAsserted(() -> assertThat(missing(client, all)).as(client.name()).isEmpty());
       }
       if (qos == 2) {
         // All have the same, in the order in which the broker has it.
@@ -80,8 +85,15 @@ class MqttKillSystemTest {
     }
   }
 
+  /** AssertJ's containsAll would take quadratic time. */
+  private static List<Integer> missing(LastingClient client, List<Integer> all) {
+    Set<Integer> got = new HashSet<>(client.got());
+    return all.stream().filter(number -> !got.contains(number)).toList();
+  }
+
   private static void awaitMore(LastingClient writer, int messages) {
     int completed = writer.completed() + messages;
+    writer.allow(messages + OVERRUN);
     await(writer, each -> each.completed() >= completed);
   }
 
