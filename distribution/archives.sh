@@ -50,6 +50,8 @@ pack "blipmq-$version.tar.gz" "$stage" "blipmq-$version"
 # shellcheck source=distribution/launcher/launcher.sh
 source "$root/distribution/launcher/launcher.sh"
 find_java
+# The JDK's tools end before the optimizing compiler pays off.
+short_lived=(-J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC)
 
 # Prints the modules of the JDK that the jars refer to. jdeps gets plain classes, because it cannot resolve
 # a mix of modules and other jars. The libraries shaded into Ratis would take it half a minute more.
@@ -60,7 +62,7 @@ used_modules() {
     unzip -q -o "$jar" '*.class' -x '*module-info.class' 'META-INF/*' 'org/apache/ratis/thirdparty/*' \
       -d "$stage/classes" 2>/dev/null || (($? == 11))
   done
-  "$java_home/bin/jdeps" -J-XX:TieredStopAtLevel=1 --ignore-missing-deps --list-deps "$stage/classes" |
+  "$java_home/bin/jdeps" "${short_lived[@]}" --ignore-missing-deps --list-deps "$stage/classes" |
     grep -oE '\b(java|jdk)\.[a-z.]+'
   rm -rf "$stage/classes"
 }
@@ -85,7 +87,7 @@ public_authorities() {
 
 # Jackson and Netty use java.desktop, java.sql and jdk.jfr only if they are present.
 modules=$(used_modules | grep -vxE 'java\.desktop|java\.sql|jdk\.jfr' | sort -u | paste -sd ,)
-"$java_home/bin/jlink" --add-modules "$modules" \
+"$java_home/bin/jlink" "${short_lived[@]}" --add-modules "$modules" \
   --strip-debug --no-header-files --no-man-pages --dedup-legal-notices error-if-not-same-content \
   --compress zip-0 --output "$home/runtime"
 links=$(ldd "$home"/runtime/lib/{libjli.so,server/libjvm.so} |

@@ -19,6 +19,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,13 +41,20 @@ final class AclRefereeSystemTest {
       pattern write own/%u/%c
       """;
 
+  /** The password "secret" with 101 iterations. A real hash slows down each of the 25 logins. */
+  private static final String QUICK_HASH =
+      "$7$101$dHdlbHZlIGJ5dGVz$"
+          + "v/lj6L3NtZzRH+EyeyPkX06ZV2hBBVZqta7rtt0tD+UEtFehuQLthWWy1s9ZSdmRV5IZqoUymx/Udzry8Wtupw==";
+
   @TempDir Path folder;
 
   @Test
   void everyPublishThatMosquittoRefusesIsRefused() throws Exception {
-    String hash = PasswordHash.line("anna", "secret").substring("anna".length());
-    Path passwords =
-        Files.write(folder.resolve("passwd"), NAMES.stream().map(name -> name + hash).toList());
+    List<String> lines = new ArrayList<>();
+    for (String name : NAMES) {
+      lines.add(name.equals("anna") ? PasswordHash.line(name, "secret") : name + ":" + QUICK_HASH);
+    }
+    Path passwords = Files.write(folder.resolve("passwd"), lines);
     Path acl = Files.writeString(folder.resolve("acl"), ACL);
     Map<String, String> options =
         Map.of("auth.password_file", passwords.toString(), "auth.acl_file", acl.toString());

@@ -57,6 +57,10 @@ final class Browser implements AutoCloseable {
                 "--disable-gpu",
                 "--disable-dev-shm-usage",
                 "--no-first-run",
+                "--disable-background-networking",
+                "--disable-component-update",
+                "--disable-extensions",
+                "--disable-sync",
                 "--user-data-dir=" + profile,
                 "--remote-debugging-port=0",
                 "--host-resolver-rules=MAP *.example 127.0.0.1")

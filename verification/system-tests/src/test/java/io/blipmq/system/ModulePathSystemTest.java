@@ -108,6 +108,7 @@ final class ModulePathSystemTest {
     String path = shop + File.pathSeparator + libraries;
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
     command.addAll(
         modules
             ? List.of("--module-path", path, "-m", "shop/shop.Shop")
