@@ -16,8 +16,6 @@
 
   <properties>
     <test.forks>2</test.forks>
-    <!-- MessageCostSystemTest counts the garbage that optimized code leaves. -->
-    <test.jvm.compiler/>
   </properties>
 
   <dependencies>
@@ -103,6 +101,15 @@
 
   <build>
     <plugins>
+      <plugin>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <!-- MessageCostSystemTest counts the garbage that optimized code leaves. -->
+          <argLine>${test.jvm} -XX:TieredStopAtLevel=4</argLine>
+          <!-- The long classes of the package requests start first, so that both forks end together. -->
+          <runOrder>reversealphabetical</runOrder>
+        </configuration>
+      </plugin>
       <!-- Only tests here, but the compiler plugin warns when this folder is missing. -->
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
