@@ -13,7 +13,7 @@ pictures=$(mktemp -d)
 trap 'rm -rf "$pictures"' EXIT
 (
   cd "$root"
-  mvn -B -q -pl verification/system-tests -am verify -Dtest=none -Dit.test=ConsolePicturesSystemTest \
+  mvn -B -q -Pslow -pl verification/system-tests -am verify -Dtest=none -Dit.test=ConsolePicturesSystemTest \
     -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
     -Dblipmq.pictures="$pictures" -Dblipmq.pictures.after="${SECONDS_BEFORE:-60}"
 )

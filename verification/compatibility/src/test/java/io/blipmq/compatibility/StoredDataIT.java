@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -33,6 +34,7 @@ final class StoredDataIT {
 
   @ParameterizedTest
   @MethodSource("releases")
+  @Tag("slow")
   void opensTheFoldersOfACluster(Release release) throws Exception {
     try (Cluster cluster = Cluster.start(Archives.unpack(release.file("cluster.zip"), folder))) {
       Session leader = cluster.leader();

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Seeded conversations give the same results on BlipMQ and on mosquitto: 200 of them, and 10,000 in
  * a campaign. {@code -Dblipmq.seed=17} has only that one.
  */
+@Tag("slow")
 final class MosquittoRefereeSystemTest {
   private static final int AT_ONCE = 8;
 
