@@ -1,7 +1,7 @@
 package io.blipmq.gateway.frame;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.access.Completion;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.wire.ServerFrame;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Answers a request once the journal has its change. Called on any thread, read on the event loop.
  */
-class RecordedAnswer extends Mailbox.Letter implements ConsumerState.RecordedListener {
+class RecordedAnswer extends Mailbox.Letter implements Completion {
   private final Mailbox mailbox;
   private final OutboundBuffer outbound;
   private final long correlationId;
@@ -26,13 +26,8 @@ class RecordedAnswer extends Mailbox.Letter implements ConsumerState.RecordedLis
   }
 
   @Override
-  public final void recorded() {
-    mailbox.post(this);
-  }
-
-  @Override
-  public final void failed(BlipException reason) {
-    this.reason = reason;
+  public final void completed(@Nullable BlipException failure) {
+    reason = failure;
     mailbox.post(this);
   }
 

@@ -1,6 +1,7 @@
 package io.blipmq.gateway.http;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.access.Completion;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Audit;
@@ -270,7 +271,7 @@ public final class Exchange {
     }
   }
 
-  private final class Recorded extends Mailbox.Letter implements ConsumerState.RecordedListener {
+  private final class Recorded extends Mailbox.Letter implements Completion {
     private final Runnable next;
     private @Nullable BlipException reason;
     private Runnable stored = () -> {};
@@ -281,13 +282,8 @@ public final class Exchange {
     }
 
     @Override
-    public void recorded() {
-      post(this);
-    }
-
-    @Override
-    public void failed(BlipException why) {
-      reason = why;
+    public void completed(@Nullable BlipException failure) {
+      reason = failure;
       post(this);
     }
 

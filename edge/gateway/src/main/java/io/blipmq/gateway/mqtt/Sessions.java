@@ -1,12 +1,11 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Durability;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.Completion;
 import io.blipmq.core.explain.Amounts;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.gateway.connection.Access;
@@ -388,21 +387,11 @@ final class Sessions {
     ending.put(session.clientId, removed);
     store.remove(
         session,
-        new MessageLog.AppendListener() {
-          @Override
-          public void appended(Durability durability) {
-            ending.remove(session.clientId, removed);
-            removed.complete(Optional.empty());
-          }
-
-          @Override
-          public void failed(BlipException reason) {
-            // No client is refused for this: on a full disk, ending a session may be what frees
-            // space.
-            ending.remove(session.clientId, removed);
-            removed.complete(Optional.of(reason));
-          }
-        });
+        Completion.of(failure -> {
+          // No client is refused for a failure: on a full disk, ending a session may free space.
+          ending.remove(session.clientId, removed);
+          removed.complete(Optional.ofNullable(failure));
+        }));
   }
 
   /**

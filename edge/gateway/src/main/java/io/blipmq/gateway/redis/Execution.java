@@ -53,7 +53,7 @@ final class Execution {
     PendingReply reply = connection.pending();
     try {
       pushes.forEach(push -> connection.access().publish(push.topic()));
-      entry = connection.pendingPushes().store(pushes, reply.whenAppended(head));
+      entry = connection.pendingPushes().store(pushes, reply.whenRecorded(head));
       return reply;
     } catch (BlipException e) {
       return RedisError.of(e);

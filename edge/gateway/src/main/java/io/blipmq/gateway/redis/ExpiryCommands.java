@@ -70,7 +70,7 @@ record ExpiryCommands(Keyspace keys, Lists lists, KeyCommands general) {
     }
     PendingReply reply = client.pending();
     boolean byManager = client.access().principal().permissions().mayManage();
-    keys.expirations().set(topic, due, byManager, reply.whenAppended(Reply.integer(1)));
+    keys.expirations().set(topic, due, byManager, reply.whenRecorded(Reply.integer(1)));
     return reply;
   }
 
@@ -108,7 +108,7 @@ record ExpiryCommands(Keyspace keys, Lists lists, KeyCommands general) {
     }
     general.checkDelete(client, key);
     PendingReply reply = client.pending();
-    keys.expirations().clear(key, reply.whenAppended(Reply.integer(1)));
+    keys.expirations().clear(key, reply.whenRecorded(Reply.integer(1)));
     return reply;
   }
 }

@@ -3,7 +3,6 @@ package io.blipmq.core.access;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.access.ListSides.Run;
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.subscription.Leases;
 import io.blipmq.core.subscription.Subscription;
@@ -310,14 +309,10 @@ public final class TopicList {
       return;
     }
     group.afterRecorded(
-        new RecordedListener() {
-          @Override
-          public void recorded() {
+        Completion.of(failure -> {
+          if (failure == null) {
             sides.removeRows(settled);
           }
-
-          @Override
-          public void failed(BlipException reason) {}
-        });
+        }));
   }
 }

@@ -4,9 +4,9 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.access.BrokerAccess;
+import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.Fetch;
 import io.blipmq.core.access.Receipts;
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.RemoteCaller;
@@ -135,7 +135,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
   }
 
   /** The answer goes out even if the journal refuses: workers have to drain a full disk. */
-  private static final class Reply extends Mailbox.Letter implements RecordedListener {
+  private static final class Reply extends Mailbox.Letter implements Completion {
     private final Exchange exchange;
     private final JsonWriter json;
 
@@ -145,13 +145,8 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     }
 
     @Override
-    public void recorded() {
+    public void completed(@Nullable BlipException failure) {
       exchange.post(this);
-    }
-
-    @Override
-    public void failed(BlipException reason) {
-      recorded();
     }
 
     @Override

@@ -1,9 +1,6 @@
 package io.blipmq.gateway.redis.command;
 
-import io.blipmq.api.BlipException;
-import io.blipmq.api.Durability;
-import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.access.Completion;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import io.blipmq.gateway.redis.resp.RespWriter;
@@ -32,33 +29,8 @@ public final class PendingReply implements Reply {
   }
 
   /** Returns a listener that sets this reply, or the error, once the journal has answered. */
-  public ConsumerState.RecordedListener whenRecorded(Reply reply) {
-    return new ConsumerState.RecordedListener() {
-      @Override
-      public void recorded() {
-        complete(reply);
-      }
-
-      @Override
-      public void failed(BlipException reason) {
-        complete(RedisError.of(reason));
-      }
-    };
-  }
-
-  /** Like {@link #whenRecorded}, for a change of a table. */
-  public MessageLog.AppendListener whenAppended(Reply reply) {
-    return new MessageLog.AppendListener() {
-      @Override
-      public void appended(Durability durability) {
-        complete(reply);
-      }
-
-      @Override
-      public void failed(BlipException reason) {
-        complete(RedisError.of(reason));
-      }
-    };
+  public Completion whenRecorded(Reply reply) {
+    return failure -> complete(failure == null ? reply : RedisError.of(failure));
   }
 
   /** Returns the final value of a reply, or null while it is pending. */

@@ -1,14 +1,14 @@
 package io.blipmq.gateway.redis.command;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.access.Completion;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Holds a reply back until the journal has several changes. Any thread. */
-public final class Recording implements ConsumerState.RecordedListener {
+public final class Recording implements Completion {
   private final PendingReply pending;
   private final AtomicInteger open = new AtomicInteger(1);
   private volatile Reply reply = Reply.OK;
@@ -19,7 +19,7 @@ public final class Recording implements ConsumerState.RecordedListener {
   }
 
   /** Returns the listener for one more change. */
-  public ConsumerState.RecordedListener next() {
+  public Completion next() {
     open.incrementAndGet();
     return this;
   }
@@ -32,16 +32,14 @@ public final class Recording implements ConsumerState.RecordedListener {
   }
 
   @Override
-  public void recorded() {
+  public void completed(@Nullable BlipException reason) {
+    if (reason != null) {
+      failure = RedisError.of(reason);
+    }
     if (open.decrementAndGet() == 0) {
       RedisError failed = failure;
       pending.complete(failed == null ? reply : failed);
     }
   }
 
-  @Override
-  public void failed(BlipException reason) {
-    failure = RedisError.of(reason);
-    recorded();
-  }
 }
