@@ -1,6 +1,7 @@
 package io.blipmq.gateway.connection;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.admin.Caller;
@@ -15,6 +16,12 @@ public record RemoteCaller(Access access, Audit audit, ClientConnection connecti
   public static Administration admin(
       GatewayServices services, Access access, ClientConnection connection) {
     return services.broker().admin(new RemoteCaller(access, services.audit(), connection));
+  }
+
+  /** Returns the broker as a client may use it. */
+  public static BrokerAccess broker(
+      GatewayServices services, Access access, ClientConnection connection) {
+    return services.broker().access(new RemoteCaller(access, services.audit(), connection));
   }
 
   @Override

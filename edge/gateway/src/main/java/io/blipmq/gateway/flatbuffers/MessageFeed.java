@@ -31,8 +31,8 @@ final class MessageFeed extends Feed {
   @Override
   protected boolean write(
       ByteBuf out, Cursor cursor, long offset, int attempt, QoS qos, Message message) {
-    int partitions = cursor.partition().topic().partitions().size();
-    long place = offset * partitions + cursor.partition().index();
+    int partitions = cursor.brokerTopic().partitions().size();
+    long place = offset * partitions + cursor.partitionIndex();
     ServerBuffers.message(out, topicBits | (place & PLACE_MASK), message);
     return true;
   }

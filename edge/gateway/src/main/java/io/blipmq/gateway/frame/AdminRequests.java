@@ -8,9 +8,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.admin.Administration;
-import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Subscription;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.gateway.connection.RemoteCaller;
@@ -24,7 +22,6 @@ import io.blipmq.wire.Tags;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
@@ -148,26 +145,10 @@ final class AdminRequests {
     }
   }
 
-  /** Audits a consumer's seek if its subscription is named, since other consumers may share it. */
-  void moved(ConsumerState consumer, StartPosition to) {
-    Subscription subscription = consumer.subscription();
-    if (subscription.named()) {
-      var event =
-          new AuditEvent(
-              "group.moved",
-              subscription.pattern(),
-              Map.of("group", subscription.name(), "from", to.text()));
-      var caller =
-          new RemoteCaller(connection.access(), connection.services().audit(), connection.client());
-      consumer.afterRecorded(
-          new RecordedAnswer(connection.mailbox(), outbound, 0, new ServerFrame.Ok(0)) {
-            // The seek has an answer of its own.
-            @Override
-            protected void read() {
-              caller.audit(event, failure());
-            }
-          });
-    }
+  /** Moves the subscription of one of the connection's consumers. */
+  void seek(ConsumerState consumer, StartPosition to) {
+    RemoteCaller.broker(connection.services(), connection.access(), connection.client())
+        .seek(consumer, to);
   }
 
   private static List<ServerFrame> replies(List<TopicStats> topics, boolean last) {

@@ -41,7 +41,7 @@ final class PollSubscription implements DeliverySink {
 
   @Override
   public boolean accept(Cursor cursor, long offset, int attempt, QoS qos, Message message) {
-    int partition = cursor.partition().index();
+    int partition = cursor.partitionIndex();
     if (partition >= cursorOfPartition.length) {
       cursorOfPartition = java.util.Arrays.copyOf(cursorOfPartition, partition + 1);
     }

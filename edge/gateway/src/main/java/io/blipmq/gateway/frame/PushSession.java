@@ -73,8 +73,7 @@ final class PushSession implements FrameSession {
       case ClientFrame.Unsubscribe f -> unsubscribe(correlationId, f.subscription());
       case ClientFrame.Seek f -> {
         PushSubscription subscription = require(f.subscription());
-        subscription.consumer().seek(f.position());
-        admin.moved(subscription.consumer(), f.position());
+        admin.seek(subscription.consumer(), f.position());
         ServerFrameEncoder.encode(outbound.buffer(), 0, ServerFrame.Cursor.moved(f.subscription()));
         recorded(correlationId, subscription, 0);
       }

@@ -138,7 +138,7 @@ final class PushSubscription extends Feed {
       ServerFrameEncoder.encode(
           out,
           0,
-          new ServerFrame.Cursor(id, cursor.id(), cursor.partition().index(), cursor.topic()));
+          new ServerFrame.Cursor(id, cursor.id(), cursor.partitionIndex(), cursor.topic()));
     }
     cursorId = cursor.id();
     frameStart = DeliverEncoder.begin(out, id, cursorId);

@@ -31,11 +31,6 @@ class RecordedAnswer extends Mailbox.Letter implements Completion {
     mailbox.post(this);
   }
 
-  /** Why the journal refused the change; null if it did not. */
-  final @Nullable BlipException failure() {
-    return reason;
-  }
-
   final boolean hasFailed() {
     return reason != null;
   }

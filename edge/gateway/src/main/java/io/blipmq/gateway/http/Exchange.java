@@ -4,7 +4,6 @@ import io.blipmq.api.BlipException;
 import io.blipmq.core.access.Completion;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.gateway.connection.Access;
-import io.blipmq.gateway.connection.Audit;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
@@ -15,7 +14,6 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -46,9 +44,6 @@ public final class Exchange {
   private @Nullable Future<?> loginCheck;
   private boolean streaming;
   private volatile boolean over;
-
-  /** The wait for the journal that is in progress, if any. */
-  private @Nullable Recorded recording;
 
   Exchange(HttpConnection connection, Request request, Access access) {
     this.connection = connection;
@@ -83,26 +78,6 @@ public final class Exchange {
   /** Returns the connection as operators see it. */
   public ClientConnection connection() {
     return connection.client();
-  }
-
-  /**
-   * Notes that the request has changed something; see {@link Audit#changed}. If the request is
-   * waiting for the journal, the event is written with the journal's answer as its outcome. So call
-   * {@link #whenRecorded} first.
-   */
-  public void changed(String action, String target, Map<String, ?> detail) {
-    Audit audit = services().audit();
-    if (recording == null) {
-      audit.changed(connection(), action, target, detail);
-    } else {
-      recording.stored = () -> audit.changed(connection(), action, target, detail);
-      recording.notStored = why -> audit.failed(connection(), action, target, detail, why);
-    }
-  }
-
-  /** Records a change that has no details. */
-  public void changed(String action, String target) {
-    changed(action, target, Map.of());
   }
 
   /** Returns the topics that the connection publishes to. */
@@ -175,13 +150,7 @@ public final class Exchange {
    * peer has gone. If the journal refuses the change, it sends an error response.
    */
   public ConsumerState.RecordedListener whenRecorded(Runnable next) {
-    return record(next);
-  }
-
-  private Recorded record(Runnable next) {
-    Recorded recorded = new Recorded(next);
-    recording = recorded;
-    return recorded;
+    return new Recorded(next);
   }
 
   /** Returns a listener that answers 204 once the journal has a change. */
@@ -274,8 +243,6 @@ public final class Exchange {
   private final class Recorded extends Mailbox.Letter implements Completion {
     private final Runnable next;
     private @Nullable BlipException reason;
-    private Runnable stored = () -> {};
-    private Consumer<BlipException> notStored = why -> {};
 
     Recorded(Runnable next) {
       this.next = next;
@@ -289,14 +256,9 @@ public final class Exchange {
 
     @Override
     protected void read() {
-      recording = null;
       if (reason != null) {
-        notStored.accept(reason);
         refuse(reason);
-        return;
-      }
-      stored.run();
-      if (!over) {
+      } else if (!over) {
         next.run();
       }
     }

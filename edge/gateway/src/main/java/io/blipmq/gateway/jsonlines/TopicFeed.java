@@ -67,8 +67,8 @@ final class TopicFeed extends Feed {
     boolean mine =
         one ? isMine(message, offset) : offset >= end || !SendCommand.isUncached(message);
     if (mine) {
-      int partitions = cursor.partition().topic().partitions().size();
-      line(out, message, one, offset * partitions + cursor.partition().index());
+      int partitions = cursor.brokerTopic().partitions().size();
+      line(out, message, one, offset * partitions + cursor.partitionIndex());
     }
     return true;
   }

@@ -2,11 +2,11 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
-import io.blipmq.core.Broker;
+import io.blipmq.core.access.ConsumerProgress;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.table.RetainedStore;
-import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Mailbox;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -136,7 +136,7 @@ final class RetainedFlow extends Mailbox.Letter {
 
   private boolean isCaughtUp() {
     ConsumerState consumer = deliveries.own();
-    return consumer == null || consumer.subscription().isCaughtUp();
+    return consumer == null || new ConsumerProgress(consumer).isCaughtUp();
   }
 
   /** Sends or defers a topic's retained message; false if this must be retried. */
@@ -146,19 +146,15 @@ final class RetainedFlow extends Mailbox.Letter {
             ? new RetainedStore.Value(peer.hub().systemTopics().values().get(topic), 0, -1, false)
             : store().value(topic);
     Message message = value.confirmed();
-    Partition partition = partition(topic, value.partition());
-    ConsumerState consumer = deliveries.own();
-    long position =
-        partition == null || consumer == null ? -1 : consumer.subscription().position(partition);
-    if (partition != null && position >= 0) {
-      long visible = partition.visible();
+    ConsumerProgress.Offsets feed = feedOffsets(topic, value.partition());
+    if (feed != null) {
       // A message from before a restart may be anywhere in a backlog.
-      long offset = value.offset() < 0 && session.resumed ? visible - 1 : value.offset();
-      if (message != null && offset >= position && offset < visible) {
-        defer(topic, new Deferred(granted, message, partition.index(), offset));
+      long offset = value.offset() < 0 && session.resumed ? feed.end() - 1 : value.offset();
+      if (message != null && offset >= feed.next() && offset < feed.end()) {
+        defer(topic, new Deferred(granted, message, value.partition(), offset));
         return true;
       }
-      if (value.changing() && position > value.offset() + 1) {
+      if (value.changing() && feed.next() > value.offset() + 1) {
         // A newer value that is about to be confirmed may lie before the feed's position.
         store().afterNextAnswer(topic, value, wake);
         return false;
@@ -167,13 +163,13 @@ final class RetainedFlow extends Mailbox.Letter {
     return message == null || deliveries.writeRetained(granted, topic, message);
   }
 
-  private @Nullable Partition partition(String topic, int index) {
-    Broker broker = peer.services().broker();
-    if (!broker.hasTopic(topic)) {
-      return null;
-    }
-    List<Partition> partitions = broker.ownTopic(topic).partitions();
-    return index < partitions.size() ? partitions.get(index) : null;
+  /** Returns how far the session's own feed has read a partition; null if it does not read it. */
+  private ConsumerProgress.@Nullable Offsets feedOffsets(String topic, int partition) {
+    ConsumerState consumer = deliveries.own();
+    BrokerTopic found = peer.services().broker().findTopic(topic).orElse(null);
+    return consumer == null || found == null
+        ? null
+        : new ConsumerProgress(consumer).in(found, partition).orElse(null);
   }
 
   private void defer(String topic, Deferred one) {

@@ -1,6 +1,5 @@
 package io.blipmq.gateway.mqtt;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
 import io.blipmq.core.explain.Amounts;
@@ -47,11 +46,7 @@ final class SharedGroups {
     if (made.get(shared.filter()) != null) {
       made.remove(shared.filter(), Table.NOBODY);
       reportWaiting(session, shared);
-      try {
-        broker.admin().deleteGroup(shared.pattern(), shared.group());
-      } catch (BlipException.SubscriptionNotFound e) {
-        // The group was already deleted, or was never created.
-      }
+      broker.deleteGroup(shared.pattern(), shared.group());
     }
   }
 

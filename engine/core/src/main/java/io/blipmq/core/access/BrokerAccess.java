@@ -1,6 +1,7 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -105,6 +106,57 @@ public final class BrokerAccess {
   private Optional<GroupAccess> access(Subscription group) {
     return Optional.ofNullable(registry.topics().find(group.pattern()))
         .map(topic -> new GroupAccess(registry, group, topic.partitions().getFirst()));
+  }
+
+  /**
+   * Creates a group if it is missing, and changes its settings. A request that only changes the
+   * settings of an existing group leaves its filter alone.
+   *
+   * @param options the group's name, its filter, and where a new group begins
+   * @param recorded told when the journal has the changes
+   */
+  public void putGroup(
+      String pattern, SubscribeOptions options, GroupSettings changes, RecordedListener recorded) {
+    caller.checkSubscribe(pattern);
+    String name = options.group().orElseThrow();
+    GroupSettings before =
+        registry.subscriptions().named(pattern, name).map(Subscription::ownSettings).orElse(null);
+    boolean hasSettings = !changes.toMap().isEmpty();
+    Map<String, ?> detail =
+        hasSettings
+            ? Map.of("group", name, "settings", changes.toMap().toString())
+            : Map.of("group", name);
+    var event = new AuditEvent(before == null ? "group.created" : "group.altered", pattern, detail);
+    boolean changed = before == null || !before.with(changes).equals(before);
+    RecordedListener listener = changed ? new Audited(caller, event, recorded) : recorded;
+    if (before != null && hasSettings && options.filter().isEmpty()) {
+      admin.alterGroup(pattern, name, changes);
+      registry.afterRecorded(pattern, name, listener);
+      return;
+    }
+    // A group's first consumer creates it and sets its filter.
+    ConsumerState consumer =
+        registry.subscribe(TopicName.checkPattern(pattern), options.group(), options, () -> {});
+    try {
+      admin.alterGroup(pattern, name, changes);
+      registry.afterRecorded(consumer, listener);
+    } finally {
+      registry.unsubscribe(consumer);
+    }
+  }
+
+  /**
+   * Moves the subscription of one of the caller's consumers, whose permission was checked when it
+   * subscribed. The move of a group is audited, because other consumers may share the group.
+   */
+  public void seek(ConsumerState consumer, StartPosition to) {
+    consumer.seek(to);
+    Subscription group = consumer.subscription();
+    if (group.named()) {
+      Map<String, ?> detail = Map.of("group", group.name(), "from", to.text());
+      var event = new AuditEvent("group.moved", group.pattern(), detail);
+      consumer.afterRecorded(Completion.of(failure -> caller.audit(event, failure)));
+    }
   }
 
   // ---- receipts

@@ -273,6 +273,15 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     return group(topicOrPattern, group).settingsInForce();
   }
 
+  /** Returns the status of a group; empty if there is no such group. */
+  public Optional<GroupStatus> groupStatus(String topicOrPattern, String group) {
+    caller.checkWatch();
+    return registry
+        .subscriptions()
+        .named(topicOrPattern, group)
+        .map(found -> new GroupStatus(found.settingsInForce(), found.progress()));
+  }
+
   /** Needs only the permission to subscribe, because a consumer's options can set these too. */
   @Override
   public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
@@ -355,6 +364,12 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
   }
 
   // ---- dead letters
+
+  /** Returns the number of a group's pending dead letters from one topic. Does not wait. */
+  public long pendingDeadLetters(String topic, String group) {
+    caller.checkWatch();
+    return registry.deadLetters().count(topic, group);
+  }
 
   @Override
   public List<DeadLetterSummary> deadLetters(String after, int max) {

@@ -7,6 +7,7 @@ import static io.blipmq.gateway.http.Routes.Route.with;
 import static io.blipmq.gateway.http.Routes.Route.without;
 
 import io.blipmq.api.Admin;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.Receipts;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.gateway.connection.MqttAdministration;
@@ -106,7 +107,12 @@ public final class Api {
     return RemoteCaller.admin(exchange.services(), exchange.access(), exchange.connection());
   }
 
-  /** Has another thread run an operation, which may wait for the journal, and answers. */
+  /** Returns the broker as the sender of a request may use it. */
+  static BrokerAccess broker(Exchange exchange) {
+    return RemoteCaller.broker(exchange.services(), exchange.access(), exchange.connection());
+  }
+
+  /** Runs an operation on another thread, where it may wait for the journal, and answers. */
   static void answer(Exchange exchange, Function<Administration, Response> operation) {
     Administration admin = admin(exchange);
     exchange.answerSlowly(() -> operation.apply(admin));

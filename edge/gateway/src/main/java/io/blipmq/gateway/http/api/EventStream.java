@@ -7,11 +7,10 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.ConsumerProgress;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
-import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.topic.Partition;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Releasable;
@@ -116,13 +115,12 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
    * the connection breaks before the first event, the peer then resumes without a gap.
    */
   private void sendFirstId(StartPosition start) {
-    Subscription subscription = consumer().subscription();
-    List<Partition> partitions = subscription.partitions();
+    List<Long> committed = new ConsumerProgress(consumer()).committed();
     boolean latest =
         start instanceof StartPosition.Latest || start instanceof StartPosition.LastCommitted;
-    if (latest && partitions.size() <= 1) {
-      long next = partitions.isEmpty() ? 0 : subscription.committed(partitions.getFirst());
-      provisionalId = partitions.isEmpty();
+    if (latest && committed.size() <= 1) {
+      long next = committed.isEmpty() ? 0 : committed.getFirst();
+      provisionalId = committed.isEmpty();
       part.raw(ID).value(next - 1).raw(LINE_END).raw(LINE_END);
       flush();
     }
@@ -181,7 +179,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     if (part.size() >= PART_BYTES) {
       return false;
     }
-    if (numbered && cursor.partition().topic().partitions().size() == 1) {
+    if (numbered && cursor.brokerTopic().partitions().size() == 1) {
       part.raw(ID).value(offset).raw(LINE_END);
     } else if (provisionalId) {
       // An empty id makes the peer forget the one that it has.

@@ -3,13 +3,11 @@ package io.blipmq.gateway.http.api;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.Fetch;
 import io.blipmq.core.access.Receipts;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.gateway.connection.Mailbox;
-import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Query;
@@ -45,15 +43,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     String pattern = exchange.request().path("topic");
     String worker = FetchParameters.worker(exchange.request().query());
     this.fetch =
-        access(exchange).fetch(receipts, pattern, options, worker, () -> exchange.post(this));
-  }
-
-  /** Returns the engine as the sender of a request may use it. */
-  static BrokerAccess access(Exchange exchange) {
-    var services = exchange.services();
-    return services
-        .broker()
-        .access(new RemoteCaller(exchange.access(), services.audit(), exchange.connection()));
+        Api.broker(exchange).fetch(receipts, pattern, options, worker, () -> exchange.post(this));
   }
 
   static void begin(Exchange exchange, Receipts receipts, Duration maxWait) {

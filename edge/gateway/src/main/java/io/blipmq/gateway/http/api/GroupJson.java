@@ -2,26 +2,28 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.SubscriptionStats;
-import io.blipmq.core.Broker;
+import io.blipmq.core.admin.Administration;
+import io.blipmq.core.admin.GroupStatus;
 import io.blipmq.core.subscription.Progress;
-import io.blipmq.core.subscription.Subscription;
 import io.blipmq.wire.JsonWriter;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Writes the groups of one response with their figures and settings. One thread. */
 final class GroupJson {
   /** The one setting that is true or false. */
   static final String KEEP_LEASES = "keep_leases";
 
-  private final Broker broker;
+  private final Administration admin;
   private final JsonWriter json;
 
   /** A group of a pattern is listed for each of its topics, and its progress looks at them all. */
-  private final Map<Subscription, Progress> progress = new HashMap<>();
+  private final Map<List<String>, Optional<GroupStatus>> statuses = new HashMap<>();
 
-  GroupJson(Broker broker, JsonWriter json) {
-    this.broker = broker;
+  GroupJson(Administration admin, JsonWriter json) {
+    this.admin = admin;
     this.json = json;
   }
 
@@ -39,12 +41,14 @@ final class GroupJson {
         .findFirst()
         .ifPresent(position ->
             json.name("pending_dead_letters")
-                .value(broker.pendingDeadLetters(position.topic(), stats.name())));
-    broker
-        .findGroup(stats.pattern(), stats.name())
+                .value(admin.pendingDeadLetters(position.topic(), stats.name())));
+    statuses
+        .computeIfAbsent(
+            List.of(stats.pattern(), stats.name()),
+            absent -> admin.groupStatus(stats.pattern(), stats.name()))
         .ifPresent(group -> {
-          writeSettings(json, group.settingsInForce());
-          Progress now = progress.computeIfAbsent(group, Subscription::progress);
+          writeSettings(json, group.settings());
+          Progress now = group.progress();
           if (stats.consumers() == 0) {
             json.name("without_consumer_ms").value(now.alone().toMillis());
           }

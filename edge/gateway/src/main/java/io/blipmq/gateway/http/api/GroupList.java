@@ -3,6 +3,7 @@ package io.blipmq.gateway.http.api;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.Broker;
+import io.blipmq.core.admin.Administration;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Query;
@@ -51,6 +52,7 @@ final class GroupList {
     Page page = Page.of(query);
     boolean byLag = byLag(query);
     Broker broker = exchange.services().broker();
+    Administration admin = Api.admin(exchange);
     exchange.answerSlowly(() -> {
       List<Entry> found =
           all(broker)
@@ -61,7 +63,7 @@ final class GroupList {
               .toList();
       return Response.json(json -> {
         json.beginObject();
-        GroupJson groups = new GroupJson(broker, json);
+        GroupJson groups = new GroupJson(admin, json);
         Consumer<Entry> element =
             entry -> {
               json.beginObject().name("topic").value(entry.topic());

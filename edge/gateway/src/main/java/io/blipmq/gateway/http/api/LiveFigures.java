@@ -5,6 +5,7 @@ import io.blipmq.api.BrokerStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
+import io.blipmq.core.admin.Administration;
 import io.blipmq.core.explain.Report;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.http.Exchange;
@@ -152,34 +153,37 @@ final class LiveFigures {
           TopicJson.write(json, stats.rates());
           json.name("connections").value(services.stats().connections()).endObject();
           json.name("findings").value(wrong);
-          write(json, services.broker(), view);
+          if (view.topic().isEmpty()) {
+            writeTopics(json, services.broker(), view);
+          } else {
+            // Every reader may watch, so all of them would see the same figures.
+            writeTopic(json, readers.getFirst().admin(), view);
+          }
           ByteBuffer event = json.endObject().raw(END).view();
           readers.forEach(stream -> stream.tell(event));
         });
   }
 
-  private static void write(JsonWriter json, Broker broker, View view) {
+  private static void writeTopics(JsonWriter json, Broker broker, View view) {
     Consumer<TopicStats> element = topic -> TopicJson.write(json, topic, null);
-    if (!view.topic().isEmpty()) {
-      writeTopic(json, broker, view);
-    } else if (view.busiest()) {
+    if (view.busiest()) {
       Page.writeBounded(json, "topics", view.topics(broker), element);
     } else {
       view.page().write(json, "topics", view.topics(broker), TopicStats::name, element);
     }
   }
 
-  private static void writeTopic(JsonWriter json, Broker broker, View view) {
+  private static void writeTopic(JsonWriter json, Administration admin, View view) {
     try {
-      TopicStats topic = broker.admin().describe(view.topic());
+      TopicStats topic = admin.describe(view.topic());
       TopicJson.write(json.name("topic"), topic, null);
       Page.writeBounded(
           json,
           "subscriptions",
           TopicJson.subscriptions(topic).stream().limit(view.page().limit()).toList(),
-          new GroupJson(broker, json)::write);
+          new GroupJson(admin, json)::write);
     } catch (BlipException.TopicNotFound e) {
-      // It may come.
+      // The topic may be created later.
     }
   }
 }

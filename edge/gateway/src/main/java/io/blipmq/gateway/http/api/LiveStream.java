@@ -1,5 +1,6 @@
 package io.blipmq.gateway.http.api;
 
+import io.blipmq.core.admin.Administration;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Releasable;
@@ -15,16 +16,23 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
   private final Exchange exchange;
   private final LiveFigures.View view;
   private final LiveFigures figures;
+  private final Administration admin;
   private volatile @Nullable ByteBuffer last;
 
   LiveStream(Exchange exchange, LiveFigures.View view, LiveFigures figures) {
     this.exchange = exchange;
     this.view = view;
     this.figures = figures;
+    this.admin = Api.admin(exchange);
   }
 
   LiveFigures.View view() {
     return view;
+  }
+
+  /** Returns the administration with this console's permissions. Any thread. */
+  Administration admin() {
+    return admin;
   }
 
   void begin() {

@@ -39,7 +39,7 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
     Order order = read(exchange.request().body(), verb);
     String pattern = exchange.request().path("topic");
     var ignored =
-        FetchEndpoint.access(exchange)
+        Api.broker(exchange)
             .settle(issued, pattern, order.receipts, order.verdict())
             .whenComplete(
                 (outcome, failure) -> exchange.post(new Answer(exchange, order, outcome, failure)));

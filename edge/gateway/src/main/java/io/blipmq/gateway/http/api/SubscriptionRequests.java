@@ -14,9 +14,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
-import io.blipmq.core.Broker;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.admin.Administration;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
@@ -82,9 +80,9 @@ final class SubscriptionRequests {
     exchange.request().query().allow(List.of("after", "limit"));
     Page page = Page.of(exchange.request().query());
     String topic = exchange.request().path("topic");
-    Broker broker = exchange.services().broker();
+    Administration admin = Api.admin(exchange);
     exchange.answerSlowly(() -> {
-      TopicStats stats = Api.admin(exchange).describe(topic);
+      TopicStats stats = admin.describe(topic);
       List<SubscriptionStats> found =
           TopicJson.subscriptions(stats).stream()
               .filter(each -> each.name().compareTo(page.after()) > 0)
@@ -98,7 +96,7 @@ final class SubscriptionRequests {
                 "subscriptions",
                 found,
                 SubscriptionStats::name,
-                new GroupJson(broker, json)::write);
+                new GroupJson(admin, json)::write);
             json.endObject();
           }));
     });
@@ -131,34 +129,10 @@ final class SubscriptionRequests {
       body.readGroup(request.body());
     }
     GroupSettings changes = body.changes();
-    String pattern = request.path("topic");
-    String group = request.path("group");
-    Broker broker = exchange.services().broker();
-    Optional<GroupSettings> before =
-        broker.findGroup(pattern, group).map(Subscription::ownSettings);
-    // A first consumer sets the filter, which a mere change of settings must leave alone.
-    if (before.isEmpty() || body.settings.isEmpty() || !body.filter.isEmpty()) {
-      SubscribeOptions options = SubscribeOptions.group(group).withFilter(body.filter);
-      ConsumerState consumer =
-          broker.subscribe(
-              pattern, body.from == null ? options : options.from(body.from), () -> {});
-      try {
-        broker.admin().alterGroup(pattern, group, changes);
-        broker.afterRecorded(consumer, exchange.doneWhenRecorded());
-      } finally {
-        broker.unsubscribe(consumer);
-      }
-    } else {
-      broker.admin().alterGroup(pattern, group, changes);
-      broker.afterRecorded(pattern, group, exchange.doneWhenRecorded());
-    }
-    Map<String, ?> detail =
-        body.settings.isEmpty() ? Map.of() : Map.of("settings", changes.toMap().toString());
-    if (before.isEmpty()) {
-      changed(exchange, "group.created", detail);
-    } else if (!before.get().with(changes).equals(before.get())) {
-      changed(exchange, "group.altered", detail);
-    }
+    SubscribeOptions group = SubscribeOptions.group(request.path("group")).withFilter(body.filter);
+    SubscribeOptions options = body.from == null ? group : group.from(body.from);
+    Api.broker(exchange)
+        .putGroup(request.path("topic"), options, changes, exchange.doneWhenRecorded());
   }
 
   /** Moves a group, for all its consumers; a dry run says what would happen, and where it goes. */
@@ -198,12 +172,6 @@ final class SubscriptionRequests {
       seek.positions().forEach(json::value);
       json.endArray().endObject();
     });
-  }
-
-  private static void changed(Exchange exchange, String action, Map<String, ?> detail) {
-    Map<String, Object> all = new HashMap<>(detail);
-    all.put("group", exchange.request().path("group"));
-    exchange.changed(action, exchange.request().path("topic"), all);
   }
 
   static void resend(Exchange exchange) {

@@ -1,0 +1,40 @@
+package io.blipmq.core.access;
+
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Partition;
+import java.util.List;
+import java.util.Optional;
+
+/** How far the subscription of a consumer has read. It only looks, and changes nothing. */
+public record ConsumerProgress(ConsumerState consumer) {
+  /**
+   * The progress in one partition.
+   *
+   * @param next the offset that the subscription reads next
+   * @param end the offset after the last confirmed message
+   */
+  public record Offsets(long next, long end) {}
+
+  /** Returns whether it has read all messages of its topics. */
+  public boolean isCaughtUp() {
+    return consumer.subscription().isCaughtUp();
+  }
+
+  /** Returns, for each partition that it reads, the offset below which everything is settled. */
+  public List<Long> committed() {
+    Subscription subscription = consumer.subscription();
+    return subscription.partitions().stream().map(subscription::committed).toList();
+  }
+
+  /** Returns the progress in a partition; empty if the subscription does not read it. */
+  public Optional<Offsets> in(BrokerTopic topic, int partition) {
+    if (partition >= topic.partitions().size()) {
+      return Optional.empty();
+    }
+    Partition found = topic.partitions().get(partition);
+    long next = consumer.subscription().position(found);
+    return next < 0 ? Optional.empty() : Optional.of(new Offsets(next, found.visible()));
+  }
+}
