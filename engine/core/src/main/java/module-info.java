@@ -24,6 +24,8 @@ module io.blipmq.core {
       io.blipmq.server;
   exports io.blipmq.core.access to
       io.blipmq.gateway;
+  exports io.blipmq.core.keyspace to
+      io.blipmq.gateway;
   exports io.blipmq.core.admin to
       io.blipmq.cli,
       io.blipmq.cluster,

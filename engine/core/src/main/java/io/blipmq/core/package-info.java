@@ -10,11 +10,12 @@
  *     ├──────▶ schedule.Scheduler: recurring jobs
  *     └──────▶ explain.Explainer: why something does not work
  *
- *   imports run: embedded ──▶ core ──▶ admin, recovery ──▶ explain ──▶ registry
- *                ──▶ subscription ──▶ topic ──▶ timer, port
+ *   imports run: embedded, keyspace ──▶ core ──▶ access ──▶ admin, recovery ──▶ explain
+ *                ──▶ registry ──▶ subscription ──▶ topic ──▶ timer, port
  * </pre>
  *
- * <p>This package assembles the others. Of its subpackages, only {@code embedded} depends on it.
+ * <p>This package assembles the others. Of its subpackages, only {@code embedded} and {@code
+ * keyspace} depend on it.
  */
 @NullMarked
 package io.blipmq.core;

@@ -6,6 +6,7 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
+import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.wire.JsonWriter;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records who changed what, as a log event and as a message on {@value #TOPIC}. That topic keeps
@@ -26,44 +28,23 @@ public record Audit(Supplier<Broker> broker) {
 
   private static final Logger LOG = Logger.of(Audit.class);
 
-  /** Records a change that has no details. */
-  public void changed(ClientConnection by, String action, String target) {
-    changed(by, action, target, Map.of());
-  }
-
   /**
-   * Records a change that has taken effect. Call it once the journal has the change, and not for a
-   * request that changed nothing.
+   * Records a change, once the journal has answered. If the journal refuses this event too, only
+   * the log has it.
    *
-   * @param by the connection that requested it
-   * @param action the kind of change, such as {@code topic.deleted}
-   * @param target the name of the changed object
-   * @param detail numbers, booleans and texts; never an API key or a payload
+   * @param by the connection that requested the change
+   * @param event its details are numbers, booleans and texts; never an API key or a payload
+   * @param failure why the journal has refused the change; null if it has stored it
    */
-  public void changed(ClientConnection by, String action, String target, Map<String, ?> detail) {
-    note(by, action, target, detail, Map.of("outcome", "done"));
-  }
-
-  /**
-   * Records a change that the journal refused. If it refuses this event too, only the log has it.
-   */
-  public void failed(
-      ClientConnection by, String action, String target, Map<String, ?> detail, BlipException why) {
-    note(
-        by,
-        action,
-        target,
-        detail,
-        new TreeMap<>(Map.of("outcome", "failed", "reason", String.valueOf(why.getMessage()))));
-  }
-
-  private void note(
-      ClientConnection by,
-      String action,
-      String target,
-      Map<String, ?> detail,
-      Map<String, String> outcome) {
-    Map<String, Object> sorted = new TreeMap<>(detail);
+  void record(ClientConnection by, AuditEvent event, @Nullable BlipException failure) {
+    String action = event.action();
+    String target = event.target();
+    Map<String, String> outcome = new TreeMap<>();
+    outcome.put("outcome", failure == null ? "done" : "failed");
+    if (failure != null) {
+      outcome.put("reason", String.valueOf(failure.getMessage()));
+    }
+    Map<String, Object> sorted = new TreeMap<>(event.detail());
     Map<String, Object> pairs = new LinkedHashMap<>();
     pairs.put("principal", by.principal().name());
     pairs.put("peer", by.address());

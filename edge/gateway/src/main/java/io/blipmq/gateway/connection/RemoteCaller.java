@@ -71,10 +71,6 @@ public record RemoteCaller(Access access, Audit audit, ClientConnection connecti
 
   @Override
   public void audit(AuditEvent event, @Nullable BlipException failure) {
-    if (failure == null) {
-      audit.changed(connection, event.action(), event.target(), event.detail());
-    } else {
-      audit.failed(connection, event.action(), event.target(), event.detail(), failure);
-    }
+    audit.record(connection, event, failure);
   }
 }

@@ -2,6 +2,7 @@ package io.blipmq.gateway.redis;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.core.keyspace.WrongType;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.redis.command.PendingReply;
 import io.blipmq.gateway.redis.command.Wait;
@@ -90,9 +91,7 @@ final class Blocking extends Mailbox.Letter {
               ErrorCode.TIMEOUT,
               "the next message could not be read in 30 s: the journal is slow, or too many"
                   + " messages are unacknowledged; see blipmq explain");
-    } catch (RedisError e) {
-      return e;
-    } catch (BlipException e) {
+    } catch (RedisError | BlipException | WrongType e) {
       return RedisError.of(e);
     }
   }

@@ -3,9 +3,9 @@ package io.blipmq.gateway.redis;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
-import io.blipmq.core.access.BrokerAccess;
-import io.blipmq.core.admin.AuditEvent;
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.admin.Caller;
+import io.blipmq.core.keyspace.Postponed;
+import io.blipmq.core.keyspace.WrongType;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.connection.Access;
@@ -16,7 +16,6 @@ import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Command;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
-import io.blipmq.gateway.redis.command.Postponed;
 import io.blipmq.gateway.redis.command.Wait;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
@@ -50,11 +49,9 @@ final class DetachedClient implements Client {
       }
       return outcome;
     } catch (Postponed postponed) {
-      RedisError failure = postponed.until().join().orElse(null);
-      return failure == null ? run(command, args) : failure;
-    } catch (RedisError e) {
-      return e;
-    } catch (BlipException e) {
+      BlipException failure = postponed.until().join().orElse(null);
+      return failure == null ? run(command, args) : RedisError.of(failure);
+    } catch (RedisError | BlipException | WrongType e) {
       return RedisError.of(e);
     }
   }
@@ -70,13 +67,13 @@ final class DetachedClient implements Client {
   }
 
   @Override
-  public BrokerAccess broker() {
+  public Caller caller() {
     throw new BlipException.NotPermitted("a push that is redone may only publish");
   }
 
   @Override
-  public BrokerTopic published(Key key) {
-    return services.broker().topic(key.topic());
+  public BrokerTopic topicToPublish(String topic) {
+    return services.broker().topic(topic);
   }
 
   @Override
@@ -97,11 +94,6 @@ final class DetachedClient implements Client {
   @Override
   public Reply block(Wait wait, long timeoutMillis) {
     throw new IllegalStateException("a push does not block");
-  }
-
-  @Override
-  public RecordedListener audited(AuditEvent event, RecordedListener next) {
-    return next;
   }
 
   @Override

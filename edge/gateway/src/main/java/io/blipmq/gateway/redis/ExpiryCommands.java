@@ -1,14 +1,13 @@
 package io.blipmq.gateway.redis;
 
-import static io.blipmq.gateway.redis.command.Expirations.NEVER;
+import static io.blipmq.core.keyspace.KeyAccess.NEVER;
 
-import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.keyspace.KeyAccess;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Command;
-import io.blipmq.gateway.redis.command.Key;
-import io.blipmq.gateway.redis.command.Keyspace;
 import io.blipmq.gateway.redis.command.PendingReply;
-import io.blipmq.gateway.redis.list.Lists;
+import io.blipmq.gateway.redis.command.Recording;
+import io.blipmq.gateway.redis.command.RedisContext;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
@@ -17,7 +16,7 @@ import java.util.List;
 import java.util.Set;
 
 /** EXPIRE, PEXPIRE, TTL, PTTL and PERSIST. Changing a key's time takes the permission of DEL. */
-record ExpiryCommands(Keyspace keys, Lists lists, KeyCommands general) {
+record ExpiryCommands(RedisContext context) {
   List<Command> all() {
     return List.of(
         Command.of("expire", -3, (client, args) -> expire(client, args, 1_000)),
@@ -27,51 +26,35 @@ record ExpiryCommands(Keyspace keys, Lists lists, KeyCommands general) {
         Command.of("persist", 2, this::persist));
   }
 
-  private long now() {
-    return keys.broker().environment().wall().millis();
-  }
-
-  private Key visible(Client client, Arguments args) {
-    Key key = client.key(args.bytes(1));
-    Keyspace.checkVisible(client.access(), key);
-    return key;
+  private KeyAccess key(Client client, Arguments args) {
+    return context.keys().key(client.caller(), client.key(args.bytes(1)).topic());
   }
 
   private Reply expire(Client client, Arguments args, long unitMillis) {
     Set<String> options = options(args);
     long due;
     try {
-      due = Math.addExact(Math.multiplyExact(args.integer(2), unitMillis), now());
+      due = Math.addExact(Math.multiplyExact(args.integer(2), unitMillis), context.nowMillis());
     } catch (ArithmeticException e) {
       throw new RedisError("ERR invalid expire time in '" + args.word(0) + "' command");
     }
-    Key key = visible(client, args);
-    if (!general.exists(key)) {
+    KeyAccess key = key(client, args);
+    if (!key.exists()) {
       return Reply.integer(0);
     }
-    general.checkDelete(client, key);
-    long before = keys.expirations().dueMillis(key);
+    key.checkDelete();
+    long before = key.dueMillis();
     if (options.contains(before == NEVER ? "xx" : "nx")
         || (options.contains("gt") && (before == NEVER || due <= before))
         || (options.contains("lt") && before != NEVER && due >= before)) {
       return Reply.integer(0);
     }
-    if (due <= now()) {
-      return general.delete(client, List.of(key));
-    }
-    lists.storeIfView(client, key);
-    BrokerTopic topic = keys.find(key);
-    if (topic == null) {
-      return Reply.integer(0);
-    }
-    if (keys.typeOf(key) == null) {
-      throw new RedisError(
-          "ERR this topic belongs to another protocol; give it a TTL for its messages instead");
+    if (due <= context.nowMillis()) {
+      Recording recording = new Recording(client);
+      return recording.then(Reply.integer(context.keys().delete(List.of(key), recording::next)));
     }
     PendingReply reply = client.pending();
-    boolean byManager = client.access().principal().permissions().mayManage();
-    keys.expirations().set(topic, due, byManager, reply.whenRecorded(Reply.integer(1)));
-    return reply;
+    return key.expireAt(due, reply.whenRecorded(Reply.integer(1))) ? reply : Reply.integer(0);
   }
 
   private static Set<String> options(Arguments args) {
@@ -92,23 +75,22 @@ record ExpiryCommands(Keyspace keys, Lists lists, KeyCommands general) {
   }
 
   private Reply timeLeft(Client client, Arguments args, long unitMillis) {
-    Key key = visible(client, args);
-    if (!general.exists(key)) {
+    KeyAccess key = key(client, args);
+    if (!key.exists()) {
       return Reply.integer(-2);
     }
-    long due = keys.expirations().dueMillis(key);
+    long due = key.dueMillis();
     return Reply.integer(
-        due == NEVER ? -1 : (Math.max(0, due - now()) + unitMillis / 2) / unitMillis);
+        due == NEVER ? -1 : (Math.max(0, due - context.nowMillis()) + unitMillis / 2) / unitMillis);
   }
 
   private Reply persist(Client client, Arguments args) {
-    Key key = visible(client, args);
-    if (!general.exists(key) || keys.expirations().dueMillis(key) == NEVER) {
+    KeyAccess key = key(client, args);
+    if (!key.exists() || key.dueMillis() == NEVER) {
       return Reply.integer(0);
     }
-    general.checkDelete(client, key);
     PendingReply reply = client.pending();
-    keys.expirations().clear(key, reply.whenRecorded(Reply.integer(1)));
+    key.persist(reply.whenRecorded(Reply.integer(1)));
     return reply;
   }
 }

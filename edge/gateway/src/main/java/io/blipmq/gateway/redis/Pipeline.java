@@ -2,8 +2,9 @@ package io.blipmq.gateway.redis;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.core.keyspace.Postponed;
+import io.blipmq.core.keyspace.WrongType;
 import io.blipmq.gateway.redis.command.PendingReply;
-import io.blipmq.gateway.redis.command.Postponed;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.ArrayDeque;
@@ -193,9 +194,7 @@ final class Pipeline {
       return request.command().handler().run(connection, request.args());
     } catch (Postponed e) {
       return postpone(request, e);
-    } catch (RedisError e) {
-      return e;
-    } catch (BlipException e) {
+    } catch (RedisError | BlipException | WrongType e) {
       return RedisError.of(e);
     }
   }
@@ -209,7 +208,7 @@ final class Pipeline {
             .thenAcceptAsync(
                 failure -> {
                   if (!connection.isAbandoned()) {
-                    reply.complete(failure.isPresent() ? failure.get() : run(request));
+                    reply.complete(failure.isPresent() ? RedisError.of(failure.get()) : run(request));
                   }
                 },
                 connection.loop());

@@ -4,9 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
-import io.blipmq.core.access.BrokerAccess;
-import io.blipmq.core.admin.AuditEvent;
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.admin.Caller;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.SizeLimit;
@@ -326,13 +324,13 @@ final class RedisConnection extends StreamConnection implements Client {
   }
 
   @Override
-  public BrokerAccess broker() {
-    return services().broker().access(new RemoteCaller(access(), services().audit(), client()));
+  public Caller caller() {
+    return new RemoteCaller(access(), services().audit(), client());
   }
 
   @Override
-  public BrokerTopic published(Key key) {
-    return published().topic(key.topic(), access());
+  public BrokerTopic topicToPublish(String topic) {
+    return published().topic(topic, access());
   }
 
   @Override
@@ -358,23 +356,6 @@ final class RedisConnection extends StreamConnection implements Client {
   @Override
   public Reply block(Wait wait, long timeoutMillis) {
     return blocking.begin(wait, pipeline.isWithinExec() ? Wait.NO_BLOCKING : timeoutMillis);
-  }
-
-  @Override
-  public RecordedListener audited(AuditEvent event, RecordedListener next) {
-    return new RecordedListener() {
-      @Override
-      public void recorded() {
-        services().audit().changed(client(), event.action(), event.target(), event.detail());
-        next.recorded();
-      }
-
-      @Override
-      public void failed(BlipException reason) {
-        services().audit().failed(client(), event.action(), event.target(), event.detail(), reason);
-        next.failed(reason);
-      }
-    };
   }
 
   @Override

@@ -1,11 +1,12 @@
 package io.blipmq.gateway.redis;
 
+import io.blipmq.core.keyspace.Keyspace;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Protocol;
 import io.blipmq.gateway.redis.channel.Channels;
-import io.blipmq.gateway.redis.command.Keyspace;
-import io.blipmq.gateway.redis.list.Lists;
-import io.blipmq.gateway.redis.stream.Streams;
+import io.blipmq.gateway.redis.command.RedisContext;
+import io.blipmq.gateway.redis.list.ListCommands;
+import io.blipmq.gateway.redis.stream.StreamCommands;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import java.time.Duration;
@@ -76,18 +77,15 @@ public final class RedisProtocol implements Protocol {
     if (table != null) {
       return;
     }
-    Keyspace keys = new Keyspace(services, ackDeadline);
-    Lists lists = Lists.open(keys, exact);
-    keys.add(lists);
-    keys.add(new Streams(keys));
+    Keyspace keys = Keyspace.open(services.broker(), ackDeadline, exact);
+    RedisContext context = new RedisContext(services, keys);
     Channels channels = new Channels(services.broker());
     CommandTable commands = new CommandTable(channels, sentinel);
-    keys.types().forEach(type -> commands.add(type.commands()));
+    commands.add(new ListCommands(context).all());
+    commands.add(new StreamCommands(context).all());
     commands.add(channels.commands());
-    KeyCommands general = new KeyCommands(keys, lists);
-    commands.add(general.all());
-    commands.add(new ExpiryCommands(keys, lists, general).all());
-    keys.expirations().recover();
+    commands.add(new KeyCommands(context).all());
+    commands.add(new ExpiryCommands(context).all());
     PendingPushes pushes = new PendingPushes(services, commands::find);
     pushes.recover();
     pendingPushes = pushes;

@@ -218,8 +218,11 @@ public final class BrokerAccess {
         .allMatch(group -> group.pattern().equals(topic) && ownGroup.test(group.name()));
   }
 
-  /** Stamping a topic declares it, so a stream counts only if it was declared before. */
-  private boolean isDeclared(BrokerTopic topic) {
+  /**
+   * Returns whether somebody has declared a topic. Stamping a topic declares it too, so a stream
+   * counts only if it was declared before.
+   */
+  public boolean isDeclared(BrokerTopic topic) {
     if (topic.partitions().getFirst().stampedFrom() == Long.MAX_VALUE) {
       return topic.origin() == TopicOrigin.DECLARED;
     }
@@ -262,6 +265,12 @@ public final class BrokerAccess {
     var event = new AuditEvent("group.deleted", topic, Map.of("group", name));
     registry.afterRecorded(topic, name, new Audited(caller, event, recorded));
     return true;
+  }
+
+  /** Audits the removal of a topic's oldest messages, and tells the listener once it is stored. */
+  public void afterPurged(String topic, long messages, RecordedListener recorded) {
+    var event = new AuditEvent("topic.purged", topic, Map.of("messages", messages));
+    registry.afterRecorded(topic, messages > 0 ? new Audited(caller, event, recorded) : recorded);
   }
 
   /** Notes a change in the audit trail once the journal has answered. */

@@ -1,9 +1,8 @@
 package io.blipmq.gateway.redis.command;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.access.BrokerAccess;
-import io.blipmq.core.admin.AuditEvent;
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.admin.Caller;
+import io.blipmq.core.keyspace.Publisher;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.redis.resp.Arguments;
@@ -14,21 +13,25 @@ import org.jspecify.annotations.Nullable;
 
 /** The connection that a command runs for. On its event loop. */
 // style: the one view that commands have of their connection
-public interface Client {
+public interface Client extends Publisher {
   /** Returns the key of that name in the selected database. */
   Key key(byte[] name);
 
   /** Returns the client's permissions. */
   Access access();
 
-  /** Returns the broker with this client's permissions. Any thread may use the result. */
-  BrokerAccess broker();
+  /** Returns the client as the engine's entrance sees it. Any thread may use the result. */
+  Caller caller();
 
-  /**
-   * The topic of a key, to publish to: checks the permission, creates the topic if it is missing,
-   * and counts the connection as its publisher.
-   */
-  BrokerTopic published(Key key);
+  /** Like {@link #topicToPublish}, for a key. */
+  default BrokerTopic published(Key key) {
+    return topicToPublish(key.topic());
+  }
+
+  @Override
+  default void checkPublish(String topic) {
+    access().publish(topic);
+  }
 
   /**
    * Publishes QoS 1 messages as a unit, in the topic's first partition. Adjacent calls for one
@@ -46,12 +49,6 @@ public interface Client {
    * @param timeoutMillis 0 for no limit, {@link Wait#NO_BLOCKING} to expire at once
    */
   Reply block(Wait wait, long timeoutMillis);
-
-  /**
-   * A listener that writes a change of this client to the audit trail, with its outcome, and then
-   * tells the next one. Any thread may call this.
-   */
-  RecordedListener audited(AuditEvent event, RecordedListener next);
 
   /** Tells a listener whether the reply has reached the socket. Not for pipelined commands. */
   void afterWritten(Written listener);

@@ -52,11 +52,6 @@ public final class Key {
     return key.topic.equals(topic) ? Optional.of(key) : Optional.empty();
   }
 
-  /** Returns a key that stands for a topic, for the broker's own use. Its name is empty. */
-  static Key ofTopic(String topic) {
-    return new Key(new byte[0], topic);
-  }
-
   /** Converts arbitrary bytes to a string without loss. */
   public static String text(byte[] bytes) {
     String plain = new String(bytes, StandardCharsets.UTF_8);

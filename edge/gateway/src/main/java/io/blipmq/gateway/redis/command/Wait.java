@@ -18,7 +18,7 @@ public abstract class Wait {
   private long reservedBytes;
 
   /**
-   * Tries to answer. A thrown {@code RedisError} or {@code BlipException} becomes the reply.
+   * Tries to answer. A refusal that it throws becomes the reply.
    *
    * @param expired whether the timeout has passed. It may still return null, while messages are on
    *     their way from the journal; it is then also attempted every 100 ms, and fails after 30 s
@@ -36,10 +36,10 @@ public abstract class Wait {
    * @throws io.blipmq.api.BlipException.QueueFull if the keys exceed the limit of subscriptions, or
    *     blocked commands have used up their share of memory
    */
-  protected final void reserve(Keyspace keyspace, List<Key> keys) {
+  protected final void reserve(RedisContext context, List<Key> keys) {
     if (memory == null) {
-      reservedBytes = keyspace.waitMemory.reserve(keys);
-      memory = keyspace.waitMemory;
+      reservedBytes = context.waitMemory.reserve(keys);
+      memory = context.waitMemory;
     }
   }
 

@@ -6,7 +6,7 @@
  *      │      ├────▶ PendingReply, completed by any thread
  *      │      └────▶ Wait, attempted again each time that it is woken
  *      ├─ Client: the connection
- *      └─ Keyspace ──▶ DataType × n: which Key is what
+ *      └─ RedisContext: limits, and the engine's keyspace, in which a Key names a topic
  * </pre>
  *
  * <p>Commands run on the connection's event loop, in order, and must not block. A command starts

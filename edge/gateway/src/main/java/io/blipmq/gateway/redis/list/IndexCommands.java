@@ -2,11 +2,13 @@ package io.blipmq.gateway.redis.list;
 
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
+import io.blipmq.core.keyspace.ListAccess;
+import io.blipmq.core.keyspace.Values;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Command;
-import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
 import io.blipmq.gateway.redis.command.Recording;
+import io.blipmq.gateway.redis.command.RedisContext;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
@@ -14,9 +16,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The commands that find values by index or by content: LRANGE, LINDEX, LPOS, LREM and LTRIM. */
-record IndexCommands(Lists lists) {
+record IndexCommands(RedisContext context) {
   List<Command> all() {
     return List.of(
         Command.of("lrange", 4, this::range),
@@ -26,29 +29,30 @@ record IndexCommands(Lists lists) {
         Command.of("ltrim", 4, this::trim));
   }
 
-  private Key readable(Client client, Arguments args) {
-    return ListCommands.readable(lists, client, args.bytes(1));
+  private ListAccess readable(Client client, Arguments args) {
+    return ListCommands.readable(context, client, client.key(args.bytes(1)));
   }
 
-  private Reply answer(Client client, Values scanned, Supplier<Reply> work) {
-    return scanned.isQuick() ? work.get() : lists.keys.offload(client, work);
+  private Reply answer(Client client, boolean quick, Supplier<Reply> work) {
+    return quick ? work.get() : context.offload(client, work);
   }
 
   private Reply range(Client client, Arguments args) {
     long start = args.integer(2);
     long stop = args.integer(3);
-    Key key = readable(client, args);
+    ListAccess list = readable(client, args);
     return drain(
         client,
-        key,
+        list,
+        client.nextInTransaction(client.key(args.bytes(1))),
         start,
         stop,
         () -> {
-          if (lists.length(key) == 0) {
+          if (list.isEmpty()) {
             return Reply.EMPTY_ARRAY;
           }
-          Values range = lists.values(key, false).range(start, stop);
-          return answer(client, range, () -> array(read(range)));
+          Values range = list.values().range(start, stop);
+          return answer(client, range.isQuick(), () -> array(read(range)));
         });
   }
 
@@ -56,42 +60,35 @@ record IndexCommands(Lists lists) {
    * Runs LRANGE together with the LTRIM or DEL that follows it in a transaction, or else alone.
    * Programs take batches that way, so a push between the two would lose values unseen.
    */
-  private Reply drain(Client client, Key key, long start, long stop, Supplier<Reply> alone) {
-    Arguments next = client.nextInTransaction(key);
-    boolean deletes = next != null && isValidDelete(client, key, next);
-    if (next == null || !(deletes || isValidTrim(next)) || lists.isOtherType(key)) {
+  private Reply drain(
+      Client client,
+      ListAccess list,
+      @Nullable Arguments next,
+      long start,
+      long stop,
+      Supplier<Reply> alone) {
+    boolean deletes = next != null && isDelete(next) && list.mayDeleteByEmptying();
+    if (next == null || !(deletes || isValidTrim(next)) || list.isStream()) {
       return alone.get();
     }
-    ListQueue queue = lists.views.has(key.topic()) ? null : lists.queueToPop(key, false);
     PendingReply removal = client.pending();
     Recording recording = new Recording(client);
-    // This reply stands unless both commands succeed.
-    removal.complete(new RedisError("ERR nothing was removed, because LRANGE has failed"));
-    client.answerEarly(next, removal);
     Supplier<Reply> both =
-        () -> {
-          Values all = lists.values(key, true);
+        list.exclusively(all -> {
           Reply shown = array(read(all.range(start, stop)));
-          all.trim(deletes ? 1 : next.integer(2), deletes ? 0 : next.integer(3), recording);
+          all.trim(deletes ? 1 : next.integer(2), deletes ? 0 : next.integer(3), recording::next);
           removal.complete(
               recording.then(deletes ? Reply.integer(Math.min(1, all.size())) : Reply.OK));
           return shown;
-        };
-    return lists.keys.offload(
-        client,
-        () -> {
-          synchronized (queue == null ? lists.views.draining : queue.draining) {
-            return both.get();
-          }
         });
+    // This reply stands unless both commands succeed.
+    removal.complete(new RedisError("ERR nothing was removed, because LRANGE has failed"));
+    client.answerEarly(next, removal);
+    return context.offload(client, both);
   }
 
-  /** A topic of another protocol is deleted the usual way. */
-  private boolean isValidDelete(Client client, Key key, Arguments args) {
-    return args.size() == 2
-        && args.word(0).matches("del|unlink")
-        && (lists.isList(key) || !lists.keys.broker().hasTopic(key.topic()))
-        && client.broker().mayDestroy(key.topic(), lists.keys.ownGroups(key));
+  private static boolean isDelete(Arguments args) {
+    return args.size() == 2 && args.word(0).matches("del|unlink");
   }
 
   private static boolean isValidTrim(Arguments args) {
@@ -100,7 +97,7 @@ record IndexCommands(Lists lists) {
 
   private List<Message> read(Values values) {
     List<Message> found = new ArrayList<>();
-    long maxBytes = lists.keys.maxReplyBytes();
+    long maxBytes = context.maxReplyBytes();
     long[] bytes = {0};
     values.scan(
         true,
@@ -125,15 +122,15 @@ record IndexCommands(Lists lists) {
   }
 
   private Reply index(Client client, Arguments args) {
-    Key key = readable(client, args);
-    if (lists.length(key) == 0) {
+    ListAccess list = readable(client, args);
+    if (list.isEmpty()) {
       return Reply.NULL;
     }
     long index = args.integer(2);
-    Values one = lists.values(key, false).range(index, index);
+    Values one = list.values().range(index, index);
     return answer(
         client,
-        one,
+        one.isQuick(),
         () -> {
           List<Message> found = read(one);
           return found.isEmpty() ? Reply.NULL : out -> out.bulk(found.getFirst());
@@ -142,10 +139,10 @@ record IndexCommands(Lists lists) {
 
   private Reply position(Client client, Arguments args) {
     Search search = Search.parse(args);
-    Values all = lists.values(readable(client, args), false);
+    Values all = readable(client, args).values();
     Values searched = search.within(all);
-    long maxFound = lists.keys.maxReplyBytes() / 32;
-    return answer(client, searched, () -> search.run(searched, all.size(), maxFound));
+    long maxFound = context.maxReplyBytes() / 32;
+    return answer(client, searched.isQuick(), () -> search.run(searched, all.size(), maxFound));
   }
 
   private Reply remove(Client client, Arguments args) {
@@ -153,49 +150,21 @@ record IndexCommands(Lists lists) {
     if (count == Long.MIN_VALUE) {
       throw Search.outOfRange();
     }
-    Key key = readable(client, args);
+    ListAccess list = readable(client, args);
     long most = count == 0 ? Long.MAX_VALUE : Math.abs(count);
     ByteBuffer wanted = ByteBuffer.wrap(args.bytes(3));
     Recording recording = new Recording(client);
-    if (lists.views.has(key.topic())) {
-      List<Element> found =
-          lists.views.take(
-              key.topic(), count >= 0, most, one -> one.message().buffer().equals(wanted));
-      return recording.then(Reply.integer(Lists.acknowledge(found, recording)));
-    }
-    if (!(lists.values(key, true) instanceof Values.OfList all) || all.queue() == null) {
-      return Reply.integer(0);
-    }
-    var group = all.queue().group;
+    ListAccess.Removal removal = list.removal(wanted, count >= 0, most, recording::next);
     return answer(
-        client,
-        all,
-        () -> {
-          long[] removed = {0};
-          all.values()
-              .scan(
-                  count >= 0,
-                  (offset, message) -> {
-                    if (message.buffer().equals(wanted)) {
-                      removed[0] += group.discardWaiting(offset, offset + 1);
-                    }
-                    return removed[0] < most;
-                  });
-          group.afterRecorded(recording.next());
-          return recording.then(Reply.integer(removed[0]));
-        });
+        client, removal.isQuick(), () -> recording.then(Reply.integer(removal.work().getAsLong())));
   }
 
   private Reply trim(Client client, Arguments args) {
     long start = args.integer(2);
     long stop = args.integer(3);
-    Key key = readable(client, args);
+    ListAccess list = readable(client, args);
     Recording recording = new Recording(client);
-    ListQueue queue = lists.views.has(key.topic()) ? null : lists.queueToPop(key, false);
-    // Two clients that each trim one value must remove two.
-    synchronized (queue == null ? this : queue) {
-      lists.values(key, true).trim(start, stop, recording);
-    }
+    list.trim(start, stop, recording::next);
     return recording.then(Reply.OK);
   }
 }

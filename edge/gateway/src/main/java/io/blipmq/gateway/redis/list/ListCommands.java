@@ -1,10 +1,14 @@
 package io.blipmq.gateway.redis.list;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.keyspace.ListAccess;
+import io.blipmq.core.keyspace.ListMove;
+import io.blipmq.core.keyspace.ListQueue;
+import io.blipmq.core.keyspace.Lists;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Command;
 import io.blipmq.gateway.redis.command.Key;
-import io.blipmq.gateway.redis.command.Keyspace;
+import io.blipmq.gateway.redis.command.RedisContext;
 import io.blipmq.gateway.redis.command.Wait;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
@@ -13,18 +17,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The arguments, permissions and replies of pushes, pops and moves. */
-final class ListCommands {
+/** The table of the list commands, and the arguments and replies of pushes, pops and moves. */
+public final class ListCommands {
   private static final Pattern SECONDS =
       Pattern.compile("[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?");
 
+  private final RedisContext context;
   private final Lists lists;
 
-  ListCommands(Lists lists) {
-    this.lists = lists;
+  public ListCommands(RedisContext context) {
+    this.context = context;
+    this.lists = context.keys().lists();
   }
 
-  List<Command> all() {
+  public List<Command> all() {
+    List<Command> all = new ArrayList<>(pushesAndPops());
+    all.addAll(new IndexCommands(context).all());
+    return all;
+  }
+
+  private List<Command> pushesAndPops() {
     return List.of(
         Command.pipelined("lpush", -3, (client, args) -> push(client, args, true)),
         Command.pipelined("rpush", -3, (client, args) -> push(client, args, false)),
@@ -46,33 +58,29 @@ final class ListCommands {
   }
 
   private Reply push(Client client, Arguments args, boolean left) {
-    Key key = client.key(args.bytes(1));
-    lists.storeIfView(client, key);
-    ListQueue queue = lists.queueToPush(client, key, left);
+    ListQueue queue = lists.toPush(client, client.key(args.bytes(1)).topic(), left);
     List<Message> messages = new ArrayList<>(args.size() - 2);
     for (int i = 2; i < args.size(); i++) {
       messages.add(Message.of(args.bytes(i)));
     }
-    return client.append(queue.topic, messages, new Push(queue, messages.size(), left));
+    return client.append(queue.topic(), messages, new Push(queue, messages.size(), left));
   }
 
   private record Push(ListQueue queue, int count, boolean left) implements Client.Appended {
     @Override
     public void placed(long firstOffset) {
-      queue.list.placed(firstOffset, count, left);
+      queue.placed(firstOffset, count, left);
     }
 
     @Override
     public Reply reply(long firstOffset, long stampMillis) {
-      return Reply.integer(Math.max(count, queue.group.waitingBefore(firstOffset + count)));
+      return Reply.integer(queue.lengthAfter(firstOffset, count));
     }
   }
 
   private Reply pushIfExists(Client client, Arguments args, boolean left) {
-    Key key = client.key(args.bytes(1));
-    client.access().publish(key.topic());
-    lists.awaitStored(key);
-    return lists.length(key) == 0 ? Reply.integer(0) : push(client, args, left);
+    String key = client.key(args.bytes(1)).topic();
+    return lists.hasValues(client, key) ? push(client, args, left) : Reply.integer(0);
   }
 
   private Reply pop(Client client, Arguments args, boolean left) {
@@ -81,20 +89,20 @@ final class ListCommands {
     }
     long count =
         args.size() == 3 ? args.atLeast(2, 0, "ERR value is out of range, must be positive") : 1;
-    Key key = readable(lists, client, args.bytes(1));
+    Key key = client.key(args.bytes(1));
     if (count == 0) {
-      return lists.length(key) == 0 ? Reply.NULL_ARRAY : Reply.EMPTY_ARRAY;
+      return readable(context, client, key).isEmpty() ? Reply.NULL_ARRAY : Reply.EMPTY_ARRAY;
     }
     Pop.Shape shape = args.size() == 3 ? Pop.Shape.VALUES : Pop.Shape.VALUE;
     int most = Math.clamp(count, 1, Integer.MAX_VALUE);
-    return client.block(new Pop(lists, client, List.of(key), left, most, shape), Wait.NO_BLOCKING);
+    return client.block(new Pop(context, client, List.of(key), left, most, shape), Wait.NO_BLOCKING);
   }
 
   private Reply blockingPop(Client client, Arguments args, boolean left) {
     long timeoutMillis = timeoutMillis(args, args.size() - 1);
-    List<Key> keys = readable(client, args, 1, args.size() - 1);
+    List<Key> keys = keys(client, args, 1, args.size() - 1);
     return client.block(
-        new Pop(lists, client, keys, left, 1, Pop.Shape.KEY_AND_VALUE), timeoutMillis);
+        new Pop(context, client, keys, left, 1, Pop.Shape.KEY_AND_VALUE), timeoutMillis);
   }
 
   /** Runs LMPOP or BLMPOP. {@code index} is the position of the number of keys. */
@@ -113,44 +121,37 @@ final class ListCommands {
       throw RedisError.syntax();
     }
     long timeoutMillis = index == 1 ? Wait.NO_BLOCKING : timeoutMillis(args, 1);
-    List<Key> keys = readable(client, args, index + 1, side);
+    List<Key> keys = keys(client, args, index + 1, side);
     int most = Math.clamp(count, 1, Integer.MAX_VALUE);
     return client.block(
-        new Pop(lists, client, keys, left, most, Pop.Shape.KEY_AND_VALUES), timeoutMillis);
+        new Pop(context, client, keys, left, most, Pop.Shape.KEY_AND_VALUES), timeoutMillis);
   }
 
   /** Runs a move. {@code timeout} is the position of the timeout, or 0 if it does not block. */
   private Reply move(Client client, Arguments args, boolean fromLeft, boolean toLeft, int timeout) {
     long timeoutMillis = timeout == 0 ? Wait.NO_BLOCKING : timeoutMillis(args, timeout);
-    var from = new Move.End(readable(lists, client, args.bytes(1)), fromLeft);
-    var to = new Move.End(client.key(args.bytes(2)), toLeft);
-    client.access().publish(to.key().topic());
-    lists.awaitStored(to.key());
-    return client.block(new Move(lists, client, from, to), timeoutMillis);
+    Key source = client.key(args.bytes(1));
+    String target = client.key(args.bytes(2)).topic();
+    ListMove move = readable(context, client, source).moveTo(client, target, fromLeft, toLeft);
+    return client.block(new Move(context, client, source, move), timeoutMillis);
   }
 
   private Reply length(Client client, Arguments args) {
-    Key key = client.key(args.bytes(1));
-    Keyspace.checkVisible(client.access(), key);
-    lists.awaitStored(key);
-    return Reply.integer(lists.length(key));
+    return Reply.integer(lists.length(client.caller(), client.key(args.bytes(1)).topic()));
   }
 
-  private List<Key> readable(Client client, Arguments args, int from, int to) {
-    lists.keys.services().refuseIfFull(to - from - 1);
+  private List<Key> keys(Client client, Arguments args, int from, int to) {
+    context.services().refuseIfFull(to - from - 1);
     List<Key> keys = new ArrayList<>();
     for (int i = from; i < to; i++) {
-      keys.add(readable(lists, client, args.bytes(i)));
+      keys.add(client.key(args.bytes(i)));
     }
     return keys;
   }
 
-  /** Returns a key that the client may read. */
-  static Key readable(Lists lists, Client client, byte[] name) {
-    Key key = client.key(name);
-    client.access().subscribe(key.topic());
-    lists.awaitStored(key);
-    return key;
+  /** Returns the list of a key, after checking that the client may read it. */
+  static ListAccess readable(RedisContext context, Client client, Key key) {
+    return context.keys().lists().readable(client.caller(), key.topic());
   }
 
   private static boolean isLeft(Arguments args, int index) {

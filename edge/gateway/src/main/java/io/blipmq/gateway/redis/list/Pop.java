@@ -1,8 +1,13 @@
 package io.blipmq.gateway.redis.list;
 
+import io.blipmq.core.keyspace.Element;
+import io.blipmq.core.keyspace.ListAccess;
+import io.blipmq.core.keyspace.ListTake;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Key;
+import io.blipmq.gateway.redis.command.RedisContext;
 import io.blipmq.gateway.redis.resp.Reply;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -18,17 +23,28 @@ final class Pop extends ListWait {
     KEY_AND_VALUES
   }
 
-  private final Client client;
   private final Shape shape;
+  private final ListTake<Reply> take;
 
-  Pop(Lists lists, Client client, List<Key> keys, boolean left, int count, Shape shape) {
-    super(lists, keys, "", left, count);
-    this.client = client;
+  /** Checks that the client may read each of the keys. */
+  Pop(RedisContext context, Client client, List<Key> keys, boolean left, int count, Shape shape) {
+    super(context, client, keys);
+    List<ListAccess> lists = new ArrayList<>(keys.size());
+    for (Key key : keys) {
+      lists.add(ListCommands.readable(context, client, key));
+    }
     this.shape = shape;
+    this.take = new ListTake<>(lists, left, count, this);
   }
 
   @Override
-  Reply took(Key key, List<Element> elements) {
+  ListTake<Reply> take() {
+    return take;
+  }
+
+  @Override
+  public Reply took(int source, List<Element> elements) {
+    Key key = keys.get(source);
     client.afterWritten(new Popped(elements));
     return out -> {
       switch (shape) {
@@ -44,7 +60,7 @@ final class Pop extends ListWait {
   }
 
   @Override
-  Reply nothing() {
+  public Reply nothing() {
     return shape == Shape.VALUE ? Reply.NULL : Reply.NULL_ARRAY;
   }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.redis.list;
 
+import io.blipmq.core.keyspace.Element;
 import io.blipmq.gateway.redis.command.Client;
 import java.util.ArrayList;
 import java.util.List;

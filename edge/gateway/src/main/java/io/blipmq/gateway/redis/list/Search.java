@@ -1,6 +1,7 @@
 package io.blipmq.gateway.redis.list;
 
 import io.blipmq.api.ErrorCode;
+import io.blipmq.core.keyspace.Values;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;

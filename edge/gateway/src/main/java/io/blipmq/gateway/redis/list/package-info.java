@@ -1,16 +1,15 @@
 /**
- * Redis lists. A list is a topic with the group {@code redis}, which the engine's {@code TopicList}
- * gives two ends. A view is a key that shows the values which LMOVE has left in flight.
+ * The commands for Redis lists. The engine's {@code Lists} keeps the values.
  *
  * <pre>
- *   ListCommands ──push──▶ topic ──▶ TopicList ──lease──▶ Element ─┬─ Pop: settled once written
- *        └─ ListWait ──▶ KeyWait × n: a waiter, or a watch         └─ Move ─┬─▶ Views
- *   IndexCommands ──▶ Values: of a list or a view                           └─▶ Transfer to a list
- *   Lists ──▶ ListQueues: finds, creates and removes lists
+ *   ListCommands ─┬─ pushes
+ *                 ├─ ListWait ─┬─ Pop ──▶ Popped: settles values once their reply is written
+ *                 │            └─ Move
+ *                 └─ IndexCommands ──▶ Search
  * </pre>
  *
- * <p>Locks are taken in this order: the watches, a wait, the engine's. Nothing calls the engine
- * under the lock of the views.
+ * <p>Commands run on event loops. A long scan, or one that needs the journal, runs on a virtual
+ * thread.
  */
 @NullMarked
 package io.blipmq.gateway.redis.list;

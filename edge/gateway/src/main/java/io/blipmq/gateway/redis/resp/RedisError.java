@@ -2,6 +2,7 @@ package io.blipmq.gateway.redis.resp;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.core.keyspace.WrongType;
 
 /**
  * An error reply, which a command may throw or return. Programs compare these texts, so they are
@@ -25,9 +26,15 @@ public final class RedisError extends RuntimeException implements Reply {
     this.code = code;
   }
 
-  /** A refusal by the engine or by permissions. */
-  public static RedisError of(BlipException reason) {
-    return of(reason.code(), String.valueOf(reason.getMessage()));
+  /** Returns the error for a {@code BlipException}, a {@code WrongType} or a {@code RedisError}. */
+  public static RedisError of(RuntimeException reason) {
+    return switch (reason) {
+      case RedisError error -> error;
+      case BlipException refusal -> of(refusal.code(), String.valueOf(refusal.getMessage()));
+      case WrongType wrong ->
+          wrong.isPartitioned() ? new RedisError("WRONGTYPE " + wrong.getMessage()) : wrongType();
+      default -> throw reason;
+    };
   }
 
   /** A refusal by the engine or by permissions. */
@@ -52,7 +59,7 @@ public final class RedisError extends RuntimeException implements Reply {
     return new RedisError(NOT_INTEGER);
   }
 
-  public static RedisError wrongType() {
+  private static RedisError wrongType() {
     return new RedisError(
         ErrorCode.CONFLICT, "WRONGTYPE Operation against a key holding the wrong kind of value");
   }

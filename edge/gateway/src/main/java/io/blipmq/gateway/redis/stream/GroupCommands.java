@@ -1,8 +1,11 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.access.Completion;
+import io.blipmq.core.keyspace.Group;
+import io.blipmq.core.keyspace.Stream;
+import io.blipmq.core.keyspace.StreamId;
 import io.blipmq.gateway.redis.command.Client;
-import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
@@ -10,9 +13,7 @@ import io.blipmq.gateway.redis.resp.Reply;
 import org.jspecify.annotations.Nullable;
 
 /** XGROUP. On event loops. */
-record GroupCommands(Streams streams) {
-  /** A position in a stream: an ID, and the first offset after it. */
-  private record Start(StreamId after, long offset) {}
+record GroupCommands(StreamCommands streams) {
 
   Reply run(Client client, Arguments args) {
     String subcommand = args.word(1);
@@ -28,19 +29,18 @@ record GroupCommands(Streams streams) {
     }
     boolean creates = subcommand.equals("create");
     boolean makesStream = options(args, creates);
-    Key key = Streams.readable(client, args.bytes(2));
-    Stream stream = streams.find(key);
+    Stream stream = streams.find(client, args.bytes(2));
     if (stream == null && !makesStream) {
       throw new RedisError(
           "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want"
               + " to use the MKSTREAM option to create an empty stream automatically.");
     }
     if (creates || stream == null) {
-      return create(client, key, args);
+      return create(client, stream, args);
     }
     Group group = stream.group(GroupNames.name(args.bytes(3)));
     if (subcommand.equals("destroy")) {
-      return group == null ? Reply.integer(0) : destroy(client, key, stream, group);
+      return group == null ? Reply.integer(0) : destroy(client, stream, group);
     }
     if (group == null) {
       throw noGroup(args);
@@ -94,38 +94,34 @@ record GroupCommands(Streams streams) {
     if (args.is(4, "$")) {
       return null;
     }
-    return bounds && args.is(4, "-") ? StreamId.MIN : StreamId.parse(args, 4);
+    return bounds && args.is(4, "-") ? StreamId.MIN : StreamIds.parse(args, 4);
   }
 
   /** Refuses a future ID, because a group's position is an offset that already exists. */
   private void refuseFuture(@Nullable StreamId id, @Nullable Stream stream) {
-    long now = streams.keys().broker().environment().wall().millis();
-    long latest = stream == null ? now : Math.max(now, stream.reader().log().lastStampMillis());
+    long now = streams.context().nowMillis();
+    long latest = stream == null ? now : Math.max(now, stream.reader().lastStampMillis());
     if (id != null && Long.compareUnsigned(id.millis(), latest) > 0) {
       throw new RedisError(
           "ERR a group cannot start at " + id + ", which is in the future; use $ for the end");
     }
   }
 
-  private static Start start(EntryReader reader, @Nullable StreamId id) {
-    long end = reader.end();
-    return id == null ? new Start(reader.lastIdBefore(end), end) : new Start(id, reader.after(id));
-  }
-
-  private Reply create(Client client, Key key, Arguments args) {
+  private Reply create(Client client, @Nullable Stream existing, Arguments args) {
     StreamId id = id(args, false);
-    refuseFuture(id, streams.find(key));
+    refuseFuture(id, existing);
     String name = GroupNames.name(args.bytes(3));
     // Refuses a name that is too long, before anything is created.
     var ignored = SubscribeOptions.group(name);
-    streams.keys().services().refuseIfGoingDown();
-    Stream stream = streams.of(streams.createForGroup(client, key));
+    streams.context().services().refuseIfGoingDown();
+    Stream stream = streams.engine().openForGroup(client.caller(), client.key(args.bytes(2)).topic());
     PendingReply reply = client.pending();
     return streams.answer(
         client,
         () -> {
-          Start start = start(stream.reader(), id);
-          stream.createGroup(name, start.after(), start.offset(), reply.whenRecorded(Reply.OK));
+          if (!stream.createGroup(name, id, reply.whenRecorded(Reply.OK))) {
+            throw new RedisError("BUSYGROUP Consumer Group name already exists");
+          }
           return reply;
         });
   }
@@ -136,24 +132,15 @@ record GroupCommands(Streams streams) {
     return streams.answer(
         client,
         () -> {
-          Start start = start(stream.reader(), id);
-          stream.seek(group, start.after(), start.offset());
-          group.engine().afterRecorded(reply.whenRecorded(Reply.OK));
+          stream.seek(group, id, reply.whenRecorded(Reply.OK));
           return reply;
         });
   }
 
-  private Reply destroy(Client client, Key key, Stream stream, Group group) {
+  private Reply destroy(Client client, Stream stream, Group group) {
     PendingReply reply = client.pending();
-    boolean deleted =
-        client
-            .broker()
-            .deleteGroup(
-                key.topic(),
-                group.engine().name(),
-                streams.keys().ownGroups(key),
-                reply.whenRecorded(Reply.integer(1)));
-    stream.refresh(group.engine().name());
+    Completion recorded = reply.whenRecorded(Reply.integer(1));
+    boolean deleted = streams.engine().deleteGroup(client.caller(), stream, group.name(), recorded);
     return deleted ? reply : Reply.integer(0);
   }
 }

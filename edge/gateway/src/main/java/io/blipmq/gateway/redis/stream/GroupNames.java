@@ -1,10 +1,5 @@
 package io.blipmq.gateway.redis.stream;
 
-import io.blipmq.api.BlipException;
-import io.blipmq.api.Message;
-import io.blipmq.core.Broker;
-import io.blipmq.core.access.GroupAccess;
-import io.blipmq.core.table.Table;
 import io.blipmq.gateway.redis.command.Key;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -12,19 +7,13 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /**
- * Maps Redis group names to the engine's, and records the groups that Redis clients have created.
- * Stateless.
+ * Maps Redis group names to the engine's. Stateless.
  *
  * <p>A name that the engine would refuse, or that begins with {@code %}, is escaped: {@code %},
  * then its bytes, with each one that is not plain ASCII written as {@code %} and two hexadecimal
  * digits.
  */
 final class GroupNames {
-  /**
-   * Keyed by the group's number. Each row's payload is the topic, and its message key the group's
-   * name.
-   */
-  static final String TABLE = "redis/groups";
 
   private static final char ESCAPE = '%';
   private static final Pattern PLAIN = Pattern.compile("(?!%)[^/\\p{Cc}\\p{Cs}]+");
@@ -66,28 +55,4 @@ final class GroupNames {
     return bytes.toByteArray();
   }
 
-  /** Begins a table row that names a group. */
-  static Message.Builder row(GroupAccess group) {
-    return Message.builder(group.topic()).key(group.name());
-  }
-
-  /** Notes that a Redis client has created a group. */
-  static void remember(Broker broker, GroupAccess group) {
-    Message row = row(group).build();
-    try {
-      broker.table(TABLE).put(Integer.toString(group.id()), row, Table.NOBODY);
-    } catch (BlipException.QueueFull e) {
-      broker.deleteGroup(group.topic(), group.name());
-      throw e;
-    }
-  }
-
-  static boolean isRemembered(Broker broker, GroupAccess group) {
-    return broker.table(TABLE).get(Integer.toString(group.id())) != null;
-  }
-
-  static void forget(Broker broker, GroupAccess group) {
-    broker.table(TABLE).remove(Integer.toString(group.id()), Table.NOBODY);
-    broker.table(DeliveredMark.TABLE).remove(Integer.toString(group.id()), Table.NOBODY);
-  }
 }

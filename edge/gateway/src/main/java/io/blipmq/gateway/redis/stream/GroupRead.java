@@ -1,6 +1,10 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.keyspace.Entry;
+import io.blipmq.core.keyspace.Group;
+import io.blipmq.core.keyspace.ReplyBudget;
+import io.blipmq.core.keyspace.StreamId;
 import io.blipmq.core.subscription.LeaseWaiter;
 import io.blipmq.core.subscription.Leases.Stall;
 import io.blipmq.gateway.redis.command.Client;
@@ -29,7 +33,7 @@ final class GroupRead extends Wait {
    */
   private record Source(Key key, @Nullable StreamId after) {}
 
-  private final Streams streams;
+  private final StreamCommands streams;
   private final Client client;
   private final Arguments args;
   private final ReadOptions options;
@@ -37,17 +41,17 @@ final class GroupRead extends Wait {
   private final Map<Group, LeaseWaiter> waiters = new HashMap<>();
   private int lateAttempts;
 
-  private GroupRead(Streams streams, Client client, Arguments args) {
+  private GroupRead(StreamCommands streams, Client client, Arguments args) {
     this.client = client;
     this.streams = streams;
     this.args = args;
     this.options = ReadOptions.parse(args, true);
   }
 
-  static Reply run(Streams streams, Client client, Arguments args) {
+  static Reply run(StreamCommands streams, Client client, Arguments args) {
     GroupRead read = new GroupRead(streams, client, args);
     for (int i = 0; i < read.options.keys(); i++) {
-      Key key = Streams.readable(client, args.bytes(read.options.firstKey() + i));
+      Key key = client.key(args.bytes(read.options.firstKey() + i));
       var ignored = read.group(key, i);
       int id = read.options.idIndex(i);
       if (args.is(id, "$") || args.is(id, "+")) {
@@ -57,13 +61,13 @@ final class GroupRead extends Wait {
                     + " new messages. The %1$s ID would just return an empty result set.")
                 .formatted(args.text(id)));
       }
-      read.sources.add(new Source(key, args.is(id, ">") ? null : StreamId.parse(args, id)));
+      read.sources.add(new Source(key, args.is(id, ">") ? null : StreamIds.parse(args, id)));
     }
     return client.block(read, read.options.blockMillis());
   }
 
   private Group group(Key key, int index) {
-    Group group = streams.findGroup(key, args.bytes(options.group()));
+    Group group = streams.findGroup(client, key, args.bytes(options.group()));
     if (group == null) {
       throw new RedisError(
           "NOGROUP No such key '%s' or consumer group '%s' in XREADGROUP with GROUP option"
@@ -83,27 +87,27 @@ final class GroupRead extends Wait {
       return null;
     }
     ReplyBudget budget = streams.replyBudget();
-    List<Entry.OfKey> found = new ArrayList<>();
+    List<Entries.OfKey> found = new ArrayList<>();
     for (int i = 0; i < sources.size(); i++) {
       Source source = sources.get(i);
       Group group = groups.get(i);
       List<Entry> entries =
           source.after() != null
               ? group.history(consumer, source.after(), options.count(), budget)
-              : group.read(consumer, waiters.get(group), options, budget);
+              : group.read(consumer, waiters.get(group), options.count(), options.noAck(), budget);
       if (source.after() != null || !entries.isEmpty()) {
-        found.add(new Entry.OfKey(source.key(), entries));
+        found.add(new Entries.OfKey(source.key(), entries));
       }
     }
     if (!found.isEmpty()) {
-      Reply reply = Entry.byKey(found);
+      Reply reply = Entries.byKey(found);
       for (Group group : groups) {
-        reply = group.afterLeasesRecorded(client, reply);
+        reply = StreamCommands.afterLeasesRecorded(client, group, reply);
       }
       return reply;
     }
     if (!expired) {
-      reserve(streams.keys(), sources.stream().map(Source::key).toList());
+      reserve(streams.context(), sources.stream().map(Source::key).toList());
     } else if (!expectsEntries(groups)) {
       return Reply.NULL_ARRAY;
     }
@@ -112,7 +116,7 @@ final class GroupRead extends Wait {
   }
 
   private void await(Group group, String consumer) {
-    waiters.computeIfAbsent(group, absent -> group.leases().waiter(consumer, this::wake)).await();
+    waiters.computeIfAbsent(group, absent -> group.waiter(consumer, this::wake)).await();
   }
 
   /**
@@ -121,7 +125,7 @@ final class GroupRead extends Wait {
    */
   private boolean awaitsJournal(List<Group> groups, String consumer) {
     for (int i = 0; i < groups.size(); i++) {
-      if (sources.get(i).after() == null && groups.get(i).leases().stall() == Stall.JOURNAL) {
+      if (sources.get(i).after() == null && groups.get(i).stall() == Stall.JOURNAL) {
         await(groups.get(i), consumer);
         return true;
       }
@@ -132,7 +136,7 @@ final class GroupRead extends Wait {
   /** Returns whether a read whose time is up should still wait, because an entry is on its way. */
   private boolean expectsEntries(List<Group> groups) {
     Set<Stall> stalls = EnumSet.noneOf(Stall.class);
-    groups.forEach(group -> stalls.add(group.leases().stall()));
+    groups.forEach(group -> stalls.add(group.stall()));
     if (stalls.contains(Stall.JOURNAL)
         || (stalls.contains(Stall.READY) && lateAttempts++ < MAX_LATE_ATTEMPTS)) {
       return true;

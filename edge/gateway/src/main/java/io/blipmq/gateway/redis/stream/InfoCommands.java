@@ -1,6 +1,10 @@
 package io.blipmq.gateway.redis.stream;
 
-import io.blipmq.core.access.TopicLog;
+import io.blipmq.core.keyspace.Entry;
+import io.blipmq.core.keyspace.EntryReader;
+import io.blipmq.core.keyspace.Group;
+import io.blipmq.core.keyspace.Stream;
+import io.blipmq.core.keyspace.StreamId;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
@@ -10,7 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /** XINFO. On event loops. */
-record InfoCommands(Streams streams) {
+record InfoCommands(StreamCommands streams) {
   Reply run(Client client, Arguments args) {
     String subcommand = args.word(1);
     boolean fits =
@@ -23,7 +27,7 @@ record InfoCommands(Streams streams) {
     if (!fits) {
       throw RedisError.arity("xinfo|" + subcommand);
     }
-    Stream stream = streams.find(Streams.readable(client, args.bytes(2)));
+    Stream stream = streams.find(client, args.bytes(2));
     if (stream == null) {
       throw new RedisError("ERR no such key");
     }
@@ -48,18 +52,18 @@ record InfoCommands(Streams streams) {
     List<Entry> last = reader.backwards(reader.first(), end, 1, streams.replyBudget());
     StreamId lastId = reader.lastIdBefore(end);
     StreamId firstId = first.isEmpty() ? StreamId.MIN : first.getFirst().id();
-    StreamId maxDeleted = reader.deleted().maxId();
+    StreamId maxDeleted = reader.maxDeletedId();
     int groups = stream.groups().size();
     return out -> {
       out.map(10).bulk("length").integer(length);
       out.bulk("radix-tree-keys").integer(0).bulk("radix-tree-nodes").integer(0);
       out.bulk("last-generated-id").bulk(lastId.toString());
       out.bulk("max-deleted-entry-id").bulk(maxDeleted.toString());
-      out.bulk("entries-added").integer(end - origin(stream));
+      out.bulk("entries-added").integer(end - reader.origin());
       out.bulk("recorded-first-entry-id").bulk(firstId.toString());
       out.bulk("groups").integer(groups);
-      (first.isEmpty() ? Reply.NULL : first.getFirst()).write(out.bulk("first-entry"));
-      (last.isEmpty() ? Reply.NULL : last.getFirst()).write(out.bulk("last-entry"));
+      Entries.first(first).write(out.bulk("first-entry"));
+      Entries.first(last).write(out.bulk("last-entry"));
     };
   }
 
@@ -72,15 +76,15 @@ record InfoCommands(Streams streams) {
   }
 
   private static byte[] name(Group group) {
-    return GroupNames.bytes(group.engine().name());
+    return GroupNames.bytes(group.name());
   }
 
   private static Reply group(Stream stream, Group group) {
     StreamId lastDelivered = group.lastDelivered();
     int consumers = group.consumers().size();
-    int pending = group.withPending(PendingList::size);
+    int pending = group.pendingCount();
     long lag = group.lag();
-    long read = Math.max(0, stream.reader().end() - origin(stream) - lag);
+    long read = Math.max(0, stream.reader().end() - stream.reader().origin() - lag);
     return out -> {
       out.map(6).bulk("name").bulk(name(group));
       out.bulk("consumers").integer(consumers).bulk("pending").integer(pending);
@@ -105,11 +109,4 @@ record InfoCommands(Streams streams) {
     };
   }
 
-  /** Returns the first offset that counts as added. A former list's purged values do not count. */
-  private static long origin(Stream stream) {
-    TopicLog log = stream.reader().log();
-    return log.purged() >= log.stampedFrom()
-        ? log.stampedFrom()
-        : stream.topic().created().firstOffset();
-  }
 }

@@ -2,6 +2,11 @@ package io.blipmq.gateway.redis.stream;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.blipmq.core.keyspace.Entry;
+import io.blipmq.core.keyspace.Group;
+import io.blipmq.core.keyspace.ReplyBudget;
+import io.blipmq.core.keyspace.Stream;
+import io.blipmq.core.keyspace.StreamId;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.PendingReply;
 import io.blipmq.gateway.redis.resp.Arguments;
@@ -13,7 +18,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** XACK, XPENDING, XCLAIM and XAUTOCLAIM. On event loops. */
-record PendingCommands(Streams streams) {
+record PendingCommands(StreamCommands streams) {
   private static final long MAX_AUTOCLAIM_COUNT = Long.MAX_VALUE / 16;
 
   /** The size of an XPENDING row without the consumer's name, in bytes. */
@@ -39,7 +44,7 @@ record PendingCommands(Streams streams) {
   }
 
   private Group group(Client client, Arguments args) {
-    Group group = streams.findGroup(Streams.readable(client, args.bytes(1)), args.bytes(2));
+    Group group = streams.findGroup(client, client.key(args.bytes(1)), args.bytes(2));
     if (group == null) {
       throw new RedisError(
           "NOGROUP No such key '%s' or consumer group '%s'"
@@ -49,28 +54,26 @@ record PendingCommands(Streams streams) {
   }
 
   Reply acknowledge(Client client, Arguments args) {
-    Stream stream = streams.find(Streams.readable(client, args.bytes(1)));
+    Stream stream = streams.find(client, args.bytes(1));
     Group group = stream == null ? null : stream.group(GroupNames.name(args.bytes(2)));
-    if (stream == null || group == null) {
+    if (group == null) {
       return Reply.integer(0);
     }
     List<StreamId> ids =
-        IntStream.range(3, args.size()).mapToObj(i -> StreamId.parse(args, i)).toList();
+        IntStream.range(3, args.size()).mapToObj(i -> StreamIds.parse(args, i)).toList();
     PendingReply reply = client.pending();
     return streams.answer(
         client,
         () -> {
-          List<StreamId> late = group.late(ids);
-          late.removeIf(id -> !stream.reader().has(id));
-          long count = group.acknowledge(ids, late);
-          group.engine().afterRecorded(reply.whenRecorded(Reply.integer(count)));
+          long count = group.acknowledge(ids);
+          group.afterRecorded(reply.whenRecorded(Reply.integer(count)));
           return reply;
         });
   }
 
   Reply list(Client client, Arguments args) {
     if (args.size() == 3) {
-      return group(client, args).withPending(pending -> summary(pending.summary()));
+      return summary(group(client, args).pendingSummary());
     }
     boolean idle = args.is(3, "idle");
     if (args.size() < 6 || args.size() > 9) {
@@ -82,14 +85,14 @@ record PendingCommands(Streams streams) {
     var selection =
         new Selection(
             minIdleMillis,
-            StreamId.parseStart(args, at),
-            StreamId.parseEnd(args, at + 1),
+            StreamIds.parseStart(args, at),
+            StreamIds.parseEnd(args, at + 1),
             count,
             at + 3 < args.size() ? consumerName(args, at + 3) : null);
-    return group(client, args).withPending(pending -> rows(pending, selection));
+    return rows(group(client, args), selection);
   }
 
-  private static Reply summary(PendingList.@Nullable Summary summary) {
+  private static Reply summary(Group.@Nullable Summary summary) {
     if (summary == null) {
       return out -> out.array(4).integer(0).nullBulk().nullBulk().nullArray();
     }
@@ -101,27 +104,25 @@ record PendingCommands(Streams streams) {
     };
   }
 
-  private Reply rows(PendingList pending, Selection selection) {
+  private Reply rows(Group group, Selection selection) {
     List<Reply> rows = new ArrayList<>();
     ReplyBudget budget = streams.replyBudget();
-    long nowMillis = pending.nowMillis();
-    pending.visit(
+    group.visitPending(
         selection.consumer(),
         selection.start(),
         entry -> {
           if (rows.size() >= selection.count() || entry.id().isAfter(selection.end())) {
             return false;
           }
-          long idle = Math.max(0, nowMillis - entry.deliveredMillis());
-          if (idle >= selection.minIdleMillis()) {
-            if (!budget.tryAdd(ROW_BYTES + entry.owner().length())) {
+          if (entry.idleMillis() >= selection.minIdleMillis()) {
+            if (!budget.tryAdd(ROW_BYTES + entry.consumer().length())) {
               throw streams.replyTooLarge();
             }
             rows.add(out ->
                 out.array(4)
                     .bulk(entry.id().toString())
-                    .latin1(entry.owner())
-                    .integer(idle)
+                    .latin1(entry.consumer())
+                    .integer(entry.idleMillis())
                     .integer(entry.deliveries()));
           }
           return true;
@@ -142,11 +143,11 @@ record PendingCommands(Streams streams) {
     }
     Group.Claim claim = claimOptions(args, 5 + ids.size(), minIdleMillis);
     List<Entry> entries = group.claim(claim, ids, streams.replyBudget());
-    return group.afterLeasesRecorded(client, claimed(entries, claim));
+    return StreamCommands.afterLeasesRecorded(client, group, claimed(entries, claim));
   }
 
   private Group.Claim claimOptions(Arguments args, int first, long minIdleMillis) {
-    long now = streams.keys().broker().environment().wall().millis();
+    long now = streams.context().nowMillis();
     long idleMillis = 0;
     long deliveries = -1;
     boolean justId = false;
@@ -172,12 +173,12 @@ record PendingCommands(Streams streams) {
   }
 
   private static Reply claimed(List<Entry> entries, Group.Claim claim) {
-    return claim.counts() ? Entry.array(entries) : ids(entries.stream().map(Entry::id).toList());
+    return claim.counts() ? Entries.array(entries) : ids(entries.stream().map(Entry::id).toList());
   }
 
   Reply autoClaim(Client client, Arguments args) {
     long minIdleMillis = args.integer(4, "ERR Invalid min-idle-time argument for XAUTOCLAIM");
-    StreamId start = StreamId.parseStart(args, 5);
+    StreamId start = StreamIds.parseStart(args, 5);
     long count = 100;
     boolean justId = false;
     for (int i = 6; i < args.size(); i++) {
@@ -201,6 +202,6 @@ record PendingCommands(Streams streams) {
           claimed(done.entries(), claim).write(out);
           ids(done.deleted()).write(out);
         };
-    return group.afterLeasesRecorded(client, reply);
+    return StreamCommands.afterLeasesRecorded(client, group, reply);
   }
 }

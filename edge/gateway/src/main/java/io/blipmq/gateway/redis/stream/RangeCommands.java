@@ -1,5 +1,10 @@
 package io.blipmq.gateway.redis.stream;
 
+import io.blipmq.core.keyspace.Entry;
+import io.blipmq.core.keyspace.EntryReader;
+import io.blipmq.core.keyspace.ReplyBudget;
+import io.blipmq.core.keyspace.Stream;
+import io.blipmq.core.keyspace.StreamId;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
@@ -7,17 +12,17 @@ import io.blipmq.gateway.redis.resp.Reply;
 import java.util.List;
 
 /** XLEN, XRANGE and XREVRANGE. On event loops. */
-record RangeCommands(Streams streams) {
+record RangeCommands(StreamCommands streams) {
   Reply length(Client client, Arguments args) {
-    Stream stream = streams.find(Streams.readable(client, args.bytes(1)));
+    Stream stream = streams.find(client, args.bytes(1));
     return Reply.integer(stream == null ? 0 : stream.length());
   }
 
   Reply range(Client client, Arguments args, boolean reverse) {
-    StreamId start = StreamId.parseStart(args, reverse ? 3 : 2);
-    StreamId end = StreamId.parseEnd(args, reverse ? 2 : 3);
+    StreamId start = StreamIds.parseStart(args, reverse ? 3 : 2);
+    StreamId end = StreamIds.parseEnd(args, reverse ? 2 : 3);
     long count = count(args);
-    Stream stream = streams.find(Streams.readable(client, args.bytes(1)));
+    Stream stream = streams.find(client, args.bytes(1));
     if (stream == null) {
       return Reply.EMPTY_ARRAY;
     }
@@ -50,6 +55,6 @@ record RangeCommands(Streams streams) {
     if (budget.isFull() && count > 1 && to - from > 1) {
       throw streams.replyTooLarge();
     }
-    return Entry.array(entries);
+    return Entries.array(entries);
   }
 }

@@ -2,6 +2,13 @@ package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.TopicLog;
+import io.blipmq.core.admin.Caller;
+import io.blipmq.core.keyspace.Entry;
+import io.blipmq.core.keyspace.EntryReader;
+import io.blipmq.core.keyspace.ReplyBudget;
+import io.blipmq.core.keyspace.Stream;
+import io.blipmq.core.keyspace.StreamId;
+import io.blipmq.core.keyspace.WrongType;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.Wait;
@@ -18,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * reads them from the journal.
  */
 final class TailRead extends Wait {
-  private final Streams streams;
+  private final StreamCommands streams;
   private final Client client;
+  private final Caller caller;
   private final long count;
   private final List<Source> sources = new ArrayList<>();
   private final List<Runnable> watches = new ArrayList<>();
@@ -49,18 +57,19 @@ final class TailRead extends Wait {
     }
   }
 
-  private TailRead(Streams streams, Client client, long count) {
+  private TailRead(StreamCommands streams, Client client, long count) {
     this.streams = streams;
     this.client = client;
+    this.caller = client.caller();
     this.count = count;
   }
 
-  static Reply run(Streams streams, Client client, Arguments args) {
+  static Reply run(StreamCommands streams, Client client, Arguments args) {
     ReadOptions options = ReadOptions.parse(args, false);
     TailRead read = new TailRead(streams, client, options.count());
     for (int i = 0; i < options.keys(); i++) {
-      Key key = Streams.readable(client, args.bytes(options.firstKey() + i));
-      Source source = new Source(key, streams.find(key));
+      Key key = client.key(args.bytes(options.firstKey() + i));
+      Source source = new Source(key, read.find(key));
       int id = options.idIndex(i);
       if (args.is(id, ">")) {
         throw new RedisError(
@@ -69,10 +78,14 @@ final class TailRead extends Wait {
       }
       boolean last = args.is(id, "+");
       source.end -= last ? 1 : 0;
-      source.after = last || args.is(id, "$") ? null : StreamId.parse(args, id);
+      source.after = last || args.is(id, "$") ? null : StreamIds.parse(args, id);
       read.sources.add(source);
     }
     return client.block(read, options.blockMillis());
+  }
+
+  private @Nullable Stream find(Key key) {
+    return streams.engine().find(caller, key.topic());
   }
 
   @Override
@@ -105,7 +118,7 @@ final class TailRead extends Wait {
     loaded = null;
     var ignored =
         streams
-            .keys()
+            .context()
             .offload(
                 client,
                 () -> {
@@ -113,9 +126,7 @@ final class TailRead extends Wait {
                       Optional.of(new RedisError("ERR the broker has failed; see its log"));
                   try {
                     reply = read();
-                  } catch (RedisError e) {
-                    reply = Optional.of(e);
-                  } catch (BlipException e) {
+                  } catch (BlipException | WrongType e) {
                     reply = Optional.of(RedisError.of(e));
                   } finally {
                     loaded = new Loaded(reply);
@@ -127,20 +138,20 @@ final class TailRead extends Wait {
 
   private Optional<Reply> read() {
     ReplyBudget budget = streams.replyBudget();
-    List<Entry.OfKey> found = new ArrayList<>();
+    List<Entries.OfKey> found = new ArrayList<>();
     for (Source source : sources) {
       List<Entry> entries = read(source, budget);
       if (!entries.isEmpty()) {
-        found.add(new Entry.OfKey(source.key, entries));
+        found.add(new Entries.OfKey(source.key, entries));
       }
     }
-    return found.isEmpty() ? Optional.empty() : Optional.of(Entry.byKey(found));
+    return found.isEmpty() ? Optional.empty() : Optional.of(Entries.byKey(found));
   }
 
   private List<Entry> read(Source source, ReplyBudget budget) {
-    Stream stream = streams.find(source.key);
+    Stream stream = find(source.key);
     Stream before = source.stream;
-    if (stream == null || before == null || stream.topic().id() != before.topic().id()) {
+    if (stream == null || before == null || stream.id() != before.id()) {
       source.end = 0;
     }
     source.stream = stream;
@@ -155,21 +166,21 @@ final class TailRead extends Wait {
     if (entries.isEmpty()) {
       source.end = end;
     } else {
-      reader.log().markRead(entries.getFirst().offset(), entries.getLast().offset() + 1);
+      reader.markRead(entries);
     }
     return entries;
   }
 
   private void watch() {
-    reserve(streams.keys(), sources.stream().map(source -> source.key).toList());
+    reserve(streams.context(), sources.stream().map(source -> source.key).toList());
     ended();
     for (Source source : sources) {
       Stream stream = source.stream;
       if (stream != null) {
-        watches.add(stream.reader().log().watch(source.end, this::wake));
+        watches.add(stream.reader().watch(source.end, this::wake));
       } else {
-        watches.add(streams.keys().watch(source.key, this::wake));
-        if (streams.find(source.key) != null) {
+        watches.add(streams.engine().watch(caller, source.key.topic(), this::wake));
+        if (find(source.key) != null) {
           wake();
         }
       }

@@ -1,15 +1,13 @@
 package io.blipmq.gateway.redis.stream;
 
+import io.blipmq.core.keyspace.StreamId;
+import io.blipmq.core.keyspace.TrimRule;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import org.jspecify.annotations.Nullable;
 
 /** The options of XADD and XTRIM. One thread at a time. */
 final class Trim {
-  /**
-   * With {@code MAXLEN ~}, XADD trims once a stream has this many surplus entries, as Redis does.
-   */
-  private static final int SLACK = 100;
 
   private long maxLength = -1;
   private @Nullable StreamId minId;
@@ -59,7 +57,7 @@ final class Trim {
       creates = false;
     } else if (add) {
       if (!args.shown(end).matches("[0-9]+-\\*")) {
-        var ignored = StreamId.parse(args, end);
+        var ignored = StreamIds.parse(args, end);
       }
       return false;
     } else {
@@ -84,7 +82,7 @@ final class Trim {
         throw new RedisError("ERR The MAXLEN argument must be >= 0.");
       }
     } else {
-      minId = StreamId.parse(args, end);
+      minId = StreamIds.parse(args, end);
     }
   }
 
@@ -102,21 +100,7 @@ final class Trim {
     return creates;
   }
 
-  /** Whether XADD trims this time: with {@code ~} it does so only now and then. */
-  boolean isDue(Stream stream) {
-    if (!approximate) {
-      return true;
-    }
-    return minId == null ? stream.length() - SLACK >= maxLength : stream.isTrimDue();
-  }
-
-  /** Returns the offset to trim up to, given the stream's end. May read from the journal. */
-  long offset(Stream stream, long streamEnd) {
-    EntryReader reader = stream.reader();
-    long offset =
-        minId == null ? stream.offsetOfLast(maxLength, streamEnd) : reader.atOrAfter(minId);
-    long first = reader.first();
-    long count = Math.min(offset, streamEnd) - Math.min(first, offset);
-    return first + (limit > 0 ? Math.min(limit, count) : count);
+  TrimRule rule() {
+    return new TrimRule(maxLength, minId, approximate, limit);
   }
 }

@@ -1,26 +1,23 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
-import io.blipmq.core.access.BrokerAccess;
-import io.blipmq.core.admin.AuditEvent;
-import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.admin.Caller;
+import io.blipmq.core.keyspace.StreamEraser;
+import io.blipmq.core.keyspace.StreamId;
+import io.blipmq.core.keyspace.TrimRule;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.redis.command.Client;
-import io.blipmq.gateway.redis.command.Key;
-import io.blipmq.gateway.redis.command.PendingReply;
+import io.blipmq.gateway.redis.command.Recording;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** XADD, XTRIM and XDEL. On event loops. */
-record WriteCommands(Streams streams) {
+record WriteCommands(StreamCommands streams) {
   Reply add(Client client, Arguments args) {
     Trim trim = Trim.parse(args, true);
     int values = args.size() - trim.end() - 1;
@@ -32,17 +29,12 @@ record WriteCommands(Streams streams) {
           "ERR BlipMQ assigns the IDs of entries itself; use * in place of "
               + args.shown(trim.end()));
     }
-    Key key = client.key(args.bytes(1));
-    if (!streams.holds(key)) {
-      client.access().publish(key.topic());
-      if (!trim.creates() && streams.find(key) == null) {
-        return Reply.NULL;
-      }
-      streams.keys().services().refuseIfGoingDown();
-      streams.create(key);
+    String key = client.key(args.bytes(1)).topic();
+    Runnable beforeCreating = streams.context().services()::refuseIfGoingDown;
+    BrokerTopic topic = streams.engine().toAppend(client, key, trim.creates(), beforeCreating);
+    if (topic == null) {
+      return Reply.NULL;
     }
-    // If the topic was deleted meanwhile, this creates it again.
-    BrokerTopic topic = Streams.stamped(client.published(key));
     List<Message> message = List.of(Fields.message(args, trim.end() + 1));
     if (!trim.isSet()) {
       return client.append(topic, message, WriteCommands::id);
@@ -51,24 +43,21 @@ record WriteCommands(Streams streams) {
         topic,
         message,
         (offset, millis) ->
-            trimmed(client, key, streams.of(topic), trim, new StreamId(millis, offset)));
+            trimmed(client, topic, trim.rule(), offset, id(offset, millis)));
   }
 
   private static Reply id(long offset, long millis) {
     return out -> out.bulk(millis + "-" + offset);
   }
 
-  /**
-   * Trims after an XADD. The entry is already stored, so a failure here does not fail the command.
-   */
-  private Reply trimmed(Client client, Key key, Stream stream, Trim trim, StreamId added) {
-    Reply id = id(added.sequence(), added.millis());
-    if (!trim.isDue(stream)) {
+  /** Trims after an XADD, and returns the XADD's reply. */
+  private Reply trimmed(Client client, BrokerTopic topic, TrimRule rule, long offset, Reply id) {
+    if (!streams.engine().isTrimDue(topic, rule)) {
       return id;
     }
-    BrokerAccess access;
+    Caller caller;
     try {
-      access = client.broker();
+      caller = client.caller();
     } catch (BlipException.NotPermitted e) {
       // An XADD that is redone after a crash has no client, and so only adds.
       return id;
@@ -76,91 +65,37 @@ record WriteCommands(Streams streams) {
     return streams.answer(
         client,
         () -> {
-          try {
-            long before = trim.offset(stream, added.sequence() + 1);
-            if (before > stream.reader().first()
-                && access.mayDestroy(key.topic(), streams.keys().ownGroups(key))) {
-              stream.trim(before);
-            }
-          } catch (BlipException e) {
-            // The next XADD trims instead.
-          }
+          streams.engine().trimAfterAppend(caller, topic, rule, offset);
           return id;
         });
   }
 
+  private @Nullable StreamEraser eraser(Client client, Arguments args) {
+    return streams.engine().eraser(client.caller(), client.key(args.bytes(1)).topic());
+  }
+
   Reply trim(Client client, Arguments args) {
-    Trim trim = Trim.parse(args, false);
-    Key key = client.key(args.bytes(1));
-    client.broker().checkDestroy(key.topic(), streams.keys().ownGroups(key));
-    Stream stream = streams.find(key);
-    if (stream == null) {
+    TrimRule rule = Trim.parse(args, false).rule();
+    StreamEraser eraser = eraser(client, args);
+    if (eraser == null) {
       return Reply.integer(0);
     }
-    PendingReply reply = client.pending();
+    Recording recording = new Recording(client);
     return streams.answer(
-        client,
-        () -> {
-          long count = stream.trim(trim.offset(stream, stream.reader().end()));
-          RecordedListener answer = removed(client, key, "topic.purged", count, reply);
-          streams.keys().broker().afterRecorded(key.topic(), answer);
-          return reply;
-        });
+        client, () -> recording.then(Reply.integer(eraser.trim(rule, recording::next))));
   }
 
   Reply delete(Client client, Arguments args) {
-    Key key = client.key(args.bytes(1));
-    client.broker().checkDestroy(key.topic(), streams.keys().ownGroups(key));
-    if (streams.find(key) == null) {
+    StreamEraser found = eraser(client, args);
+    if (found == null) {
       return Reply.integer(0);
     }
     List<StreamId> ids =
-        IntStream.range(2, args.size()).mapToObj(i -> StreamId.parse(args, i)).toList();
-    Stream stream = streams.of(streams.create(key));
-    PendingReply reply = client.pending();
+        IntStream.range(2, args.size()).mapToObj(i -> StreamIds.parse(args, i)).toList();
+    StreamEraser eraser = found.stamped();
+    Recording recording = new Recording(client);
     return streams.answer(
-        client,
-        () -> {
-          Recorded recorded = new Recorded();
-          int count = stream.delete(ids.stream().filter(stream.reader()::has).toList(), recorded);
-          if (count == 0) {
-            return Reply.integer(0);
-          }
-          // Not audited: workers send it after each entry, which would drown the audit trail.
-          recorded.tell(reply.whenRecorded(Reply.integer(count)));
-          return reply;
-        });
+        client, () -> recording.then(Reply.integer(eraser.delete(ids, recording::next))));
   }
 
-  /** Answers with the number of entries that are gone, and audits it unless there are none. */
-  private static RecordedListener removed(
-      Client client, Key key, String action, long count, PendingReply reply) {
-    RecordedListener answer = reply.whenRecorded(Reply.integer(count));
-    var event = new AuditEvent(action, key.topic(), Map.of("messages", count));
-    return count > 0 ? client.audited(event, answer) : answer;
-  }
-
-  private static final class Recorded extends CompletableFuture<Durability>
-      implements MessageLog.AppendListener {
-    void tell(RecordedListener listener) {
-      var ignored =
-          whenComplete((done, failure) -> {
-            if (failure instanceof BlipException reason) {
-              listener.failed(reason);
-            } else {
-              listener.recorded();
-            }
-          });
-    }
-
-    @Override
-    public void appended(Durability durability) {
-      complete(durability);
-    }
-
-    @Override
-    public void failed(BlipException reason) {
-      completeExceptionally(reason);
-    }
-  }
 }

@@ -1,29 +1,33 @@
-package io.blipmq.gateway.redis.stream;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
+import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.access.TopicLog;
-import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.keyspace.DeletedEntries.Range;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.gateway.redis.resp.RedisError;
-import io.blipmq.gateway.redis.stream.DeletedEntries.Range;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gateway's state for one topic that is used as a stream, kept until the topic is deleted. Any
- * thread; its lock orders deletions, trimming, and the creation of groups.
+ * One topic that is used as a stream, kept until the topic is deleted. Its public methods need only
+ * the permission to read. Any thread; its lock orders deletions, trimming, and the creation of
+ * groups.
  */
-final class Stream {
+public final class Stream {
   /** The memory charged for a stream in addition to its topic, in bytes. */
   static final int BYTES = 512;
 
   private static final long APPROXIMATE_TRIM_NANOS = 1_000_000_000;
+
+  /** A position in a stream: an ID, and the first offset after it. */
+  private record Start(StreamId after, long offset) {}
 
   private final Streams streams;
   private final Broker broker;
@@ -36,8 +40,8 @@ final class Stream {
 
   Stream(Streams streams, BrokerTopic topic) {
     this.streams = streams;
-    this.broker = streams.keys().broker();
-    this.engine = streams.engine;
+    this.broker = streams.keys.broker;
+    this.engine = streams.keys.engine;
     this.log = engine.log(topic);
     this.deleted = new DeletedEntries(broker.table(DeletedEntries.TABLE), topic);
     this.reader = new EntryReader(log, deleted);
@@ -48,13 +52,18 @@ final class Stream {
     return log.topic();
   }
 
-  EntryReader reader() {
+  /** Returns the number of its topic. A stream that is deleted and created again has another. */
+  public int id() {
+    return topic().id();
+  }
+
+  public EntryReader reader() {
     return reader;
   }
 
   // ---- entries
 
-  synchronized long length() {
+  public synchronized long length() {
     long first = reader.first();
     return Math.max(0, reader.end() - first - deleted.countFrom(first));
   }
@@ -103,10 +112,10 @@ final class Stream {
   /**
    * Hides existing entries, and settles them in all groups.
    *
-   * @param recorded told when the journal has the change, unless the result is 0
+   * @param recorded supplies the listener for the change, unless the result is 0
    * @return how many were not already deleted
    */
-  synchronized int delete(List<StreamId> ids, MessageLog.AppendListener recorded) {
+  synchronized int delete(List<StreamId> ids, Supplier<Completion> recorded) {
     StreamId max = StreamId.MIN;
     int count = 0;
     for (StreamId id : ids) {
@@ -118,7 +127,7 @@ final class Stream {
       }
     }
     if (count > 0) {
-      deleted.record(max, recorded);
+      deleted.record(max, recorded.get());
     }
     return count;
   }
@@ -147,7 +156,7 @@ final class Stream {
   // ---- groups
 
   /** The group of that name in the engine; null if there is none. */
-  @Nullable Group group(String name) {
+  public @Nullable Group group(String name) {
     Group known = groups.get(name);
     GroupAccess found = engine.findGroup(topic().name(), name).orElse(null);
     return known != null && known.engine().equals(found) ? known : refresh(name);
@@ -161,7 +170,7 @@ final class Stream {
     if (known != null && !known.engine().equals(found)) {
       groups.remove(name);
       known.close();
-      GroupNames.forget(broker, known.engine());
+      CreatedGroups.forget(broker, known.engine());
     }
     return found == null
         ? null
@@ -169,31 +178,49 @@ final class Stream {
   }
 
   /** Returns the groups of exactly this topic, from every protocol. */
-  List<Group> groups() {
+  public List<Group> groups() {
     return engine.groups(topic().name()).stream()
         .flatMap(one -> java.util.stream.Stream.ofNullable(group(one.name())))
         .toList();
   }
 
-  /** Creates a group at an offset, which is the first one after the given ID. */
-  synchronized void createGroup(
-      String name, StreamId after, long offset, ConsumerState.RecordedListener recorded) {
-    if (broker.hasGroup(topic().name(), name)) {
-      throw new RedisError("BUSYGROUP Consumer Group name already exists");
-    }
-    GroupAccess created = engine.openGroup(topic().name(), name, new StartPosition.Offset(offset));
-    Group group = refresh(name);
-    if (group != null) {
-      GroupNames.remember(broker, created);
-      moved(group, after);
-    }
-    created.afterRecorded(recorded);
+  /**
+   * Creates a group. May read from the journal.
+   *
+   * @param after the ID after which it begins; null for the end of the stream
+   * @return false if the group exists; the listener is then not called
+   */
+  public boolean createGroup(String name, @Nullable StreamId after, RecordedListener recorded) {
+    return createGroupAt(name, start(after), recorded);
   }
 
-  /** Moves a group; it forgets its pending entries. */
-  synchronized void seek(Group group, StreamId after, long offset) {
-    group.seek(offset);
-    moved(group, after);
+  private Start start(@Nullable StreamId id) {
+    long end = reader.end();
+    return id == null ? new Start(reader.lastIdBefore(end), end) : new Start(id, reader.after(id));
+  }
+
+  private synchronized boolean createGroupAt(String name, Start start, RecordedListener recorded) {
+    if (broker.hasGroup(topic().name(), name)) {
+      return false;
+    }
+    GroupAccess created = engine.openGroup(topic().name(), name, new StartPosition.Offset(start.offset()));
+    Group group = refresh(name);
+    if (group != null) {
+      CreatedGroups.remember(broker, created);
+      moved(group, start.after());
+    }
+    created.afterRecorded(recorded);
+    return true;
+  }
+
+  /** Moves a group as {@link #createGroup} places it. The group forgets its pending entries. */
+  public void seek(Group group, @Nullable StreamId after, RecordedListener recorded) {
+    Start start = start(after);
+    synchronized (this) {
+      group.seek(start.offset());
+      moved(group, start.after());
+    }
+    group.afterRecorded(recorded);
   }
 
   private void moved(Group group, StreamId after) {
@@ -218,7 +245,7 @@ final class Stream {
     }
   }
 
-  /** Returns its groups' pending entries to the engine, because the gateway is closing. */
+  /** Returns its groups' pending entries to the engine, because the keyspace is closing. */
   void close() {
     groups.values().forEach(Group::close);
   }

@@ -1,10 +1,10 @@
-package io.blipmq.gateway.redis.stream;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.access.TopicLog;
+import io.blipmq.core.keyspace.DeletedEntries.Range;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Publication;
-import io.blipmq.gateway.redis.stream.DeletedEntries.Range;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,19 +15,54 @@ import org.jspecify.annotations.Nullable;
  * virtual thread it waits for the journal; on any other it throws {@link TopicLog.NotInMemory}
  * instead.
  */
-record EntryReader(TopicLog log, DeletedEntries deleted) {
+public final class EntryReader {
   /** The time in the IDs of messages that the topic had before it became a stream. */
   private static final long UNSTAMPED_MILLIS = 1;
 
   private static final int MAX_STRETCH = 4_096;
 
-  /** The oldest offset that can be read. */
-  long first() {
+  final TopicLog log;
+  final DeletedEntries deleted;
+
+  EntryReader(TopicLog log, DeletedEntries deleted) {
+    this.log = log;
+    this.deleted = deleted;
+  }
+
+  /** Returns the oldest offset that can be read. */
+  public long first() {
     return log.first();
   }
 
-  long end() {
+  public long end() {
     return log.end();
+  }
+
+  /** Returns the first offset that counts as added. A former list's purged values do not count. */
+  public long origin() {
+    return log.purged() >= log.stampedFrom()
+        ? log.stampedFrom()
+        : log.topic().created().firstOffset();
+  }
+
+  /** Returns the time in the newest ID. */
+  public long lastStampMillis() {
+    return log.lastStampMillis();
+  }
+
+  /** Returns the greatest ID that has been deleted; 0-0 if there is none. */
+  public StreamId maxDeletedId() {
+    return deleted.maxId();
+  }
+
+  /** Notes that these entries have been read, so that the history may drop them first. */
+  public void markRead(List<Entry> entries) {
+    log.markRead(entries.getFirst().offset(), entries.getLast().offset() + 1);
+  }
+
+  /** See {@link TopicLog#watch}. */
+  public Runnable watch(long offset, Runnable arrived) {
+    return log.watch(offset, arrived);
   }
 
   StreamId id(long offset, Message message) {
@@ -39,7 +74,7 @@ record EntryReader(TopicLog log, DeletedEntries deleted) {
    * Returns the ID of the last message before an offset, even if it is gone; 0-0 if there never was
    * one.
    */
-  StreamId lastIdBefore(long end) {
+  public StreamId lastIdBefore(long end) {
     if (end <= log.topic().created().firstOffset()) {
       return StreamId.MIN;
     }
@@ -60,12 +95,12 @@ record EntryReader(TopicLog log, DeletedEntries deleted) {
   }
 
   /** Returns the first offset whose ID is greater than this one. */
-  long after(StreamId id) {
+  public long after(StreamId id) {
     return atOrAfter(id.next());
   }
 
   /** Returns the first offset whose ID is at least this one. */
-  long atOrAfter(StreamId id) {
+  public long atOrAfter(StreamId id) {
     long high = end();
     long low = Math.min(first(), high);
     long stamped = Math.clamp(log.stampedFrom(), low, high);
@@ -118,7 +153,7 @@ record EntryReader(TopicLog log, DeletedEntries deleted) {
    *
    * @param resent whether to include dead letters that were resent to one group
    */
-  List<Entry> forwards(long from, long to, long count, ReplyBudget budget, boolean resent) {
+  public List<Entry> forwards(long from, long to, long count, ReplyBudget budget, boolean resent) {
     List<Entry> entries = new ArrayList<>();
     Range hidden = deleted.around(from);
     if (!budget.isFull()) {
@@ -138,7 +173,7 @@ record EntryReader(TopicLog log, DeletedEntries deleted) {
   }
 
   /** The last entries between two offsets, newest first; incomplete if the budget is full. */
-  List<Entry> backwards(long from, long to, long count, ReplyBudget budget) {
+  public List<Entry> backwards(long from, long to, long count, ReplyBudget budget) {
     List<Entry> entries = new ArrayList<>();
     long stretch = Math.min(count, MAX_STRETCH);
     for (long end = to; end > from && entries.size() < count && !budget.isFull(); ) {

@@ -1,4 +1,4 @@
-package io.blipmq.gateway.redis.list;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
@@ -7,14 +7,12 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.access.TopicList;
-import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Leases;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.gateway.redis.command.Keyspace;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -25,7 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds, creates and removes the lists of a gateway. Any thread; sweeps on the timers' thread.
+ * Finds, creates and removes the lists of a keyspace. Any thread; sweeps on the timers' thread.
  *
  * <p>A list that began empty is removed when it is idle and empty again. The sweep purges what has
  * been popped and deletes the group; the engine then expires the topic. So a message that arrives
@@ -60,8 +58,8 @@ final class ListQueues extends Timeout {
   ListQueues(Keyspace keys, Views views) {
     this.keys = keys;
     this.views = views;
-    this.broker = keys.broker();
-    this.access = broker.access(LocalCaller.BROKER);
+    this.broker = keys.broker;
+    this.access = keys.engine;
     this.table = broker.table(TABLE);
     this.sides = broker.table("redis/sides");
   }
@@ -125,7 +123,7 @@ final class ListQueues extends Timeout {
     GroupAccess group = access.openGroup(name, GROUP, new StartPosition.Earliest());
     BrokerTopic topic = broker.findTopic(name).orElse(found);
     Leases leases =
-        group.leases(new Leases.Terms("Redis clients", keys.ackDeadline(), views::revoke));
+        group.leases(new Leases.Terms("Redis clients", keys.ackDeadline, views::revoke));
     TopicList list = TopicList.open(topic, group, leases, sides, broker.budget());
     queue = new ListQueue(topic, group, leases, list);
     queue.newestFirst = has(name, NEWEST_FIRST);
@@ -197,7 +195,7 @@ final class ListQueues extends Timeout {
   protected void fire() {
     if (!closed) {
       try {
-        views.expire(keys.ackDeadline());
+        views.expire(keys.ackDeadline);
         sweep(MAX_REMOVALS);
       } finally {
         broker.schedule(this, SWEEP);

@@ -1,6 +1,6 @@
-package io.blipmq.gateway.redis.command;
+package io.blipmq.core.keyspace;
 
-import io.blipmq.gateway.redis.resp.RedisError;
+import io.blipmq.api.BlipException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -11,15 +11,15 @@ import java.util.concurrent.CompletableFuture;
 public final class Postponed extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  private final transient CompletableFuture<Optional<RedisError>> until;
+  private final transient CompletableFuture<Optional<BlipException>> until;
 
-  /** Waits for work that completes with its error, if any; an error becomes the reply. */
-  public Postponed(CompletableFuture<Optional<RedisError>> until) {
+  /** Waits for work that completes with its error, if any; that error ends the command. */
+  Postponed(CompletableFuture<Optional<BlipException>> until) {
     super(null, null, false, false);
     this.until = until;
   }
 
-  public CompletableFuture<Optional<RedisError>> until() {
+  public CompletableFuture<Optional<BlipException>> until() {
     return until;
   }
 }

@@ -1,11 +1,10 @@
-package io.blipmq.gateway.redis.list;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
-import io.blipmq.gateway.redis.resp.RedisError;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -17,14 +16,14 @@ import java.util.function.Consumer;
  * @param done gets the error, if any, by any thread; the values are then still in flight
  */
 record Transfer(
-    List<Element> elements, ListQueue target, boolean left, Consumer<Optional<RedisError>> done)
+    List<Element> elements, ListQueue target, boolean left, Consumer<Optional<BlipException>> done)
     implements PublishListener {
   void start() {
     var copies = Publication.of(elements.stream().map(Element::copy).toList());
     try {
       target.topic.publish(target.topic.partitions().getFirst(), copies, this);
     } catch (BlipException e) {
-      done.accept(Optional.of(RedisError.of(e)));
+      done.accept(Optional.of(e));
     }
   }
 
@@ -41,6 +40,6 @@ record Transfer(
 
   @Override
   public void refused(ErrorCode code, String message) {
-    done.accept(Optional.of(RedisError.of(code, message)));
+    done.accept(Optional.of(BlipException.of(code, message)));
   }
 }

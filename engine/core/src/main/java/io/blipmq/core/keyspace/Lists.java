@@ -1,28 +1,22 @@
-package io.blipmq.gateway.redis.list;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.ListSlice;
+import io.blipmq.core.admin.Caller;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.gateway.redis.command.Client;
-import io.blipmq.gateway.redis.command.Command;
-import io.blipmq.gateway.redis.command.DataType;
-import io.blipmq.gateway.redis.command.Key;
-import io.blipmq.gateway.redis.command.Keyspace;
-import io.blipmq.gateway.redis.command.Postponed;
-import io.blipmq.gateway.redis.command.Recording;
-import io.blipmq.gateway.redis.resp.RedisError;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The keys that are lists or views. One for each gateway; any thread. */
-public final class Lists implements DataType {
+/** The keys that are lists or views. Each public method checks its caller's permissions. Any thread. */
+public final class Lists {
   final Keyspace keys;
   final Views views;
   final ListQueues queues;
@@ -31,29 +25,27 @@ public final class Lists implements DataType {
   final boolean exact;
 
   /** The views that are becoming lists. */
-  private final Map<String, CompletableFuture<Optional<RedisError>>> storing =
+  private final Map<String, CompletableFuture<Optional<BlipException>>> storing =
       new ConcurrentHashMap<>();
 
   /** Completes when the views of groups that keep their leases are back after the start. */
   private volatile CompletableFuture<?> restored = CompletableFuture.completedFuture(true);
 
-  private Lists(Keyspace keys, boolean exact) {
+  Lists(Keyspace keys, boolean exact) {
     this.keys = keys;
     this.exact = exact;
-    this.views = new Views(keys.broker().budget());
+    this.views = new Views(keys.broker.budget(), keys.broker.environment().nanos());
     this.queues = new ListQueues(keys, views);
   }
 
   /** Opens the stored lists. */
-  public static Lists open(Keyspace keys, boolean exact) {
-    Lists lists = new Lists(keys, exact);
-    lists.restored =
+  void recover() {
+    restored =
         CompletableFuture.allOf(
-            lists.queues.recover().stream()
+            queues.recover().stream()
                 .filter(queue -> queue.leases.areKept())
-                .map(queue -> queue.leases.restored().thenRun(() -> lists.restoreViews(queue)))
+                .map(queue -> queue.leases.restored().thenRun(() -> restoreViews(queue)))
                 .toArray(CompletableFuture<?>[]::new));
-    return lists;
   }
 
   /** Repeats the moves in the order of their offsets. The owner of a pop's lease is empty. */
@@ -61,48 +53,70 @@ public final class Lists implements DataType {
     for (Lease lease : queue.leases.list(null, 0, Integer.MAX_VALUE)) {
       Element element = new Element(queue, lease);
       String owner = lease.owner();
-      if (exact || owner.isEmpty() || keys.broker().hasTopic(owner.substring(1))) {
+      if (exact || owner.isEmpty() || keys.broker.hasTopic(owner.substring(1))) {
         element.giveBack();
       } else {
-        views.add(owner.substring(1), element, owner.startsWith(Move.LEFT));
+        views.add(owner.substring(1), element, owner.startsWith(ListMove.LEFT));
       }
     }
   }
 
-  @Override
-  public String name() {
-    return "list";
+  /**
+   * Returns the list or view of a key, which need not exist, for a caller that may read it.
+   *
+   * @throws Postponed while views are being restored, or the key is becoming a list
+   */
+  public ListAccess readable(Caller caller, String key) {
+    caller.checkSubscribe(key);
+    awaitStored(key);
+    return new ListAccess(this, caller, key);
   }
 
-  @Override
-  public List<Command> commands() {
-    List<Command> all = new ArrayList<>(new ListCommands(this).all());
-    all.addAll(new IndexCommands(this).all());
-    return all;
+  /** Returns how many values pops would get, for a caller that may publish to the key or read it. */
+  public long length(Caller caller, String key) {
+    Keyspace.checkVisible(caller, key);
+    awaitStored(key);
+    return length(key);
   }
 
-  @Override
-  public boolean holds(Key key) {
-    if (views.has(key.topic()) || storing.containsKey(key.topic())) {
+  /** Returns whether a key has values, for a client that wants to push only then. */
+  public boolean hasValues(Publisher publisher, String key) {
+    publisher.checkPublish(key);
+    awaitStored(key);
+    return length(key) > 0;
+  }
+
+  /**
+   * Returns the list to push to, and creates it if it is missing.
+   *
+   * @throws Postponed until a view has become a list
+   */
+  public ListQueue toPush(Publisher publisher, String key, boolean left) {
+    awaitStored(key);
+    if (views.has(key)) {
+      publisher.checkPublish(key);
+      throw new Postponed(store(key));
+    }
+    return queueToPush(publisher, key, left);
+  }
+
+  /** Returns whether the key is a view, or a list with values. */
+  boolean holds(String key) {
+    if (views.has(key) || storing.containsKey(key)) {
       return true;
     }
-    ListQueue queue = isList(key) && !isOtherType(key) ? queues.find(key.topic()) : null;
+    ListQueue queue = isList(key) && !isStream(key) ? queues.find(key) : null;
     return queue != null && queue.group.waiting() > 0;
   }
 
   /** Returns whether the key's topic serves as a list, even if that is empty. */
-  public boolean isList(Key key) {
-    return keys.broker().hasGroup(key.topic(), ListQueues.GROUP);
+  boolean isList(String key) {
+    return keys.broker.hasGroup(key, ListQueues.GROUP);
   }
 
-  @Override
-  public boolean ownsGroup(Key key, String group) {
-    return group.equals(ListQueues.GROUP);
-  }
-
-  @Override
-  public void vacate(Key key) {
-    ListQueue queue = isOtherType(key) ? null : queues.find(key.topic());
+  /** Removes what is left of an empty list, before its key becomes a stream. */
+  void vacate(String key) {
+    ListQueue queue = isStream(key) ? null : queues.find(key);
     if (queue == null) {
       return;
     }
@@ -110,7 +124,7 @@ public final class Lists implements DataType {
       throw new Postponed(store(view));
     }
     if (!queues.remove(queue)) {
-      throw RedisError.wrongType();
+      throw new WrongType();
     }
   }
 
@@ -120,10 +134,9 @@ public final class Lists implements DataType {
    *
    * @throws Postponed until they are stored
    */
-  @Override
-  public void beforeDeleting(Key key) {
+  void beforeDeleting(String key) {
     awaitStored(key);
-    ListQueue queue = queues.known(key.topic());
+    ListQueue queue = queues.known(key);
     if (queue != null && queue.leases.count() > 0 && !queue.viewsUnstorable) {
       for (String view : views.showing(queue)) {
         throw new Postponed(
@@ -136,43 +149,34 @@ public final class Lists implements DataType {
     }
   }
 
-  @Override
-  public void deleted(Key key) {
-    queues.forget(key.topic());
-  }
-
-  @Override
-  public void close() {
+  void close() {
     queues.close();
   }
 
-  /** Returns the topic names that the views would have. */
-  public List<String> views() {
-    return views.names();
-  }
-
   /** Acknowledges all elements of a view; returns false if the key is none. */
-  public boolean deleteView(Key key, Recording recording) {
-    return acknowledge(views.take(key.topic(), true, Long.MAX_VALUE), recording) > 0;
+  boolean deleteView(String key, Supplier<RecordedListener> recorded) {
+    return acknowledge(views.take(key, true, Long.MAX_VALUE), recorded) > 0;
   }
 
-  /** Returns how many there are. */
-  static int acknowledge(List<Element> elements, Recording recording) {
+  /** Acknowledges elements, and returns how many there are. */
+  static int acknowledge(List<Element> elements, Supplier<RecordedListener> recorded) {
     Element.acknowledge(elements);
     elements.stream()
         .map(element -> element.queue.group)
         .distinct()
-        .forEach(group -> group.afterRecorded(recording.next()));
+        .forEach(group -> group.afterRecorded(recorded.get()));
     return elements.size();
   }
 
-  boolean isOtherType(Key key) {
-    for (DataType type : keys.types()) {
-      if (!type.equals(this) && type.holds(key)) {
-        return true;
-      }
+  boolean isStream(String key) {
+    return keys.streams().holds(key);
+  }
+
+  /** Throws {@link WrongType} if the key is a stream. */
+  void checkType(String key) {
+    if (isStream(key)) {
+      throw new WrongType();
     }
-    return false;
   }
 
   /** Adds a value in flight to a view, and wakes the clients that wait for that key. */
@@ -182,15 +186,15 @@ public final class Lists implements DataType {
   }
 
   /** Makes a view a list. If that fails, it stays a view. */
-  private CompletableFuture<Optional<RedisError>> store(String name) {
-    var stored = new CompletableFuture<Optional<RedisError>>();
+  CompletableFuture<Optional<BlipException>> store(String name) {
+    var stored = new CompletableFuture<Optional<BlipException>>();
     var earlier = storing.putIfAbsent(name, stored);
     if (earlier != null) {
       return earlier;
     }
     Runnable done = () -> storing.remove(name);
     try {
-      ListQueue target = queues.open(keys.broker().topic(name));
+      ListQueue target = queues.open(keys.broker.topic(name));
       List<Element> elements = views.take(name, true, Long.MAX_VALUE);
       if (!elements.isEmpty()) {
         new Transfer(
@@ -209,45 +213,36 @@ public final class Lists implements DataType {
       stored.complete(Optional.empty());
     } catch (BlipException e) {
       done.run();
-      stored.complete(Optional.of(RedisError.of(e)));
+      stored.complete(Optional.of(e));
     }
     return stored;
   }
 
   /** Postpones a command while views are being restored, or its key is becoming a list. */
-  void awaitStored(Key key) {
+  void awaitStored(String key) {
     if (!restored.isDone()) {
       throw new Postponed(restored.handle((done, failure) -> Optional.empty()));
     }
-    var stored = storing.isEmpty() ? null : storing.get(key.topic());
+    var stored = storing.isEmpty() ? null : storing.get(key);
     if (stored != null) {
       throw new Postponed(stored.thenApply(failure -> Optional.empty()));
     }
   }
 
-  /** Makes a key a list if it is a view, and postpones the command until then. */
-  public void storeIfView(Client client, Key key) {
-    awaitStored(key);
-    if (views.has(key.topic())) {
-      client.access().publish(key.topic());
-      throw new Postponed(store(key.topic()));
-    }
-  }
-
   /** Returns the list to push to; creates it if it is missing. */
-  ListQueue queueToPush(Client client, Key key, boolean left) {
-    ListQueue queue = queues.known(key.topic());
+  ListQueue queueToPush(Publisher publisher, String key, boolean left) {
+    ListQueue queue = queues.known(key);
     if (queue == null) {
-      client.access().publish(key.topic());
-      keys.claim(key, this);
+      publisher.checkPublish(key);
+      keys.claimForList(key);
     }
-    BrokerTopic topic = client.published(key);
+    BrokerTopic topic = publisher.topicToPublish(key);
     queue = used(queue == null || !queue.topic.equals(topic) ? queues.open(topic) : queue);
     queue.list.checkPush();
     queues.pushing(queue, left);
     // An empty list does not exist in Redis, so its time to live has ended with it.
-    if (keys.expirations().has(key) && queue.group.waiting() == 0) {
-      keys.expirations().clear(key, Table.NOBODY);
+    if (keys.expirations.has(key) && queue.group.waiting() == 0) {
+      keys.expirations.clear(key, Table.NOBODY);
     }
     return queue;
   }
@@ -264,12 +259,12 @@ public final class Lists implements DataType {
    *
    * @param evenIfEmpty whether an empty topic does so too
    */
-  @Nullable ListQueue queueToPop(Key key, boolean evenIfEmpty) {
-    ListQueue queue = queues.known(key.topic());
+  @Nullable ListQueue queueToPop(String key, boolean evenIfEmpty) {
+    ListQueue queue = queues.known(key);
     if (queue != null) {
       return used(queue);
     }
-    keys.check(key, this);
+    checkType(key);
     BrokerTopic topic = keys.find(key);
     return topic != null && (evenIfEmpty || isList(key) || Keyspace.hasHistory(topic))
         ? queues.open(topic)
@@ -277,12 +272,12 @@ public final class Lists implements DataType {
   }
 
   /** Returns how many values pops would get. */
-  long length(Key key) {
-    keys.check(key, this);
-    if (views.has(key.topic())) {
-      return views.size(key.topic());
+  long length(String key) {
+    checkType(key);
+    if (views.has(key)) {
+      return views.size(key);
     }
-    ListQueue queue = queues.find(key.topic());
+    ListQueue queue = queues.find(key);
     if (queue != null) {
       return queue.group.waiting();
     }
@@ -297,17 +292,17 @@ public final class Lists implements DataType {
    *
    * @param toRemove whether some may be removed, which makes a topic of another protocol a list
    */
-  Values values(Key key, boolean toRemove) {
-    keys.check(key, this);
+  Values values(String key, boolean toRemove) {
+    checkType(key);
     BrokerTopic topic = keys.find(key);
-    if (topic == null || views.has(key.topic())) {
-      return new Values.OfView(views, key.topic(), views.elements(key.topic()));
+    if (topic == null || views.has(key)) {
+      return new Values.OfView(views, key, views.elements(key));
     }
     if (topic.partitions().size() > 1) {
-      throw new RedisError(
-          "ERR this topic has several partitions, so its messages have no index; pop them instead");
+      throw new BlipException.InvalidRequest(
+          "this topic has several partitions, so its messages have no index; pop them instead");
     }
-    ListQueue queue = toRemove ? queueToPop(key, false) : queues.find(key.topic());
+    ListQueue queue = toRemove ? queueToPop(key, false) : queues.find(key);
     return new Values.OfList(
         queue, queue == null ? ListSlice.of(topic) : used(queue).list.values(queue.newestFirst));
   }

@@ -1,4 +1,4 @@
-package io.blipmq.gateway.redis.stream;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
@@ -13,7 +13,7 @@ import io.blipmq.core.table.Table;
  * <p>Reads do not wait for the record. If a crash loses it, the entry is only delivered again.
  */
 final class DeliveredMark {
-  /** Rows as in {@link GroupNames#TABLE}, with the offset in a header. */
+  /** Rows as in {@link CreatedGroups#TABLE}, with the offset in a header. */
   static final String TABLE = "redis/delivered";
 
   private static final String END = "end";
@@ -32,7 +32,7 @@ final class DeliveredMark {
     Message row = table.get(key);
     if (row != null) {
       end = Math.min(streamEnd, Long.parseLong(row.headers().get(END).orElseThrow()));
-    } else if (GroupNames.isRemembered(broker, group)) {
+    } else if (CreatedGroups.isRemembered(broker, group)) {
       store(streamEnd);
     }
     endBeforeRestart = end;
@@ -58,7 +58,7 @@ final class DeliveredMark {
     end = offset;
     try {
       table.put(
-          key, GroupNames.row(group).header(END, Long.toString(offset)).build(), Table.NOBODY);
+          key, CreatedGroups.row(group).header(END, Long.toString(offset)).build(), Table.NOBODY);
     } catch (BlipException.QueueFull e) {
       // Reading frees memory, so the read must succeed. The next one stores the mark.
     }

@@ -1,4 +1,4 @@
-package io.blipmq.gateway.redis.stream;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.Comparator;

@@ -1,4 +1,4 @@
-package io.blipmq.gateway.redis.stream;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.GroupAccess;
@@ -27,9 +27,6 @@ final class PendingList {
 
   /** How many pending entries are fetched from the engine at a time. */
   private static final int PAGE = 256;
-
-  /** The short form of XPENDING, for a list that is not empty. */
-  record Summary(StreamId first, StreamId last, SortedMap<String, Integer> counts) {}
 
   /** A lease's time and count after a claim or a reread; the engine's attempts stay as they are. */
   private record Shown(long deliveredMillis, long deliveries) {}
@@ -85,7 +82,7 @@ final class PendingList {
 
   /** Returns the lease of an entry, or null if the entry has been deleted or trimmed. */
   @Nullable Lease live(Pending entry) {
-    return entry.offset() < reader.log().purged() ? null : entry.lease();
+    return entry.offset() < reader.log.purged() ? null : entry.lease();
   }
 
   @Nullable Pending find(StreamId id) {
@@ -155,7 +152,7 @@ final class PendingList {
   }
 
   /** Returns null if nothing is pending. */
-  @Nullable Summary summary() {
+  Group.@Nullable Summary summary() {
     Lease lease = leases.last();
     List<Pending> first = page(null, 0, 1);
     SortedMap<String, Integer> counts = counts();
@@ -164,7 +161,7 @@ final class PendingList {
     }
     StreamId last = lease == null ? first.getFirst().id() : id(lease);
     StreamId lastDeleted = deleted.isEmpty() ? last : deleted.lastEntry().getValue().id();
-    return new Summary(
+    return new Group.Summary(
         first.getFirst().id(), lastDeleted.isAfter(last) ? lastDeleted : last, counts);
   }
 

@@ -1,32 +1,22 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.keyspace.Entry;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.resp.Reply;
 import io.blipmq.gateway.redis.resp.RespWriter;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
-/**
- * A stream entry in a reply.
- *
- * @param message null for a pending entry that has been deleted or trimmed
- */
-record Entry(StreamId id, @Nullable Message message) implements Reply {
+/** Writes stream entries as replies. Stateless. */
+final class Entries {
   /** The entries of one key in the reply to XREAD or XREADGROUP. */
   record OfKey(Key key, List<Entry> entries) {}
 
-  long offset() {
-    return id.sequence();
-  }
+  private Entries() {}
 
-  long memoryBytes() {
-    return message == null ? 0 : message.memoryBytes();
-  }
-
-  @Override
-  public void write(RespWriter out) {
-    out.array(2).bulk(id.toString());
+  static void write(Entry entry, RespWriter out) {
+    out.array(2).bulk(entry.id().toString());
+    Message message = entry.message();
     if (message == null) {
       out.nullArray();
     } else {
@@ -34,10 +24,15 @@ record Entry(StreamId id, @Nullable Message message) implements Reply {
     }
   }
 
+  /** Returns the first of the entries, or a null if there is none. */
+  static Reply first(List<Entry> entries) {
+    return entries.isEmpty() ? Reply.NULL : out -> write(entries.getFirst(), out);
+  }
+
   static Reply array(List<Entry> entries) {
     return out -> {
       out.array(entries.size());
-      entries.forEach(entry -> entry.write(out));
+      entries.forEach(entry -> write(entry, out));
     };
   }
 

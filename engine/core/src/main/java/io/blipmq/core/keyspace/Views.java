@@ -1,4 +1,4 @@
-package io.blipmq.gateway.redis.list;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.topic.MemoryBudget;
@@ -9,11 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
  * The keys that show values in flight, each from left to right. A view exists while it has an
- * element. Any thread; nothing calls the engine under its lock.
+ * element. Any thread; nothing calls a subscription under its lock.
  */
 final class Views {
   private static final int ELEMENT_BYTES = 160;
@@ -22,10 +23,12 @@ final class Views {
   final Object draining = new Object();
 
   private final MemoryBudget budget;
+  private final LongSupplier nanos;
   private final Map<String, SequencedSet<Element>> views = new ConcurrentHashMap<>();
 
-  Views(MemoryBudget budget) {
+  Views(MemoryBudget budget, LongSupplier nanos) {
     this.budget = budget;
+    this.nanos = nanos;
   }
 
   boolean has(String name) {
@@ -67,7 +70,7 @@ final class Views {
       view.addLast(element);
     }
     element.view = name;
-    element.shownNanos = System.nanoTime();
+    element.shownNanos = nanos.getAsLong();
     budget.take(bytes(name, element));
   }
 
@@ -105,7 +108,7 @@ final class Views {
 
   /** Drops old messages at QoS 0, for which the engine has no deadline. */
   void expire(Duration age) {
-    long now = System.nanoTime();
+    long now = nanos.getAsLong();
     Predicate<Element> old =
         one ->
             !one.lease.needsSettling()

@@ -1,17 +1,16 @@
-package io.blipmq.gateway.redis.list;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.subscription.LeaseWaiter;
-import io.blipmq.gateway.redis.command.Key;
 import org.jspecify.annotations.Nullable;
 
 /**
  * How a blocked pop waits for one of its keys: as a consumer of the list, or with a watch while the
- * key is no list. On the connection's event loop, except for the watch's call.
+ * key is no list. One thread, except for the watch's call.
  */
 final class KeyWait {
   private final Lists lists;
-  private final Key key;
+  private final String key;
   private final String owner;
   private final Runnable wake;
   private @Nullable Runnable endWatch;
@@ -22,14 +21,14 @@ final class KeyWait {
   private @Nullable LeaseWaiter waiter;
   private boolean ended;
 
-  KeyWait(Lists lists, Key key, String owner, Runnable wake) {
+  KeyWait(Lists lists, String key, String owner, Runnable wake) {
     this.lists = lists;
     this.key = key;
     this.owner = owner;
     this.wake = wake;
   }
 
-  /** Has the pop woken when the list may have a value for it; perhaps at once. */
+  /** Wakes the pop when the list may have a value for it; perhaps at once. */
   void await(ListQueue list) {
     endWatch();
     awaitValue(list);
@@ -59,11 +58,11 @@ final class KeyWait {
     return true;
   }
 
-  /** Watches are told in order, so clients keep their turn when the list is created. */
+  /** Watches are told in order, so clients keep their places in line when the list is created. */
   private void announced() {
     watchSpent = true;
-    ListQueue list = lists.queues.known(key.topic());
-    if (list == null || lists.views.has(key.topic())) {
+    ListQueue list = lists.queues.known(key);
+    if (list == null || lists.views.has(key)) {
       wake.run();
       return;
     }

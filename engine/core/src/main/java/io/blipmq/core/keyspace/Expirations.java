@@ -1,4 +1,4 @@
-package io.blipmq.gateway.redis.command;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
@@ -13,14 +13,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Deletes keys when their time is up. One for each gateway; any thread.
+ * Deletes keys when their time is up. Any thread.
  *
  * <p>The table has a row for each such topic, with three words: the topic's ID, the time in
  * milliseconds since 1970, and whether the client that set it may manage.
  */
-public final class Expirations {
-  /** The result of {@link #dueMillis} for a key that does not expire. */
-  public static final long NEVER = -1;
+final class Expirations {
 
   /** Timers run on the monotonic clock, so they look at the wall clock at least this often. */
   private static final long MAX_WAIT_MILLIS = 60_000;
@@ -32,14 +30,14 @@ public final class Expirations {
   private final Table table;
   private final Map<String, Expiry> byTopic = new ConcurrentHashMap<>();
 
-  Expirations(Keyspace keys, Broker broker) {
+  Expirations(Keyspace keys) {
     this.keys = keys;
-    this.broker = broker;
+    this.broker = keys.broker;
     this.table = broker.table("redis/expirations");
   }
 
-  /** Starts the timers of the stored rows. Call it once all types have been added. */
-  public void recover() {
+  /** Starts the timers of the stored rows. Call it after lists and streams are loaded. */
+  void recover() {
     table
         .entries()
         .forEach((topic, row) -> {
@@ -49,15 +47,15 @@ public final class Expirations {
         });
   }
 
-  /** Returns when a key expires, in milliseconds since 1970, or {@link #NEVER}. */
-  public long dueMillis(Key key) {
-    Expiry expiry = byTopic.get(key.topic());
-    return expiry == null || !expiry.isCurrent() ? NEVER : expiry.dueMillis;
+  /** Returns when a key expires, in milliseconds since 1970, or {@link KeyAccess#NEVER}. */
+  long dueMillis(String key) {
+    Expiry expiry = byTopic.get(key);
+    return expiry == null || !expiry.isCurrent() ? KeyAccess.NEVER : expiry.dueMillis;
   }
 
   /** Returns whether the key may have a time. Cheap enough for each push. */
-  public boolean has(Key key) {
-    return byTopic.containsKey(key.topic());
+  boolean has(String key) {
+    return byTopic.containsKey(key);
   }
 
   /**
@@ -65,7 +63,7 @@ public final class Expirations {
    *
    * @param byManager if false, the key stays should another protocol's group read it by then
    */
-  public synchronized void set(
+  synchronized void set(
       BrokerTopic topic, long dueMillis, boolean byManager, MessageLog.AppendListener stored) {
     table.put(topic.name(), Message.of(topic.id() + " " + dueMillis + " " + byManager), stored);
     start(new Expiry(topic.name(), topic.id(), dueMillis, byManager));
@@ -80,12 +78,12 @@ public final class Expirations {
   }
 
   /** Removes the time of a key. */
-  public synchronized void clear(Key key, MessageLog.AppendListener stored) {
-    Expiry before = byTopic.remove(key.topic());
+  synchronized void clear(String key, MessageLog.AppendListener stored) {
+    Expiry before = byTopic.remove(key);
     if (before != null) {
       broker.cancel(before);
     }
-    table.remove(key.topic(), stored);
+    table.remove(key, stored);
   }
 
   void close() {
@@ -124,33 +122,32 @@ public final class Expirations {
         if (!equals(byTopic.get(topic))) {
           return;
         }
-        Key key = Key.ofTopic(topic);
-        boolean exists = isCurrent() && keys.typeOf(key) != null;
+        boolean exists = isCurrent() && keys.hasType(topic);
         if (exists && millisLeft() > 0) {
           schedule();
           return;
         }
         try {
-          if (exists && (byManager || hasOnlyRedisGroups(key))) {
-            delete(key);
+          if (exists && (byManager || hasOnlyOwnGroups())) {
+            delete();
           }
-          clear(key, Table.NOBODY);
+          clear(topic, Table.NOBODY);
         } catch (Postponed | BlipException later) {
           broker.schedule(this, RETRY);
         }
       }
     }
 
-    private boolean hasOnlyRedisGroups(Key key) {
+    private boolean hasOnlyOwnGroups() {
       return broker.readers(topic).stream()
           .filter(Subscription::named)
-          .allMatch(one -> one.pattern().equals(topic) && keys.ownGroups(key).test(one.name()));
+          .allMatch(one -> one.pattern().equals(topic) && keys.ownGroups(topic).test(one.name()));
     }
 
-    private void delete(Key key) {
-      keys.types().forEach(type -> type.beforeDeleting(key));
+    private void delete() {
+      keys.lists().beforeDeleting(topic);
       broker.admin().delete(topic);
-      keys.types().forEach(type -> type.deleted(key));
+      keys.deleted(topic);
     }
   }
 }

@@ -1,4 +1,4 @@
-package io.blipmq.gateway.redis.command;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;

@@ -1,12 +1,12 @@
-package io.blipmq.gateway.redis.list;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.access.TopicList;
 import io.blipmq.core.subscription.Leases;
 import io.blipmq.core.topic.BrokerTopic;
 
-/** A list that exists in the engine. Any thread. */
-final class ListQueue {
+/** A topic and the group that makes it a list. Its public methods serve pushes. Any thread. */
+public final class ListQueue {
   final BrokerTopic topic;
   final GroupAccess group;
   final Leases leases;
@@ -32,5 +32,20 @@ final class ListQueue {
     this.group = group;
     this.leases = leases;
     this.list = list;
+  }
+
+  /** Returns the topic that takes the list's values, in its first partition. */
+  public BrokerTopic topic() {
+    return topic;
+  }
+
+  /** Records the side of a push. Call it from {@code PublishListener.placed}. */
+  public void placed(long firstOffset, int count, boolean left) {
+    list.placed(firstOffset, count, left);
+  }
+
+  /** Returns the list's length as of a confirmed push, which later pushes do not change. */
+  public long lengthAfter(long firstOffset, int count) {
+    return Math.max(count, group.waitingBefore(firstOffset + count));
   }
 }

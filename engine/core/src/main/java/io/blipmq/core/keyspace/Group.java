@@ -1,17 +1,13 @@
-package io.blipmq.gateway.redis.stream;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.GroupAccess;
+import io.blipmq.core.keyspace.Consumers.Consumer;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.subscription.LeaseWaiter;
 import io.blipmq.core.subscription.Leases;
-import io.blipmq.gateway.redis.command.Client;
-import io.blipmq.gateway.redis.command.PendingReply;
-import io.blipmq.gateway.redis.command.Postponed;
-import io.blipmq.gateway.redis.resp.Reply;
-import io.blipmq.gateway.redis.stream.Consumers.Consumer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -20,7 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A pending entry is a lease, and its consumer's name is the lease's owner. So the engine keeps
  * key order, deadlines and the memory limit, and wakes blocked reads.
  */
-final class Group {
+public final class Group {
   /** The memory charged for a group in addition to its subscription, in bytes. */
   private static final int BYTES = 512;
 
@@ -43,14 +39,20 @@ final class Group {
    * @param deliveries the new delivery count; negative to keep it
    * @param counts whether a count that is kept rises by one
    */
-  record Claim(
+  public record Claim(
       String consumer, long minIdleMillis, long idleMillis, long deliveries, boolean counts) {}
 
   /** The result of XAUTOCLAIM, with the cursor for the next call. */
-  record Claimed(List<Entry> entries, List<StreamId> deleted, StreamId next) {}
+  public record Claimed(List<Entry> entries, List<StreamId> deleted, StreamId next) {}
 
   /** A row of XINFO CONSUMERS; {@code inactiveMillis} is negative if it never got an entry. */
-  record ConsumerInfo(String name, int pending, long idleMillis, long inactiveMillis) {}
+  public record ConsumerInfo(String name, int pending, long idleMillis, long inactiveMillis) {}
+
+  /** The first and last ID of a pending list that is not empty, and each consumer's count. */
+  public record Summary(StreamId first, StreamId last, SortedMap<String, Integer> counts) {}
+
+  /** A pending entry: who has it, for how long, and how often it has been delivered. */
+  public record PendingInfo(StreamId id, String consumer, long idleMillis, long deliveries) {}
 
   private final Broker broker;
   private final EntryReader reader;
@@ -69,10 +71,10 @@ final class Group {
   private volatile @Nullable StreamId lastDelivered;
 
   Group(Streams streams, EntryReader reader, GroupAccess engine) {
-    this.broker = streams.keys().broker();
+    this.broker = streams.keys.broker;
     this.reader = reader;
     this.engine = engine;
-    this.ackDeadline = streams.keys().ackDeadline();
+    this.ackDeadline = streams.keys.ackDeadline;
     this.leases = engine.leases(new Leases.Terms("Redis clients", ackDeadline, lease -> {}));
     this.pending = new PendingList(broker, engine, leases, reader);
     this.consumers = new Consumers(broker.budget(), streams.consumerBytes, pending::hasEntries);
@@ -85,8 +87,18 @@ final class Group {
     return engine;
   }
 
-  Leases leases() {
-    return leases;
+  public String name() {
+    return engine.name();
+  }
+
+  /** Returns a waiter that wakes a consumer's blocked read. */
+  public LeaseWaiter waiter(String consumer, Runnable wake) {
+    return leases.waiter(consumer, wake);
+  }
+
+  /** Returns why a read would find nothing now. */
+  public Leases.Stall stall() {
+    return leases.stall();
   }
 
   /** Postpones a command until the leases that were kept through a restart have been read. */
@@ -97,28 +109,14 @@ final class Group {
     return this;
   }
 
-  /**
-   * If the group keeps its leases, holds a reply back until the journal has their owners. The reply
-   * is sent even if recording fails, because the entries are already leased.
-   */
-  Reply afterLeasesRecorded(Client client, Reply reply) {
-    if (!leases.areKept()) {
-      return reply;
-    }
-    PendingReply held = client.pending();
-    engine.afterRecorded(
-        new RecordedListener() {
-          @Override
-          public void recorded() {
-            held.complete(reply);
-          }
+  /** Returns whether clients must not see their entries before {@link #afterRecorded}. */
+  public boolean keepsLeases() {
+    return leases.areKept();
+  }
 
-          @Override
-          public void failed(BlipException reason) {
-            held.complete(reply);
-          }
-        });
-    return held;
+  /** Calls the listener when the journal has the group's position, settlements and kept leases. */
+  public void afterRecorded(RecordedListener listener) {
+    engine.afterRecorded(listener);
   }
 
   private Consumer see(String name) {
@@ -128,9 +126,31 @@ final class Group {
     return consumers.see(name, pending.nowMillis());
   }
 
-  /** Reads or changes the pending list under the group's lock. */
-  synchronized <T> T withPending(Function<PendingList, T> action) {
-    return action.apply(pending);
+  public synchronized int pendingCount() {
+    return pending.size();
+  }
+
+  /** Returns null if nothing is pending. */
+  public synchronized @Nullable Summary pendingSummary() {
+    return pending.summary();
+  }
+
+  /**
+   * Shows the pending entries from an ID on, under the group's lock, until the visitor returns
+   * false.
+   *
+   * @param consumer null for the entries of all consumers
+   */
+  public synchronized void visitPending(
+      @Nullable String consumer, StreamId start, Predicate<PendingInfo> visitor) {
+    long now = pending.nowMillis();
+    pending.visit(
+        consumer,
+        start,
+        one -> {
+          long idleMillis = Math.max(0, now - one.deliveredMillis());
+          return visitor.test(new PendingInfo(one.id(), one.owner(), idleMillis, one.deliveries()));
+        });
   }
 
   /** Settles an offset for XDEL. */
@@ -144,20 +164,21 @@ final class Group {
    * Takes entries that no consumer has.
    *
    * @param waiter the consumer's, if the read has been waiting
+   * @param noAck whether the entries are settled at once
    */
-  synchronized List<Entry> read(
-      String name, @Nullable LeaseWaiter waiter, ReadOptions options, ReplyBudget budget) {
+  public synchronized List<Entry> read(
+      String name, @Nullable LeaseWaiter waiter, long count, boolean noAck, ReplyBudget budget) {
     Consumer consumer = see(name);
     List<Entry> entries = new ArrayList<>();
     Leases.Filter fits = (offset, message) -> budget.tryAdd(message.memoryBytes());
     boolean skipped = true;
-    while (skipped && entries.size() < options.count()) {
-      int max = Math.clamp(options.count() - entries.size(), 1, Integer.MAX_VALUE);
+    while (skipped && entries.size() < count) {
+      int max = Math.clamp(count - entries.size(), 1, Integer.MAX_VALUE);
       List<Lease> taken = waiter == null ? leases.take(name, max, fits) : waiter.take(max, fits);
       List<Lease> shown = taken.stream().filter(this::admit).toList();
       skipped = shown.size() < taken.size();
       shown.forEach(lease -> entries.add(new Entry(pending.id(lease), lease.message())));
-      if (options.noAck()) {
+      if (noAck) {
         leases.acknowledge(shown);
       }
     }
@@ -167,7 +188,7 @@ final class Group {
         .ifPresent(last -> {
           StreamId before = lastDelivered;
           lastDelivered = before == null || last.isAfter(before) ? last : before;
-          if (!options.noAck()) {
+          if (!noAck) {
             consumer.activeMillis = consumer.seenMillis;
             delivered.raise(last.sequence() + 1);
           }
@@ -181,7 +202,7 @@ final class Group {
       leases.reject(lease, "it holds an object, and Redis clients need bytes");
       return false;
     }
-    if (reader.deleted().around(lease.offset()) != null) {
+    if (reader.deleted.around(lease.offset()) != null) {
       leases.acknowledge(List.of(lease));
       return false;
     }
@@ -189,7 +210,7 @@ final class Group {
   }
 
   /** Returns a consumer's own pending entries after an ID, and counts them as delivered again. */
-  synchronized List<Entry> history(String name, StreamId after, long count, ReplyBudget budget) {
+  public synchronized List<Entry> history(String name, StreamId after, long count, ReplyBudget budget) {
     long now = see(name).seenMillis;
     List<Entry> entries = new ArrayList<>();
     pending.visit(
@@ -213,8 +234,15 @@ final class Group {
 
   // ---- settling
 
+  /** Acknowledges entries, and returns how many were unsettled. May read from the journal. */
+  public long acknowledge(List<StreamId> ids) {
+    List<StreamId> late = late(ids);
+    late.removeIf(id -> !reader.has(id));
+    return settle(ids, late);
+  }
+
   /** Returns those of the IDs that are not pending, but were delivered and may be unsettled. */
-  synchronized List<StreamId> late(List<StreamId> ids) {
+  private synchronized List<StreamId> late(List<StreamId> ids) {
     List<StreamId> late = new ArrayList<>(0);
     for (StreamId id : ids) {
       long offset = id.sequence();
@@ -230,7 +258,7 @@ final class Group {
   }
 
   /** Acknowledges pending entries and {@link #late} ones; returns how many. */
-  synchronized long acknowledge(List<StreamId> ids, List<StreamId> late) {
+  private synchronized long settle(List<StreamId> ids, List<StreamId> late) {
     long count = 0;
     for (StreamId id : ids) {
       Pending entry = pending.find(id);
@@ -247,7 +275,8 @@ final class Group {
 
   // ---- claiming
 
-  synchronized List<Entry> claim(Claim claim, List<StreamId> ids, ReplyBudget budget) {
+  /** Gives those of the pending entries that have been idle long enough to a consumer. */
+  public synchronized List<Entry> claim(Claim claim, List<StreamId> ids, ReplyBudget budget) {
     Consumer consumer = see(claim.consumer());
     List<Entry> entries = new ArrayList<>();
     for (StreamId id : ids) {
@@ -262,7 +291,7 @@ final class Group {
   }
 
   /** Claims up to {@code count} entries from an ID on, and examines at most ten times as many. */
-  synchronized Claimed claimFrom(Claim claim, StreamId start, long count, ReplyBudget budget) {
+  public synchronized Claimed claimFrom(Claim claim, StreamId start, long count, ReplyBudget budget) {
     Consumer consumer = see(claim.consumer());
     List<Entry> entries = new ArrayList<>();
     List<StreamId> gone = new ArrayList<>();
@@ -309,7 +338,7 @@ final class Group {
   // ---- consumers and position
 
   /** Returns the consumers in the order of their names. */
-  synchronized List<ConsumerInfo> consumers() {
+  public synchronized List<ConsumerInfo> consumers() {
     long now = pending.nowMillis();
     SortedMap<String, Integer> counts = pending.counts();
     // The owners of leases that were kept through a restart may not have come back yet.
@@ -325,7 +354,7 @@ final class Group {
   }
 
   /** Creates a consumer; returns false if it already exists. */
-  synchronized boolean createConsumer(String name) {
+  public synchronized boolean createConsumer(String name) {
     if (consumers.find(name) != null) {
       return false;
     }
@@ -334,7 +363,7 @@ final class Group {
   }
 
   /** Removes a consumer, whose entries are delivered again; returns how many it had. */
-  synchronized int deleteConsumer(String name) {
+  public synchronized int deleteConsumer(String name) {
     consumers.remove(name);
     return leases.expire(name, "its consumer was deleted")
         + pending.forgetDeleted(entry -> entry.owner().equals(name));
@@ -353,13 +382,13 @@ final class Group {
   }
 
   /** Returns the last delivered ID. May read from the journal. */
-  StreamId lastDelivered() {
+  public StreamId lastDelivered() {
     StreamId known = lastDelivered;
     return known != null ? known : reader.lastIdBefore(engine.position());
   }
 
   /** Returns how many entries are still to be delivered, or to be delivered again. */
-  long lag() {
+  public long lag() {
     return engine.waiting();
   }
 

@@ -1,4 +1,4 @@
-package io.blipmq.gateway.redis.list;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.subscription.Lease;
@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A value that has been taken from a list, and is in flight until it is settled. Any thread. */
-final class Element {
+public final class Element {
   final ListQueue queue;
   final Lease lease;
 
@@ -21,7 +21,7 @@ final class Element {
     this.lease = lease;
   }
 
-  Message message() {
+  public Message message() {
     return lease.message();
   }
 
@@ -34,12 +34,12 @@ final class Element {
   }
 
   /** Returns it to its list, because no client has received it. */
-  void giveBack() {
+  public void giveBack() {
     queue.leases.giveBack(List.of(lease));
   }
 
   /** Acknowledges neighbors from one list together, because each call costs a journal record. */
-  static void acknowledge(List<Element> elements) {
+  public static void acknowledge(List<Element> elements) {
     List<Lease> run = new ArrayList<>(elements.size());
     for (int i = 0; i < elements.size(); i++) {
       ListQueue queue = elements.get(i).queue;

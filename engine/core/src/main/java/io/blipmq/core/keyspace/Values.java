@@ -1,38 +1,45 @@
-package io.blipmq.gateway.redis.list;
+package io.blipmq.core.keyspace;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.access.ListSlice;
-import io.blipmq.gateway.redis.command.Recording;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Values of a list or a view from left to right, as they were at one moment. */
-sealed interface Values {
-  long size();
+public abstract sealed class Values {
+  private Values() {}
+
+  public abstract long size();
 
   /** Returns the values from one index (inclusive) to another (exclusive). */
-  Values slice(long from, long to);
+  abstract Values slice(long from, long to);
 
   /** Returns whether a scan is quick enough for an event loop. */
-  boolean isQuick();
+  public abstract boolean isQuick();
 
   /** Shows the values until the visitor returns false. */
-  void scan(boolean fromLeft, Predicate<Message> visitor);
+  public abstract void scan(boolean fromLeft, Predicate<Message> visitor);
 
   /** Removes those that are still there. */
-  void remove(Recording recording);
+  abstract void remove(Supplier<RecordedListener> recorded);
 
   /** Returns the values from one index to another, both inclusive, as LRANGE names them. */
-  default Values range(long start, long stop) {
+  public final Values range(long start, long stop) {
     return slice(first(start), Math.max(first(start), end(stop)));
   }
 
-  /** Removes all values but those of such a range. */
-  default void trim(long start, long stop, Recording recording) {
-    slice(0, first(start)).remove(recording);
-    slice(Math.max(first(start), end(stop)), size()).remove(recording);
+  /**
+   * Removes all values but those of such a range.
+   *
+   * @param recorded supplies a listener for each change that goes to the journal
+   */
+  public final void trim(long start, long stop, Supplier<RecordedListener> recorded) {
+    slice(0, first(start)).remove(recorded);
+    slice(Math.max(first(start), end(stop)), size()).remove(recorded);
   }
 
   private long first(long start) {
@@ -44,8 +51,16 @@ sealed interface Values {
   }
 
   /** The values of a topic; the queue is null if that is no list yet. */
-  record OfList(@Nullable ListQueue queue, ListSlice values) implements Values {
+  static final class OfList extends Values {
     private static final int MAX_QUICK = 2_048;
+
+    final @Nullable ListQueue queue;
+    final ListSlice values;
+
+    OfList(@Nullable ListQueue queue, ListSlice values) {
+      this.queue = queue;
+      this.values = values;
+    }
 
     @Override
     public long size() {
@@ -53,7 +68,7 @@ sealed interface Values {
     }
 
     @Override
-    public Values slice(long from, long to) {
+    Values slice(long from, long to) {
       return new OfList(queue, values.slice(from, to));
     }
 
@@ -68,22 +83,32 @@ sealed interface Values {
     }
 
     @Override
-    public void remove(Recording recording) {
+    void remove(Supplier<RecordedListener> recorded) {
       if (queue != null && values.discard(queue.group) > 0) {
-        queue.group.afterRecorded(recording.next());
+        queue.group.afterRecorded(recorded.get());
       }
     }
   }
 
   /** The values of a view, or none for a key that does not exist. */
-  record OfView(Views views, String name, List<Element> elements) implements Values {
+  static final class OfView extends Values {
+    private final Views views;
+    private final String name;
+    private final List<Element> elements;
+
+    OfView(Views views, String name, List<Element> elements) {
+      this.views = views;
+      this.name = name;
+      this.elements = elements;
+    }
+
     @Override
     public long size() {
       return elements.size();
     }
 
     @Override
-    public Values slice(long from, long to) {
+    Values slice(long from, long to) {
       return new OfView(views, name, elements.subList((int) from, (int) to));
     }
 
@@ -102,8 +127,8 @@ sealed interface Values {
     }
 
     @Override
-    public void remove(Recording recording) {
-      Lists.acknowledge(views.take(name, true, size(), Set.copyOf(elements)::contains), recording);
+    void remove(Supplier<RecordedListener> recorded) {
+      Lists.acknowledge(views.take(name, true, size(), Set.copyOf(elements)::contains), recorded);
     }
   }
 }

@@ -1,0 +1,200 @@
+package io.blipmq.core.keyspace;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.Broker;
+import io.blipmq.core.access.BrokerAccess;
+import io.blipmq.core.admin.Caller;
+import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.BrokerTopic;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The topics of a broker as keys that are lists or streams. A key is named by its topic. A broker
+ * has at most one open keyspace. Any thread.
+ */
+public final class Keyspace {
+  final Broker broker;
+
+  /** Serves the state that all callers share. The public methods check their own callers. */
+  final BrokerAccess engine;
+
+  /** The ack deadline in groups that have none of their own. */
+  final Duration ackDeadline;
+
+  final Expirations expirations;
+  private final Watches watches;
+  private final Table declared;
+  private final Lists lists;
+  private final Streams streams;
+
+  private Keyspace(Broker broker, Duration ackDeadline, boolean exact) {
+    this.broker = broker;
+    this.engine = broker.access(LocalCaller.BROKER);
+    this.ackDeadline = ackDeadline;
+    this.watches = new Watches(broker);
+    this.declared = broker.table(BrokerAccess.DECLARED_STREAMS);
+    this.expirations = new Expirations(this);
+    this.lists = new Lists(this, exact);
+    this.streams = new Streams(this);
+  }
+
+  /**
+   * Loads the lists, streams and expiry times of earlier runs, and removes obsolete table rows.
+   *
+   * @param ackDeadline applies to leases in groups that have no deadline of their own
+   * @param exact whether every move stores its value in a list, so that none is retried
+   */
+  public static Keyspace open(Broker broker, Duration ackDeadline, boolean exact) {
+    Keyspace keys = new Keyspace(broker, ackDeadline, exact);
+    keys.declared.entries().keySet().stream()
+        .filter(name -> !broker.hasTopic(name))
+        .forEach(name -> keys.declared.remove(name, Table.NOBODY));
+    keys.lists.recover();
+    keys.streams.recover();
+    keys.expirations.recover();
+    return keys;
+  }
+
+  public Lists lists() {
+    return lists;
+  }
+
+  public Streams streams() {
+    return streams;
+  }
+
+  /**
+   * Returns a key of any type, which need not exist.
+   *
+   * @throws io.blipmq.api.BlipException.NotPermitted unless the caller may publish to it or read it
+   */
+  public KeyAccess key(Caller caller, String key) {
+    checkVisible(caller, key);
+    return new KeyAccess(this, caller, key);
+  }
+
+  /** Returns the topics and views that a caller may publish to or read, except dormant topics. */
+  public List<KeyAccess> keys(Caller caller) {
+    Set<String> names = new LinkedHashSet<>();
+    broker.awakeTopics().forEach(topic -> names.add(topic.name()));
+    names.addAll(lists.views.names());
+    return names.stream()
+        .filter(name -> caller.mayRead(name) || caller.mayPublish(name))
+        .map(name -> new KeyAccess(this, caller, name))
+        .toList();
+  }
+
+  /**
+   * Deletes those of the keys that exist, and returns how many. Deletes none unless all may be
+   * deleted.
+   *
+   * @param recorded supplies a listener for each change that goes to the journal
+   * @throws Postponed if the deletion has to wait
+   */
+  public int delete(List<KeyAccess> named, Supplier<RecordedListener> recorded) {
+    List<KeyAccess> existing = named.stream().filter(KeyAccess::exists).toList();
+    existing.forEach(KeyAccess::checkDelete);
+    existing.forEach(key -> lists.beforeDeleting(key.topic()));
+    int deleted = 0;
+    for (KeyAccess key : existing) {
+      deleted += lists.deleteView(key.topic(), recorded) || key.deleteTopic(recorded.get()) ? 1 : 0;
+    }
+    return deleted;
+  }
+
+  /** Stops all timers and consumers. Call it after the last command has ended. */
+  public void close() {
+    expirations.close();
+    lists.close();
+    streams.close();
+    watches.close();
+  }
+
+  // ---- for lists and streams
+
+  static void checkVisible(Caller caller, String key) {
+    if (!caller.mayPublish(key)) {
+      caller.checkSubscribe(key);
+    }
+  }
+
+  /** Returns the key's topic, or null. */
+  @Nullable BrokerTopic find(String key) {
+    return broker.findTopic(key).orElse(null);
+  }
+
+  /** Returns whether a key is a list with values, a view or a stream. */
+  boolean hasType(String key) {
+    return lists.holds(key) || streams.holds(key);
+  }
+
+  /** Returns whether a topic has messages that a new group could read. */
+  static boolean hasHistory(BrokerTopic topic) {
+    return topic.partitions().stream().anyMatch(one -> one.firstKept() < one.visible());
+  }
+
+  /** Prepares a key to become a list. The caller has checked the permission to publish. */
+  void claimForList(String key) {
+    lists.checkType(key);
+    if (expirations.has(key) && !lists.holds(key)) {
+      expirations.clear(key, Table.NOBODY);
+    }
+  }
+
+  /**
+   * Prepares a key to become a stream, and removes the remains of an empty list. The caller has
+   * checked the permission to publish.
+   *
+   * @throws Postponed if the command must run again later
+   */
+  void claimForStream(String key) {
+    streams.checkType(key);
+    lists.vacate(key);
+    if (expirations.has(key) && !streams.holds(key)) {
+      expirations.clear(key, Table.NOBODY);
+    }
+    // Every stream counts as declared, so a table lists those that were declared beforehand.
+    BrokerTopic topic = find(key);
+    if (topic != null && engine.isDeclared(topic)) {
+      declared.put(topic.name(), Message.of(Integer.toString(topic.id())), Table.NOBODY);
+    }
+  }
+
+  /** Returns a test for the groups of a key that were created as a list or for a stream. */
+  Predicate<String> ownGroups(String key) {
+    return group -> group.equals(ListQueues.GROUP) || streams.ownsGroup(key, group);
+  }
+
+  /** Releases the state of a key whose topic has been deleted. */
+  void deleted(String key) {
+    lists.queues.forget(key);
+    streams.deleted(key);
+  }
+
+  /**
+   * Watches for the next message of a key, without creating its topic or reading anything. Look at
+   * the key again after this call, since a message may have come just before it.
+   *
+   * @param arrived run once, when a message comes; by any thread, must not block
+   * @return ends the watch
+   */
+  Runnable watch(String key, Runnable arrived) {
+    @SuppressWarnings("UnnecessaryMethodReference") // each watch needs an identity of its own
+    Runnable own = arrived::run;
+    watches.add(key, own);
+    return () -> watches.remove(key, own);
+  }
+
+  /** Ends the watches of a key as if a message had come, because it has become a list or a view. */
+  void announce(String key) {
+    watches.announce(key);
+  }
+}

@@ -1,0 +1,128 @@
+package io.blipmq.core.keyspace;
+
+import io.blipmq.core.access.GroupAccess;
+import io.blipmq.core.admin.Caller;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import java.nio.ByteBuffer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A key as a list or a view, for a caller that may read it. Reading a list includes removing its
+ * values. Operations throw {@link WrongType} if the key is a stream. Any thread.
+ */
+public final class ListAccess {
+  /**
+   * A removal that has not run yet.
+   *
+   * @param isQuick whether an event loop may run it
+   * @param work removes the values, and returns how many
+   */
+  public record Removal(boolean isQuick, LongSupplier work) {}
+
+  final Lists lists;
+  final String key;
+  private final Caller caller;
+
+  ListAccess(Lists lists, Caller caller, String key) {
+    this.lists = lists;
+    this.caller = caller;
+    this.key = key;
+  }
+
+  public boolean isStream() {
+    return lists.isStream(key);
+  }
+
+  public boolean isEmpty() {
+    return lists.length(key) == 0;
+  }
+
+  /** Returns the values as they are now, for reading. */
+  public Values values() {
+    return lists.values(key, false);
+  }
+
+  /**
+   * Returns whether removing all values may stand for deleting the key. A topic of another protocol
+   * has to be deleted the usual way.
+   */
+  public boolean mayDeleteByEmptying() {
+    Keyspace keys = lists.keys;
+    return (lists.isList(key) || !keys.broker.hasTopic(key))
+        && keys.broker.access(caller).mayDestroy(key, keys.ownGroups(key));
+  }
+
+  /**
+   * Prepares work that reads values and then removes them, so that no other such work comes in
+   * between. The result must run on a thread that may wait.
+   */
+  public <T> Supplier<T> exclusively(Function<Values, T> work) {
+    ListQueue queue = queueUnlessView();
+    return () -> {
+      synchronized (queue == null ? lists.views.draining : queue.draining) {
+        return work.apply(lists.values(key, true));
+      }
+    };
+  }
+
+  private @Nullable ListQueue queueUnlessView() {
+    return lists.views.has(key) ? null : lists.queueToPop(key, false);
+  }
+
+  /** Like {@link Values#trim}, for the values as they are now. */
+  public void trim(long start, long stop, Supplier<RecordedListener> recorded) {
+    ListQueue queue = queueUnlessView();
+    // Two clients that each trim one value must remove two.
+    synchronized (queue == null ? lists : queue) {
+      lists.values(key, true).trim(start, stop, recorded);
+    }
+  }
+
+  /**
+   * Prepares to remove up to {@code max} values with this payload, searching from one end.
+   *
+   * @param recorded supplies a listener for each change that goes to the journal
+   */
+  public Removal removal(
+      ByteBuffer wanted, boolean fromLeft, long max, Supplier<RecordedListener> recorded) {
+    if (lists.views.has(key)) {
+      Predicate<Element> matches = one -> one.message().buffer().equals(wanted);
+      return new Removal(
+          true, () -> Lists.acknowledge(lists.views.take(key, fromLeft, max, matches), recorded));
+    }
+    if (!(lists.values(key, true) instanceof Values.OfList all) || all.queue == null) {
+      return new Removal(true, () -> 0);
+    }
+    GroupAccess group = all.queue.group;
+    return new Removal(
+        all.isQuick(),
+        () -> {
+          long[] removed = {0};
+          all.values.scan(
+              fromLeft,
+              (offset, message) -> {
+                if (message.buffer().equals(wanted)) {
+                  removed[0] += group.discardWaiting(offset, offset + 1);
+                }
+                return removed[0] < max;
+              });
+          group.afterRecorded(recorded.get());
+          return removed[0];
+        });
+  }
+
+  /**
+   * Prepares to move one value to another key.
+   *
+   * @throws Postponed while that key is becoming a list
+   */
+  public ListMove moveTo(Publisher publisher, String target, boolean fromLeft, boolean toLeft) {
+    publisher.checkPublish(target);
+    lists.awaitStored(target);
+    return new ListMove(this, fromLeft, publisher, target, toLeft);
+  }
+}

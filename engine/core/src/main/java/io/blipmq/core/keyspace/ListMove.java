@@ -1,0 +1,122 @@
+package io.blipmq.core.keyspace;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.core.access.Completion;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves one value to another key. The value stays in flight if it goes to a view, or from a list to
+ * a new key. From a view back to its own list, it is retried. Otherwise it is pushed. One thread.
+ */
+public final class ListMove {
+  /** An owner's name is one of these letters, followed by the destination's topic name. */
+  static final String LEFT = "L";
+
+  private static final String RIGHT = "R";
+
+  final ListAccess source;
+  final boolean fromLeft;
+
+  private final Lists lists;
+  private final Publisher publisher;
+  private final String target;
+  private final boolean toLeft;
+  private final CompletableFuture<Optional<BlipException>> done = new CompletableFuture<>();
+  private boolean fromView;
+
+  ListMove(
+      ListAccess source, boolean fromLeft, Publisher publisher, String target, boolean toLeft) {
+    this.lists = source.lists;
+    this.source = source;
+    this.fromLeft = fromLeft;
+    this.publisher = publisher;
+    this.target = target;
+    this.toLeft = toLeft;
+  }
+
+  /** Returns the owner of the value's lease, from which a view can be rebuilt. */
+  String owner() {
+    return (toLeft ? LEFT : RIGHT) + target;
+  }
+
+  /** As in Redis, the type of the destination counts only if there is something to move. */
+  void beforeTaking() {
+    fromView = lists.views.has(source.key);
+    if (lists.isStream(target) && !source.isStream() && !source.isEmpty()) {
+      throw new WrongType();
+    }
+  }
+
+  /**
+   * Puts the value that a {@link ListTake} has taken in its new place. The future completes on any
+   * thread, with the error if there is one, when the client may learn of the move.
+   */
+  public CompletableFuture<Optional<BlipException>> place(Element element) {
+    boolean isNew = !lists.keys.broker.hasTopic(target);
+    if (lists.views.has(target)
+        || (isNew && !lists.exact && (!fromView || target.equals(source.key)))) {
+      show(element);
+    } else if (fromView
+        && element.lease.needsSettling()
+        && element.queue.topic.name().equals(target)) {
+      element.queue.leases.retry(element.lease, 0, "moved back to its list");
+      finish(null);
+    } else {
+      pushOrShow(element);
+    }
+    return done;
+  }
+
+  private void finish(@Nullable BlipException failure) {
+    done.complete(Optional.ofNullable(failure));
+  }
+
+  private void pushOrShow(Element element) {
+    try {
+      ListQueue queue = lists.queueToPush(publisher, target, toLeft);
+      new Transfer(List.of(element), queue, toLeft, failure -> pushed(element, failure)).start();
+    } catch (BlipException.TopicNotFound notCreated) {
+      if (lists.exact) {
+        throw notCreated;
+      }
+      show(element);
+    } catch (BlipException e) {
+      putBack(element, e);
+    }
+  }
+
+  private void pushed(Element element, Optional<BlipException> failure) {
+    if (failure.isPresent()) {
+      putBack(element, failure.get());
+    } else {
+      element.queue.group.afterRecorded(Completion.of(this::finish));
+    }
+  }
+
+  /** If the group keeps its leases, the journal must know the view before the client does. */
+  private void show(Element element) {
+    boolean kept = element.queue.leases.areKept();
+    if (kept && fromView) {
+      element.queue.leases.transfer(element.lease, owner());
+    }
+    lists.show(target, element, toLeft);
+    if (kept) {
+      // A refusal is ignored, because workers must be able to empty a full disk.
+      element.lease.afterRecorded(Completion.of(failure -> finish(null)));
+    } else {
+      finish(null);
+    }
+  }
+
+  private void putBack(Element element, BlipException reason) {
+    if (fromView) {
+      lists.show(source.key, element, fromLeft);
+    } else {
+      element.giveBack();
+    }
+    finish(reason);
+  }
+}

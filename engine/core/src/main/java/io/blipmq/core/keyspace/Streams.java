@@ -1,0 +1,330 @@
+package io.blipmq.core.keyspace;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Message;
+import io.blipmq.core.Broker;
+import io.blipmq.core.access.BrokerAccess;
+import io.blipmq.core.access.TopicLog;
+import io.blipmq.core.admin.Caller;
+import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.topic.BrokerTopic;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** Finds and creates streams. Methods that take a caller check its permissions. Any thread. */
+public final class Streams {
+  private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
+  private static final GroupSettings DEFAULT_DEADLINE =
+      GroupSettings.of(Map.of("ack_deadline_ms", ""));
+
+  /** The memory of all consumer names. */
+  final AtomicLong consumerBytes = new AtomicLong();
+
+  final Keyspace keys;
+  private final Broker broker;
+  private final Map<String, Stream> byTopic = new ConcurrentHashMap<>();
+  private final Sweep sweep = new Sweep();
+  private volatile boolean closed;
+
+  Streams(Keyspace keys) {
+    this.keys = keys;
+    this.broker = keys.broker;
+  }
+
+  /** Loads the state of earlier runs from the broker's tables, and removes obsolete rows. */
+  void recover() {
+    dropStoredDefaults();
+    DeletedEntries.removeOrphans(
+        broker.table(DeletedEntries.TABLE),
+        topic -> broker.findTopic(topic).map(found -> of(found).topic().id()).orElse(-1));
+    for (String name : List.of(CreatedGroups.TABLE, DeliveredMark.TABLE)) {
+      Table groups = broker.table(name);
+      groups
+          .entries()
+          .forEach((number, row) -> {
+            if (!isGroup(number, row)) {
+              groups.remove(number, Table.NOBODY);
+            }
+          });
+    }
+  }
+
+  /**
+   * An older release stored the default deadline as each group's own. Removes it where it still
+   * equals the default, so that later changes apply. Such groups have no {@link DeliveredMark} yet.
+   */
+  private void dropStoredDefaults() {
+    broker
+        .table(CreatedGroups.TABLE)
+        .entries()
+        .forEach((number, row) -> {
+          if (broker.table(DeliveredMark.TABLE).get(number) == null) {
+            keys.engine
+                .findGroup(row.text(), row.key().orElseThrow())
+                .filter(group ->
+                    group.ownSettings().ackDeadline().equals(Optional.of(keys.ackDeadline)))
+                .ifPresent(group ->
+                    broker.admin().alterGroup(group.topic(), group.name(), DEFAULT_DEADLINE));
+          }
+        });
+  }
+
+  private boolean isGroup(String number, Message row) {
+    return broker
+        .findTopic(row.text())
+        .map(topic -> of(topic).group(row.key().orElseThrow()))
+        .filter(group -> Integer.toString(group.engine().id()).equals(number))
+        .isPresent();
+  }
+
+  /** Returns whether the key is a stream. Cheap. */
+  boolean holds(String key) {
+    BrokerTopic topic = keys.find(key);
+    return topic != null && isStream(topic);
+  }
+
+  private static boolean isStream(BrokerTopic topic) {
+    return TopicLog.isStamped(topic);
+  }
+
+  /** Returns whether this group was created for the stream. */
+  boolean ownsGroup(String key, String group) {
+    return keys.engine
+        .findGroup(key, group)
+        .filter(found -> CreatedGroups.isRemembered(broker, found))
+        .isPresent();
+  }
+
+  void deleted(String key) {
+    Stream stream = byTopic.get(key);
+    if (stream != null) {
+      sweep(stream);
+    }
+  }
+
+  void close() {
+    closed = true;
+    broker.cancel(sweep);
+    byTopic.values().forEach(Stream::close);
+  }
+
+  /** Throws {@link WrongType} if the key is a list. */
+  void checkType(String key) {
+    if (keys.lists().holds(key)) {
+      throw new WrongType();
+    }
+  }
+
+  // ---- reading
+
+  /**
+   * Returns the stream of a key, or null. Any topic that is not a list can be read as a stream.
+   *
+   * @throws WrongType if the key is a list, or has several partitions
+   */
+  public @Nullable Stream find(Caller caller, String key) {
+    caller.checkSubscribe(key);
+    return find(key);
+  }
+
+  private @Nullable Stream find(String key) {
+    BrokerTopic topic = keys.find(key);
+    if (topic == null || !isStream(topic)) {
+      checkType(key);
+      // An empty list does not exist for Redis clients, though its topic may.
+      if (topic == null || broker.hasGroup(key, ListQueues.GROUP)) {
+        return null;
+      }
+    }
+    return of(checked(topic));
+  }
+
+  /**
+   * Returns a group of a key's stream; null if there is no such stream or group.
+   *
+   * @throws Postponed until the leases that were kept through a restart have been read
+   */
+  public @Nullable Group findGroup(Caller caller, String key, String name) {
+    Stream stream = find(caller, key);
+    Group group = stream == null ? null : stream.group(name);
+    return group == null ? null : group.whenRestored();
+  }
+
+  /**
+   * Watches a key that has no stream yet. Call {@link #find(Caller, String)} again afterwards,
+   * since an entry may have come just before.
+   *
+   * @param arrived run once, when a message comes; by any thread, must not block
+   * @return ends the watch
+   */
+  public Runnable watch(Caller caller, String key, Runnable arrived) {
+    caller.checkSubscribe(key);
+    return keys.watch(key, arrived);
+  }
+
+  // ---- appending
+
+  /**
+   * Returns the topic that takes a key's entries.
+   *
+   * @param creates whether a missing stream is created; if not, the result for it is null
+   * @param beforeCreating may throw to refuse a new stream
+   * @throws Postponed if the command must run again later
+   */
+  public @Nullable BrokerTopic toAppend(
+      Publisher publisher, String key, boolean creates, Runnable beforeCreating) {
+    if (!holds(key)) {
+      publisher.checkPublish(key);
+      if (!creates && find(key) == null) {
+        return null;
+      }
+      beforeCreating.run();
+      create(key);
+    }
+    // If the topic was deleted meanwhile, this creates it again.
+    return stamped(publisher.topicToPublish(key));
+  }
+
+  /** Returns whether an append to a topic should be followed by {@link #trimAfterAppend}. */
+  public boolean isTrimDue(BrokerTopic topic, TrimRule rule) {
+    return rule.isDue(of(topic));
+  }
+
+  /**
+   * Trims a stream after an append, if the caller may destroy its entries. The entry is already
+   * stored, so a refusal is not reported. May read from the journal.
+   *
+   * @param offset the offset of the appended entry
+   */
+  public void trimAfterAppend(Caller caller, BrokerTopic topic, TrimRule rule, long offset) {
+    Stream stream = of(topic);
+    try {
+      long before = rule.offset(stream, offset + 1);
+      if (before > stream.reader().first()
+          && broker.access(caller).mayDestroy(topic.name(), keys.ownGroups(topic.name()))) {
+        stream.trim(before);
+      }
+    } catch (BlipException e) {
+      // The next append trims instead.
+    }
+  }
+
+  // ---- removing
+
+  /** Checks that the caller may destroy a key's entries. Returns null if it has no stream. */
+  public @Nullable StreamEraser eraser(Caller caller, String key) {
+    BrokerAccess access = broker.access(caller);
+    access.checkDestroy(key, keys.ownGroups(key));
+    Stream stream = find(key);
+    return stream == null ? null : new StreamEraser(this, access, stream);
+  }
+
+  /**
+   * Deletes a group, if the caller may destroy the stream's entries.
+   *
+   * @return false if there is no such group; the listener is then not called
+   */
+  public boolean deleteGroup(Caller caller, Stream stream, String name, RecordedListener recorded) {
+    String key = stream.topic().name();
+    boolean deleted = broker.access(caller).deleteGroup(key, name, keys.ownGroups(key), recorded);
+    stream.refresh(name);
+    return deleted;
+  }
+
+  // ---- creating
+
+  /** The topic of a key as a stream; created if it is missing. */
+  BrokerTopic create(String key) {
+    BrokerTopic topic = keys.find(key);
+    if (topic != null && isStream(topic)) {
+      return topic;
+    }
+    keys.claimForStream(key);
+    return stamped(broker.topic(key));
+  }
+
+  /**
+   * Returns the stream for a new group, and creates a missing topic. Only a caller that may publish
+   * or manage stamps the topic, because it then refuses pushes and stamps its messages for good.
+   *
+   * @throws Postponed if the command must run again later
+   */
+  public Stream openForGroup(Caller caller, String key) {
+    caller.checkSubscribe(key);
+    if (holds(key) || caller.mayPublish(key) || caller.mayManage()) {
+      return of(create(key));
+    }
+    if (broker.hasGroup(key, ListQueues.GROUP)) {
+      caller.checkPublish(key);
+    }
+    return of(checked(broker.topic(key)));
+  }
+
+  private static BrokerTopic stamped(BrokerTopic topic) {
+    return isStream(topic) ? topic : checked(topic).stampMessages();
+  }
+
+  private static BrokerTopic checked(BrokerTopic topic) {
+    if (topic.partitions().size() > 1) {
+      throw WrongType.partitioned(topic);
+    }
+    return topic;
+  }
+
+  Stream of(BrokerTopic topic) {
+    Stream known = byTopic.get(topic.name());
+    return known != null && known.topic().equals(topic) ? known : open(topic);
+  }
+
+  private synchronized Stream open(BrokerTopic topic) {
+    Stream known = byTopic.get(topic.name());
+    if (known != null && known.topic().equals(topic)) {
+      return known;
+    }
+    Stream stream = new Stream(this, topic);
+    if (!topic.deleted()) {
+      if (known != null) {
+        sweep(known);
+      }
+      byTopic.put(topic.name(), stream);
+      broker.budget().takeState(Stream.BYTES);
+      sweep.schedule();
+    }
+    return stream;
+  }
+
+  private void sweep(Stream stream) {
+    boolean deleted = stream.topic().deleted();
+    stream.sweep();
+    if (deleted && byTopic.remove(stream.topic().name(), stream)) {
+      broker.budget().takeState(-Stream.BYTES);
+    }
+  }
+
+  /** Runs each second while there are streams. */
+  private final class Sweep extends Timeout {
+    private final AtomicBoolean due = new AtomicBoolean();
+
+    void schedule() {
+      if (!closed && !byTopic.isEmpty() && due.compareAndSet(false, true)) {
+        broker.schedule(this, SWEEP_INTERVAL);
+      }
+    }
+
+    @Override
+    protected void fire() {
+      due.set(false);
+      schedule();
+      byTopic.values().forEach(Streams.this::sweep);
+    }
+  }
+}
