@@ -84,47 +84,31 @@ final class ArchitectureTest {
 
   /** Protocols go through {@code core.access}. These lists may only shrink. */
   @Test
-  void noFurtherProtocolClassReachesPastTheCheckedEntrance() {
-    List<String> administrators =
-        gatewayClasses(type ->
-            type.getMethodCallsFromSelf().stream()
-                .anyMatch(call ->
-                    call.getTarget().getFullName().equals("io.blipmq.core.Broker.admin()")));
+  /** Protocols go through {@code core.access}, {@code core.keyspace} and {@code admin(caller)}. */
+  @Test
+  void noProtocolReachesPastTheCheckedEntrance() {
+    assertThat(gatewayClassesThatUse("topic.Partition")).isEmpty();
+    assertThat(gatewayClassesThatUse("subscription.Subscription")).isEmpty();
+    assertThat(gatewayClassesThatCall("io.blipmq.core.Broker.admin()")).isEmpty();
+    assertThat(gatewayClassesThatUse("admin.LocalCaller")).isEmpty();
+  }
 
-    assertThat(administrators)
-        .isSubsetOf(
-            "http.api.LiveFigures",
-            "http.api.SubscriptionRequests",
-            "mqtt.SharedGroups",
-            "redis.command.Expirations",
-            "redis.stream.Streams");
-    assertThat(gatewayClassesThatUse("subscription.Subscription"))
-        .isSubsetOf(
-            "frame.AdminRequests",
-            "frame.PushSession",
-            "http.api.EventStream",
-            "http.api.GroupJson",
-            "http.api.SubscriptionRequests",
-            "mqtt.RetainedFlow",
-            "redis.command.Expirations");
-    assertThat(gatewayClassesThatUse("topic.Partition"))
-        .isSubsetOf(
-            "connection.GatheredMessages",
-            "connection.PublishAnswers",
-            "flatbuffers.MessageFeed",
-            "frame.PollSubscription",
-            "frame.PublishRequests",
-            "frame.PushSubscription",
-            "http.api.EventStream",
-            "jsonlines.Cached",
-            "jsonlines.JsonLinesConnection",
-            "jsonlines.TopicFeed",
-            "mqtt.InFlight",
-            "mqtt.PublishFlow",
-            "mqtt.RetainedFlow",
-            "redis.channel.Channels",
-            "redis.command.Keyspace",
-            "redis.list.Lists");
+  /** The engine decides what is audited, and the gateway only writes it down. */
+  @Test
+  /** The engine audits each change, through the caller that a protocol has given it. */
+  @Test
+  void noProtocolAuditsByItself() {
+    String connection = "io.blipmq.gateway.connection.";
+    assertThat(gatewayClassesThatCall(connection + "Audit.record("))
+        .containsExactly("connection.RemoteCaller");
+    assertThat(gatewayClassesThatCall(connection + "RemoteCaller.audit(")).isEmpty();
+    assertThat(gatewayClassesThatCall("io.blipmq.core.admin.Caller.audit(")).isEmpty();
+  }
+
+  private static List<String> gatewayClassesThatCall(String target) {
+    return gatewayClasses(type ->
+        type.getAccessesFromSelf().stream()
+            .anyMatch(call -> call.getTarget().getFullName().startsWith(target)));
   }
 
   private static List<String> gatewayClassesThatUse(String engineClass) {
