@@ -163,7 +163,9 @@ public final class AttemptStore {
     var entry =
         new Restored(
             unacked.attempt, subscription.services().millis(), 0, unacked.attempts(), holder);
-    write(unacked.cursor, unacked.offset, entry);
+    if (!write(unacked.cursor, unacked.offset, entry)) {
+      subscription.failureLog().leaseNotRecorded(unacked);
+    }
   }
 
   boolean isRestored(Cursor cursor, long offset) {
@@ -179,7 +181,8 @@ public final class AttemptStore {
         .toList();
   }
 
-  private void write(Cursor cursor, long offset, Restored entry) {
+  /** Returns false if there is no memory for the entry. */
+  private boolean write(Cursor cursor, long offset, Restored entry) {
     Attempts attempts = entry.attempts();
     Holder holder = entry.holder();
     Message.Builder value =
@@ -197,9 +200,11 @@ public final class AttemptStore {
           .header("deadline", Long.toString(holder.deadlineMillis()))
           .header("until", Long.toString(holder.untilMillis()));
     }
-    attempts.stored |= put(prefix(cursor) + offset, value.build());
+    boolean written = put(prefix(cursor) + offset, value.build());
+    attempts.stored |= written;
     // The cursor's next record follows this one, so waiting for that one covers both.
     subscription.changed(cursor);
+    return written;
   }
 
   private boolean put(String key, Message value) {
