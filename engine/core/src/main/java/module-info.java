@@ -5,117 +5,42 @@ module io.blipmq.core {
   requires static org.jspecify;
 
   exports io.blipmq.core to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
       io.blipmq.gateway,
-      io.blipmq.journal,
       io.blipmq.junit,
-      io.blipmq.ratis,
-      io.blipmq.server;
-  exports io.blipmq.core.embedded to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
-      io.blipmq.gateway,
-      io.blipmq.journal,
-      io.blipmq.junit,
-      io.blipmq.ratis,
       io.blipmq.server;
   exports io.blipmq.core.access to
       io.blipmq.gateway;
-  exports io.blipmq.core.keyspace to
-      io.blipmq.gateway;
   exports io.blipmq.core.admin to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
       io.blipmq.gateway,
-      io.blipmq.journal,
-      io.blipmq.junit,
-      io.blipmq.ratis,
       io.blipmq.server;
-  exports io.blipmq.core.recovery to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
-      io.blipmq.gateway,
-      io.blipmq.journal,
+  exports io.blipmq.core.embedded to
       io.blipmq.junit,
-      io.blipmq.ratis,
-      io.blipmq.server;
-  exports io.blipmq.core.registry to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
-      io.blipmq.gateway,
-      io.blipmq.journal,
-      io.blipmq.junit,
-      io.blipmq.ratis,
       io.blipmq.server;
   exports io.blipmq.core.explain to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
       io.blipmq.gateway,
-      io.blipmq.journal,
-      io.blipmq.junit,
-      io.blipmq.ratis,
       io.blipmq.server;
+  exports io.blipmq.core.keyspace to
+      io.blipmq.gateway;
   exports io.blipmq.core.port to
-      io.blipmq.cli,
       io.blipmq.cluster,
-      io.blipmq.console,
       io.blipmq.gateway,
       io.blipmq.journal,
       io.blipmq.junit,
-      io.blipmq.ratis,
       io.blipmq.server;
-  exports io.blipmq.core.schedule to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
+  exports io.blipmq.core.registry to
       io.blipmq.gateway,
-      io.blipmq.journal,
-      io.blipmq.junit,
-      io.blipmq.ratis,
       io.blipmq.server;
   exports io.blipmq.core.subscription to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
       io.blipmq.gateway,
-      io.blipmq.journal,
-      io.blipmq.junit,
-      io.blipmq.ratis,
       io.blipmq.server;
   exports io.blipmq.core.table to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
       io.blipmq.gateway,
       io.blipmq.journal,
-      io.blipmq.junit,
-      io.blipmq.ratis,
       io.blipmq.server;
   exports io.blipmq.core.timer to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
-      io.blipmq.gateway,
-      io.blipmq.journal,
-      io.blipmq.junit,
-      io.blipmq.ratis,
-      io.blipmq.server;
+      io.blipmq.gateway;
   exports io.blipmq.core.topic to
-      io.blipmq.cli,
-      io.blipmq.cluster,
-      io.blipmq.console,
-      io.blipmq.gateway,
-      io.blipmq.journal,
-      io.blipmq.junit,
-      io.blipmq.ratis,
-      io.blipmq.server;
+      io.blipmq.gateway;
 
   uses io.blipmq.core.port.MessageLogProvider;
 
