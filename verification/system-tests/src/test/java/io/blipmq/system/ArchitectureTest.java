@@ -111,11 +111,17 @@ final class ArchitectureTest {
             .anyMatch(call -> call.getTarget().getFullName().startsWith(target)));
   }
 
+  /** Passing an object from one engine method to another counts as using its class. */
   private static List<String> gatewayClassesThatUse(String engineClass) {
+    Predicate<JavaClass> isIt = type -> type.getName().equals("io.blipmq.core." + engineClass);
     return gatewayClasses(type ->
         type.getDirectDependenciesFromSelf().stream()
-            .anyMatch(
-                use -> use.getTargetClass().getName().equals("io.blipmq.core." + engineClass)));
+                .anyMatch(use -> isIt.test(use.getTargetClass()))
+            || type.getMethodCallsFromSelf().stream()
+                .map(call -> call.getTarget())
+                .anyMatch(method ->
+                    isIt.test(method.getRawReturnType())
+                        || method.getRawParameterTypes().stream().anyMatch(isIt)));
   }
 
   /** Returns the top-level classes of the gateway that match, or whose nested classes do. */

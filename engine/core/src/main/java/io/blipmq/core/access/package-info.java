@@ -5,6 +5,8 @@
  *   a protocol ──▶ BrokerAccess ──▶ GroupAccess ──▶ subscription.Leases
  *                   ├─▶ Fetch          one request for messages; Receipts signs a Receipt for each
  *                   └─▶ ReceiptBatch   applies a worker's Verdict to its receipts
+ *   a protocol ──▶ PublishBatcher      batches publishes whose permission has been checked
+ *              └─▶ ConsumerProgress    shows how far a consumer's subscription has read
  * </pre>
  *
  * <p>{@code BrokerAccess} checks the caller's permissions and audits changes. A protocol keeps
