@@ -31,6 +31,10 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
   private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>(2);
   private @Nullable ChannelHandlerContext ctx;
   private int waitingBytes;
+
+  /** The memory of the waiting buffers, which may be much more than their bytes. */
+  private long waitingCapacity;
+
   private LongSupplier body = () -> 0;
   private BufferMemory.@Nullable Buffer held;
 
@@ -57,7 +61,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
     boolean headBegun = !decoderHasMore && begunBytes > 0;
     return ctx == null
         ? 0
-        : waitingBytes + body.getAsLong() + begunBytes * (headBegun ? HEAD_FACTOR : 1);
+        : waitingCapacity + body.getAsLong() + begunBytes * (headBegun ? HEAD_FACTOR : 1);
   }
 
   @Override
@@ -89,6 +93,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
     }
     waiting.addLast(bytes);
     waitingBytes += bytes.readableBytes();
+    waitingCapacity += bytes.capacity();
     pump();
   }
 
@@ -133,6 +138,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
         if (!decoderHasMore) {
           next = waiting.removeFirst();
           waitingBytes -= next.readableBytes();
+          waitingCapacity -= next.capacity();
         }
         progress = false;
         begunBytes += next.readableBytes();
@@ -161,5 +167,6 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
     waiting.forEach(ByteBuf::release);
     waiting.clear();
     waitingBytes = 0;
+    waitingCapacity = 0;
   }
 }
