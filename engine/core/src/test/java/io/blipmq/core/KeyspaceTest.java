@@ -149,6 +149,7 @@ final class KeyspaceTest {
 
     assertThat(eraser.trim(keepOne, () -> IGNORED)).isEqualTo(2);
     assertThat(eraser.trim(keepOne, () -> IGNORED)).isZero();
-    assertThat(audited).containsExactly(new AuditEvent("topic.purged", "s", Map.of("messages", 2L)));
+    assertThat(audited)
+        .containsExactly(new AuditEvent("topic.purged", "s", Map.of("messages", 2L)));
   }
 }

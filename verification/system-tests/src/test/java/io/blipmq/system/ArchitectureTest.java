@@ -82,8 +82,6 @@ final class ArchitectureTest {
     assertThat(gatewayClassesThatUse("topic.ReadPosition")).isEmpty();
   }
 
-  /** Protocols go through {@code core.access}. These lists may only shrink. */
-  @Test
   /** Protocols go through {@code core.access}, {@code core.keyspace} and {@code admin(caller)}. */
   @Test
   void noProtocolReachesPastTheCheckedEntrance() {
@@ -93,8 +91,6 @@ final class ArchitectureTest {
     assertThat(gatewayClassesThatUse("admin.LocalCaller")).isEmpty();
   }
 
-  /** The engine decides what is audited, and the gateway only writes it down. */
-  @Test
   /** The engine audits each change, through the caller that a protocol has given it. */
   @Test
   void noProtocolAuditsByItself() {

@@ -136,9 +136,7 @@ final class PushSubscription extends Feed {
     if (!announced.get(cursor.id())) {
       announced.set(cursor.id());
       ServerFrameEncoder.encode(
-          out,
-          0,
-          new ServerFrame.Cursor(id, cursor.id(), cursor.partitionIndex(), cursor.topic()));
+          out, 0, new ServerFrame.Cursor(id, cursor.id(), cursor.partitionIndex(), cursor.topic()));
     }
     cursorId = cursor.id();
     frameStart = DeliverEncoder.begin(out, id, cursorId);

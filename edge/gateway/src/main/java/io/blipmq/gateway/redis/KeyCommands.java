@@ -62,8 +62,8 @@ record KeyCommands(RedisContext context) {
       String value = args.latin1(i + 1);
       if (args.is(i, "match") && value.length() <= Glob.MAX_BYTES) {
         wanted =
-            wanted.and(
-                (key, found) -> Glob.matches(value, new String(key.name(), StandardCharsets.ISO_8859_1)));
+            wanted.and((key, found) ->
+                Glob.matches(value, new String(key.name(), StandardCharsets.ISO_8859_1)));
       } else if (args.is(i, "type")) {
         wanted = wanted.and((key, found) -> found.type().name().equalsIgnoreCase(value));
       } else if (!args.is(i, "count") || args.integer(i + 1) < 1) {

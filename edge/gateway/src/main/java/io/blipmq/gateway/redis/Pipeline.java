@@ -208,7 +208,8 @@ final class Pipeline {
             .thenAcceptAsync(
                 failure -> {
                   if (!connection.isAbandoned()) {
-                    reply.complete(failure.isPresent() ? RedisError.of(failure.get()) : run(request));
+                    reply.complete(
+                        failure.isPresent() ? RedisError.of(failure.get()) : run(request));
                   }
                 },
                 connection.loop());

@@ -9,10 +9,10 @@
  *              └─▶ ConsumerProgress    shows how far a consumer's subscription has read
  * </pre>
  *
- * <p>{@code BrokerAccess} checks the caller's permissions and audits changes. A protocol keeps
- * its bytes and its own state, and leaves delivery to the engine: wake-ups, key order, deadlines
- * and the memory limit apply to its clients as to any consumer. Any thread may call these classes,
- * and nothing here waits for the journal. The package {@code keyspace} builds lists and streams on
+ * <p>{@code BrokerAccess} checks the caller's permissions and audits changes. A protocol keeps its
+ * bytes and its own state, and leaves delivery to the engine: wake-ups, key order, deadlines and
+ * the memory limit apply to its clients as to any consumer. Any thread may call these classes, and
+ * nothing here waits for the journal. The package {@code keyspace} builds lists and streams on
  * these classes.
  */
 @NullMarked

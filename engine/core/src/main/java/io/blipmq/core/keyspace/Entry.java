@@ -17,5 +17,4 @@ public record Entry(StreamId id, @Nullable Message message) {
   long memoryBytes() {
     return message == null ? 0 : message.memoryBytes();
   }
-
 }

@@ -210,7 +210,8 @@ public final class Group {
   }
 
   /** Returns a consumer's own pending entries after an ID, and counts them as delivered again. */
-  public synchronized List<Entry> history(String name, StreamId after, long count, ReplyBudget budget) {
+  public synchronized List<Entry> history(
+      String name, StreamId after, long count, ReplyBudget budget) {
     long now = see(name).seenMillis;
     List<Entry> entries = new ArrayList<>();
     pending.visit(
@@ -291,7 +292,8 @@ public final class Group {
   }
 
   /** Claims up to {@code count} entries from an ID on, and examines at most ten times as many. */
-  public synchronized Claimed claimFrom(Claim claim, StreamId start, long count, ReplyBudget budget) {
+  public synchronized Claimed claimFrom(
+      Claim claim, StreamId start, long count, ReplyBudget budget) {
     Consumer consumer = see(claim.consumer());
     List<Entry> entries = new ArrayList<>();
     List<StreamId> gone = new ArrayList<>();

@@ -49,8 +49,10 @@ public final class ListTake<R> {
   private final List<ListAccess> keys;
   private final Taker<R> taker;
   private final @Nullable ListMove move;
+
   /** The name that holds the values while they are in flight. */
   private final String owner;
+
   private final boolean left;
   private final int count;
   private final TopicList.Pop pop;

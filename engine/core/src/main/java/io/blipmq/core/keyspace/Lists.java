@@ -15,7 +15,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The keys that are lists or views. Each public method checks its caller's permissions. Any thread. */
+/**
+ * The keys that are lists or views. Each public method checks its caller's permissions. Any thread.
+ */
 public final class Lists {
   final Keyspace keys;
   final Views views;
@@ -72,7 +74,9 @@ public final class Lists {
     return new ListAccess(this, caller, key);
   }
 
-  /** Returns how many values pops would get, for a caller that may publish to the key or read it. */
+  /**
+   * Returns how many values pops would get, for a caller that may publish to the key or read it.
+   */
   public long length(Caller caller, String key) {
     Keyspace.checkVisible(caller, key);
     awaitStored(key);

@@ -203,7 +203,8 @@ public final class Stream {
     if (broker.hasGroup(topic().name(), name)) {
       return false;
     }
-    GroupAccess created = engine.openGroup(topic().name(), name, new StartPosition.Offset(start.offset()));
+    GroupAccess created =
+        engine.openGroup(topic().name(), name, new StartPosition.Offset(start.offset()));
     Group group = refresh(name);
     if (group != null) {
       CreatedGroups.remember(broker, created);

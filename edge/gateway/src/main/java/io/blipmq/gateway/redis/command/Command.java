@@ -14,7 +14,9 @@ public record Command(String name, int arity, boolean pipelined, Handler handler
   /** Runs a command on the connection's event loop. */
   @FunctionalInterface
   public interface Handler {
-    /** A thrown {@code RedisError}, {@code BlipException} or {@code WrongType} becomes the reply. */
+    /**
+     * A thrown {@code RedisError}, {@code BlipException} or {@code WrongType} becomes the reply.
+     */
     Reply run(Client client, Arguments args);
   }
 

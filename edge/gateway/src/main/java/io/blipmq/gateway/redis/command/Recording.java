@@ -41,5 +41,4 @@ public final class Recording implements Completion {
       pending.complete(failed == null ? reply : failed);
     }
   }
-
 }

@@ -95,7 +95,8 @@ public final class ListCommands {
     }
     Pop.Shape shape = args.size() == 3 ? Pop.Shape.VALUES : Pop.Shape.VALUE;
     int most = Math.clamp(count, 1, Integer.MAX_VALUE);
-    return client.block(new Pop(context, client, List.of(key), left, most, shape), Wait.NO_BLOCKING);
+    return client.block(
+        new Pop(context, client, List.of(key), left, most, shape), Wait.NO_BLOCKING);
   }
 
   private Reply blockingPop(Client client, Arguments args, boolean left) {

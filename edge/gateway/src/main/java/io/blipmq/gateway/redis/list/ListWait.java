@@ -9,7 +9,9 @@ import io.blipmq.gateway.redis.resp.Reply;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A command that takes values from lists, and may wait for them. On the connection's event loop. */
+/**
+ * A command that takes values from lists, and may wait for them. On the connection's event loop.
+ */
 abstract class ListWait extends Wait implements ListTake.Taker<Reply> {
   final Client client;
   final List<Key> keys;

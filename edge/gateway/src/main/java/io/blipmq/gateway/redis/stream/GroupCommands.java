@@ -114,7 +114,8 @@ record GroupCommands(StreamCommands streams) {
     // Refuses a name that is too long, before anything is created.
     var ignored = SubscribeOptions.group(name);
     streams.context().services().refuseIfGoingDown();
-    Stream stream = streams.engine().openForGroup(client.caller(), client.key(args.bytes(2)).topic());
+    Stream stream =
+        streams.engine().openForGroup(client.caller(), client.key(args.bytes(2)).topic());
     PendingReply reply = client.pending();
     return streams.answer(
         client,

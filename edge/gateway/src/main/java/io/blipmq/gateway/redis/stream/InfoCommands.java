@@ -108,5 +108,4 @@ record InfoCommands(StreamCommands streams) {
       out.bulk("inactive").integer(consumer.inactiveMillis());
     };
   }
-
 }

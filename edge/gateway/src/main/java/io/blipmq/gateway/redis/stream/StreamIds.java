@@ -44,7 +44,9 @@ final class StreamIds {
     return switch (text) {
       case "-" -> StreamId.MIN;
       case "+" -> StreamId.MAX;
-      default -> orInvalid(StreamId.parseOrNull(text.substring(isExclusive(text) ? 1 : 0), missingSequence));
+      default ->
+          orInvalid(
+              StreamId.parseOrNull(text.substring(isExclusive(text) ? 1 : 0), missingSequence));
     };
   }
 

@@ -42,8 +42,7 @@ record WriteCommands(StreamCommands streams) {
     return client.append(
         topic,
         message,
-        (offset, millis) ->
-            trimmed(client, topic, trim.rule(), offset, id(offset, millis)));
+        (offset, millis) -> trimmed(client, topic, trim.rule(), offset, id(offset, millis)));
   }
 
   private static Reply id(long offset, long millis) {
@@ -97,5 +96,4 @@ record WriteCommands(StreamCommands streams) {
     return streams.answer(
         client, () -> recording.then(Reply.integer(eraser.delete(ids, recording::next))));
   }
-
 }
