@@ -34,7 +34,7 @@ final class RequestGateTest {
     EmbeddedChannel channel = new EmbeddedChannel(gate);
     gate.want(false);
 
-    for (int i = 0; i < 32 && channel.isOpen(); i++) {
+    for (int i = 0; i < 64 && channel.isOpen(); i++) {
       channel.writeInbound(Unpooled.buffer(64 << 10).writeByte('G'));
       channel.runPendingTasks();
     }
