@@ -4,11 +4,11 @@ import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.admin.Caller;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A key as a list or a view, for a caller that may read it. Reading a list includes removing its
@@ -57,29 +57,38 @@ public final class ListAccess {
   }
 
   /**
-   * Prepares work that reads values and then removes them, so that no other such work comes in
-   * between. The result must run on a thread that may wait.
+   * Runs work that reads values and then removes them, so that no other such work comes in between.
+   * For threads that may wait.
    */
-  public <T> Supplier<T> exclusively(Function<Values, T> work) {
-    ListQueue queue = queueUnlessView();
-    return () -> {
-      synchronized (queue == null ? lists.views.draining : queue.draining) {
-        return work.apply(lists.values(key, true));
-      }
-    };
+  public <T> T exclusively(Function<Values, T> work) {
+    return locked(lists.views.draining, queue -> queue.draining, work);
   }
 
-  private @Nullable ListQueue queueUnlessView() {
-    return lists.views.has(key) ? null : lists.queueToPop(key, false);
+  /** Runs work under the lock of the key's list, or under another lock if the key has no list. */
+  private <T> T locked(Object other, Function<ListQueue, Object> lockOf, Function<Values, T> work) {
+    while (true) {
+      ListQueue queue = lists.views.has(key) ? null : lists.queueToPop(key, false);
+      synchronized (queue == null ? other : lockOf.apply(queue)) {
+        Values all = lists.values(key, true);
+        // A push may have created the list meanwhile, and then this is the wrong lock.
+        if (Objects.equals(queue, all instanceof Values.OfList list ? list.queue : null)) {
+          return work.apply(all);
+        }
+      }
+    }
   }
 
   /** Like {@link Values#trim}, for the values as they are now. */
   public void trim(long start, long stop, Supplier<RecordedListener> recorded) {
-    ListQueue queue = queueUnlessView();
     // Two clients that each trim one value must remove two.
-    synchronized (queue == null ? lists : queue) {
-      lists.values(key, true).trim(start, stop, recorded);
-    }
+    var ignored =
+        locked(
+            lists,
+            queue -> queue,
+            all -> {
+              all.trim(start, stop, recorded);
+              return all;
+            });
   }
 
   /**

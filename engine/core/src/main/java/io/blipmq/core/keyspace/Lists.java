@@ -307,6 +307,10 @@ public final class Lists {
           "this topic has several partitions, so its messages have no index; pop them instead");
     }
     ListQueue queue = toRemove ? queueToPop(key, false) : queues.find(key);
+    if (toRemove && queue == null) {
+      // The topic was empty. A value that has come since could be shown, but not removed.
+      return new Values.OfView(views, key, List.of());
+    }
     return new Values.OfList(
         queue, queue == null ? ListSlice.of(topic) : used(queue).list.values(queue.newestFirst));
   }

@@ -15,6 +15,7 @@ import io.blipmq.gateway.redis.resp.Reply;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -73,18 +74,18 @@ record IndexCommands(RedisContext context) {
     }
     PendingReply removal = client.pending();
     Recording recording = new Recording(client);
-    Supplier<Reply> both =
-        list.exclusively(all -> {
+    Function<Values, Reply> both =
+        all -> {
           Reply shown = array(read(all.range(start, stop)));
           all.trim(deletes ? 1 : next.integer(2), deletes ? 0 : next.integer(3), recording::next);
           removal.complete(
               recording.then(deletes ? Reply.integer(Math.min(1, all.size())) : Reply.OK));
           return shown;
-        });
+        };
     // This reply stands unless both commands succeed.
     removal.complete(new RedisError("ERR nothing was removed, because LRANGE has failed"));
     client.answerEarly(next, removal);
-    return context.offload(client, both);
+    return context.offload(client, () -> list.exclusively(both));
   }
 
   private static boolean isDelete(Arguments args) {
