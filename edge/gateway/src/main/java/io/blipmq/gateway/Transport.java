@@ -1,8 +1,8 @@
 package io.blipmq.gateway;
 
 import io.blipmq.gateway.connection.EventLoops;
-import io.blipmq.gateway.connection.FewestLoops;
-import io.blipmq.gateway.connection.LoopBalance;
+import io.blipmq.gateway.connection.balance.FewestLoops;
+import io.blipmq.gateway.connection.balance.LoopBalance;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.ServerChannel;

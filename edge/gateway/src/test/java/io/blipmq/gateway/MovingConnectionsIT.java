@@ -3,7 +3,7 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.gateway.connection.FewestLoops;
+import io.blipmq.gateway.connection.balance.FewestLoops;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.nio.charset.StandardCharsets;

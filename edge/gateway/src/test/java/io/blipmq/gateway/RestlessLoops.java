@@ -1,6 +1,6 @@
 package io.blipmq.gateway;
 
-import io.blipmq.gateway.connection.LoopBalance;
+import io.blipmq.gateway.connection.balance.LoopBalance;
 
 /** Sends every connection on to the next event loop whenever it has something to do. Any thread. */
 record RestlessLoops(int loops) implements LoopBalance {

@@ -1,5 +1,7 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.gateway.connection.balance.FewestLoops;
+import io.blipmq.gateway.connection.balance.LoopBalance;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.IoHandlerFactory;

@@ -28,7 +28,7 @@
  * current one.
  *
  * <pre>
- *   EventLoops ── load ──▶ LoopBalance (FewestLoops) ── moves ──▶ ChannelExecutor
+ *   EventLoops ── load ──▶ balance.LoopBalance ── moves ──▶ ChannelExecutor
  * </pre>
  */
 @NullMarked

@@ -3,6 +3,7 @@ package io.blipmq.gateway.connection;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.core.port.EventLoopThread;
+import io.blipmq.gateway.connection.balance.FewestLoops;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import java.util.List;

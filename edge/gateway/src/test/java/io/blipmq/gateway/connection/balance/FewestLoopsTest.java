@@ -1,4 +1,4 @@
-package io.blipmq.gateway.connection;
+package io.blipmq.gateway.connection.balance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.blipmq.gateway.connection;
+package io.blipmq.gateway.connection.balance;
 
 /** Decides which event loop connections belong to. Any thread. */
 public interface LoopBalance {

@@ -1,4 +1,4 @@
-package io.blipmq.gateway.connection;
+package io.blipmq.gateway.connection.balance;
 
 import java.util.concurrent.TimeUnit;
 
@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class FewestLoops implements LoopBalance {
   static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  static final double BUSY = 0.8;
+  public static final double BUSY = 0.8;
 
   /**
    * The load below which two loops merge. It is well below the load that splits one, so that
