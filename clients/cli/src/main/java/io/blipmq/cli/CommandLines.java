@@ -197,7 +197,7 @@ final class CommandLines {
         .addSubcommand(new HelpCommand());
   }
 
-  /** A command that lists, with {@code list} and {@code help} below it. */
+  /** Builds a command that prints a list, with the subcommands {@code list} and {@code help}. */
   private static CommandLine listing(Callable<Integer> command) {
     return new CommandLine(command)
         .addSubcommand(new ListCommand(command))
@@ -214,7 +214,7 @@ final class CommandLines {
         .addSubcommand(new HelpCommand());
   }
 
-  /** A constant by the word that it prints. */
+  /** Returns the constant whose printed form is this word. */
   private static <T> T word(String text, T[] constants) {
     return word(text, constants, Object::toString);
   }
@@ -231,7 +231,7 @@ final class CommandLines {
   private static int usage(ParameterException first, String[] arguments, Blipmq blipmq) {
     CommandLine command = first.getCommandLine();
     List<String> unknown = command.getUnmatchedArguments();
-    // What is missing may be so only because the word before it is misspelt.
+    // An argument may seem to be missing only because the word before it is misspelt.
     ParameterException error =
         first instanceof MissingParameterException && !unknown.isEmpty()
             ? new UnmatchedArgumentException(command, unknown)
@@ -246,7 +246,7 @@ final class CommandLines {
               + (isCommand ? "'" : "' is an unexpected argument");
       List<String> suggestions = unmatched.getSuggestions();
       if (unmatched.isUnknownOption() && !word.isEmpty()) {
-        // Without its value, which may be an API key.
+        // Omit the option's value, which may be an API key.
         text = "unknown option '" + word.split("=", 2)[0] + "'";
       }
       if (!suggestions.isEmpty()) {
@@ -257,7 +257,7 @@ final class CommandLines {
         (text.endsWith("?") ? " See: " : "; see: ")
             + command.getCommandSpec().qualifiedName()
             + " --help";
-    // The option may stand behind the argument that could not be parsed.
+    // The option may come after the argument that could not be parsed.
     boolean json = blipmq.json() || List.of(arguments).contains("--json");
     Failure.usage(text).print(blipmq.shell().err(), json);
     return ExitCode.USAGE;
@@ -275,7 +275,7 @@ final class CommandLines {
       return ExitCode.OK;
     }
     if (interruption.requested() && !(error instanceof CommandException)) {
-      // Whatever was under way ended because of it.
+      // The operation in progress failed because of the interruption.
       failure = new Failure(interruption.exitCode(), "interrupted", 0, "interrupted");
     }
     failure.print(blipmq.shell().err(), blipmq.json());

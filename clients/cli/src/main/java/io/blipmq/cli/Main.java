@@ -54,7 +54,7 @@ public final class Main {
             : CommandLines.of(shell, BlipMQ::connect, daemon, arguments).execute(arguments));
   }
 
-  /** Java replaces bytes that it cannot decode with U+FFFD, which a name may also really have. */
+  /** Whether an argument was not decodable. Java substitutes U+FFFD, which may also be genuine. */
   private static boolean isGarbled(String... arguments) {
     if (List.of(arguments).stream().noneMatch(argument -> argument.indexOf('\uFFFD') >= 0)) {
       return false;

@@ -34,9 +34,9 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
   }
 
   /**
-   * Returns the initializer of a listener. A single protocol is assumed, whatever the first bytes.
+   * Returns a listener's initializer. If it has only one protocol, detection is skipped.
    *
-   * @param skipsProxyHeader whether a PROXY header is tolerated where none is demanded
+   * @param skipsProxyHeader whether to skip a PROXY header that the listener does not require
    */
   static ConnectionInitializer of(
       GatewayConfig config,

@@ -51,7 +51,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
-// style: the engine's one face to the protocols; what it does is elsewhere
+// style: the protocols' single entry point to the engine; other classes do the work
 /**
  * The engine: topics, subscriptions and messages, independent of any protocol. Any thread; only
  * {@link #open} and {@link #close} wait for the disk.
@@ -62,7 +62,7 @@ public final class Broker implements AutoCloseable {
 
   private static final Duration CHECKPOINT_PATIENCE = Duration.ofSeconds(20);
 
-  /** Closing writes a checkpoint if at least this many bytes follow the last one. */
+  /** Closing the broker writes a checkpoint if the log has grown this much since the last one. */
   private static final long WORTH_A_CHECKPOINT = 4 << 20;
 
   private final EngineServices services;
@@ -82,7 +82,7 @@ public final class Broker implements AutoCloseable {
   private final Optional<RetryingLog> state;
   private volatile boolean abandoned;
 
-  /** The records and messages that the start read from the journal, and how long that took. */
+  /** How many records and messages were replayed from the journal at startup, and in what time. */
   public record Recovered(long records, long messages, Duration took) {}
 
   private Broker(BrokerConfig config, Optional<MessageLog> log, Environment environment) {
@@ -190,7 +190,7 @@ public final class Broker implements AutoCloseable {
         recovery.records(), recovery.messages(), Duration.ofNanos(services.nanos() - before));
   }
 
-  /** Returns the broker as a caller may use it, with its permissions checked. */
+  /** Returns a view of the broker that checks this caller's permissions. */
   public BrokerAccess access(Caller caller) {
     return new BrokerAccess(registry, admin, caller);
   }
@@ -225,9 +225,9 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Attaches a consumer without credit to a subscription whose filters come from {@link
-   * #addFilter}, and creates it if it is missing. A message that matches several filters is
-   * delivered once. The subscription neither requires nor creates topics.
+   * Attaches a consumer, with no credit yet, to a subscription whose filters come from {@link
+   * #addFilter}. Creates the subscription if it is missing. A message that matches several filters
+   * is delivered once. The subscription neither requires nor creates topics.
    *
    * @param name any text; empty for a subscription that ends with its consumer
    * @param ready as for {@link #subscribe}
@@ -303,7 +303,8 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Returns one of the broker's own topics, and creates it if it is missing. Checks no permission.
+   * Returns a topic that is reserved for the broker, and creates it if it is missing. Checks no
+   * permission.
    */
   public BrokerTopic ownTopic(String name) {
     return registry.ownTopic(name);
@@ -329,7 +330,7 @@ public final class Broker implements AutoCloseable {
     return Optional.ofNullable(topics.find(name));
   }
 
-  /** Returns the subscriptions that read a topic, by its name or by a pattern. */
+  /** Returns the subscriptions that read a topic, by its name or through a pattern. */
   public Set<Subscription> readers(String topic) {
     return Set.copyOf(subscriptions.reading(topic));
   }
@@ -339,7 +340,7 @@ public final class Broker implements AutoCloseable {
     return services.environment();
   }
 
-  /** Returns the clock for times that are stored, and for their ages. */
+  /** Returns the clock that is used for stored timestamps and for computing their age. */
   public EngineClock clock() {
     return services.clock();
   }
@@ -356,12 +357,12 @@ public final class Broker implements AutoCloseable {
     });
   }
 
-  /** Returns the group of that name of a topic or pattern. */
+  /** Returns the group with this name on a topic or pattern. */
   public Optional<Subscription> findGroup(String pattern, String group) {
     return subscriptions.named(pattern, group);
   }
 
-  /** Whether there is a named subscription of that name to a topic or pattern. */
+  /** Whether a topic or pattern has a named subscription with this name. */
   public boolean hasGroup(String pattern, String group) {
     return subscriptions.named(pattern, group).isPresent();
   }
@@ -394,20 +395,20 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Calls the listener when the log has the last change of a topic; at once if it already has. On a
-   * full disk, creating a topic fails. Altering and deleting succeed, and the log records them
-   * later.
+   * Calls the listener once the log has stored the topic's latest change, or at once if it already
+   * has. On a full disk, creating a topic fails. Altering and deleting succeed, and the log records
+   * them later.
    */
   public void afterRecorded(String topic, ConsumerState.RecordedListener listener) {
     registry.afterRecorded(topic, listener);
   }
 
-  /** Calls the listener when the log has the last change of a group. */
+  /** Calls the listener once the log has stored the group's latest change. */
   public void afterRecorded(String pattern, String group, ConsumerState.RecordedListener listener) {
     registry.afterRecorded(pattern, group, listener);
   }
 
-  /** Calls the listener when the log has a consumer's new group and its start position. */
+  /** Calls the listener once the log has stored a consumer's new group and its start position. */
   public void afterRecorded(ConsumerState consumer, ConsumerState.RecordedListener listener) {
     registry.afterRecorded(consumer, listener);
   }
@@ -475,7 +476,10 @@ public final class Broker implements AutoCloseable {
     return new TopicListing(registry).busiest(prefix, most);
   }
 
-  /** Returns all topics but the dormant ones, which have no subscriptions and may be very many. */
+  /**
+   * Returns the topics that are not dormant. Dormant topics have no subscriptions, and there may be
+   * very many of them.
+   */
   public List<TopicStats> awakeTopics() {
     return new TopicListing(registry).awake();
   }
@@ -531,7 +535,7 @@ public final class Broker implements AutoCloseable {
         .orElse(Durability.MEMORY);
   }
 
-  /** Returns what the start read from the journal. */
+  /** Returns the statistics of the journal replay at startup. */
   public Recovered recovered() {
     return recovered;
   }
@@ -575,7 +579,7 @@ public final class Broker implements AutoCloseable {
     services.log().ifPresent(MessageLog::close);
   }
 
-  /** Writes a checkpoint, so that the next start has little to replay. */
+  /** Writes a checkpoint, so that the next startup has little to replay. */
   private void lastCheckpoint() {
     boolean worthIt =
         jumps.takeCheckpointRequest() || logStats().sinceCheckpointBytes() >= WORTH_A_CHECKPOINT;

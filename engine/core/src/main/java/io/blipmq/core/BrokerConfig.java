@@ -60,8 +60,8 @@ public record BrokerConfig(
     }
   }
 
-  /** Creates one without an allowance for retained messages. */
-  // style: the record's components but the last
+  /** Creates a configuration with no extra memory for retained messages. */
+  // style: takes all of the record's components except the last
   public BrokerConfig(
       SubscriptionSettings subscriptions,
       int historyMessages,
@@ -86,8 +86,9 @@ public record BrokerConfig(
   }
 
   /**
-   * Lets retained messages take as much as on the usual heap of 1 GiB, up to seven eighths of the
-   * memory limit. For a daemon whose limit follows from a small machine.
+   * Returns a copy that gives retained messages as much memory as they get on the usual 1 GiB heap,
+   * up to seven eighths of the memory limit. For a daemon whose limit is derived from a small
+   * machine's memory.
    */
   public BrokerConfig withRoomForRetained() {
     long most = Math.min(USUAL_STATE_BYTES, memoryLimitBytes / 8 * 7);

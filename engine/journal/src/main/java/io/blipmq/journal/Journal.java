@@ -212,8 +212,9 @@ public final class Journal implements MessageLog {
       return;
     }
     boolean synced = atLeast == Durability.SYNCED;
-    // Settling frees credit for new deliveries. If a settlement were written only after those, a
-    // crash would redeliver more messages than the consumer may hold.
+    // Leave settlements to the journal's thread. Settling frees credit for new deliveries; an event
+    // loop would write the settlement only after those, so a crash would redeliver more messages
+    // than the consumer may hold.
     boolean here =
         durability() == Durability.LOG
             && Thread.currentThread() instanceof EventLoopThread loop
@@ -299,7 +300,7 @@ public final class Journal implements MessageLog {
     return context.health().refusesDamage();
   }
 
-  /** Returns the damage found by this or an earlier start, until its file is moved away. */
+  /** Returns the damage found at this or an earlier startup, until its file is moved away. */
   public List<Damage> damages() {
     return context.health().damages();
   }

@@ -233,7 +233,7 @@ final class SegmentWriter {
     }
   }
 
-  /** A smaller write rarely needs a new page, and a larger one gets large pages anyway. */
+  /** Whether to pad: a smaller write rarely needs a new page, and a larger one gets large pages. */
   private boolean gainsFromPadding(int bytes) {
     return bytes >= block.capacity() / 32 && bytes <= block.capacity() / 2;
   }

@@ -209,7 +209,7 @@ final class RatisReplicator implements Replicator {
       long spareBytes = folder.toFile().getUsableSpace() - config.minFreeBytes();
       long unneeded = LogSegment.before(folder, Math.min(config.catchUpBytes(), spareBytes));
       ((ReplicatedMachine) group.getStateMachine()).keep(kept);
-      // The leader also sends to a node that is joining, and needs the entry before the next.
+      // Keep what any follower needs, including a joining node, and the entry just before that.
       long[] matches =
           Objects.requireNonNullElse(group.getInfo().getFollowerMatchIndices(), new long[0]);
       long needed = LongStream.of(matches).reduce(appliedByAll, Math::min);
@@ -299,7 +299,7 @@ final class RatisReplicator implements Replicator {
     }
   }
 
-  /** Ratis would report success, but keep the member's old address. */
+  /** Refuses a new address for a member: Ratis would report success, but keep the old address. */
   private static void refuseOtherAddress(RaftGroup group, Member wanted) {
     RaftPeer known = group.getPeer(RaftPeerId.valueOf(wanted.node()));
     if (known != null && !known.getAddress().equals(wanted.address())) {

@@ -16,7 +16,9 @@ final class ArtemisLog implements Log {
   private static final int FILES = 2;
   private static final int BUFFER_BYTES = 490 << 10;
 
-  /** How long it gathers before it writes: a tenth of a sync here, as it would set it itself. */
+  /**
+   * How long Artemis batches before it writes: a tenth of a sync here, as its own tuning chooses.
+   */
   private static final int BUFFER_TIMEOUT_NANOS = 20_000;
 
   private final JournalImpl journal;

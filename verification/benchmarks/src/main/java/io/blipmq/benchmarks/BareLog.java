@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * The limit: a file, and nothing but write and sync, of so many records at once. One thread; all
- * records of a write are confirmed together.
+ * The baseline: only writes and syncs a file, several records at a time. One thread; all records of
+ * a write are confirmed together.
  */
 final class BareLog implements Log {
   private static final int WRITE_BYTES = 64 << 10;
@@ -22,11 +22,11 @@ final class BareLog implements Log {
   private long at;
 
   /**
-   * A new file.
+   * Creates a new file.
    *
-   * @param recordBytes with all framing, as ours
-   * @param records written at once; 0 for as many as 64 KiB hold
-   * @param preallocatedBytes how large the file is from the start
+   * @param recordBytes the size of a record with framing, as in BlipMQ's journal
+   * @param records how many records are written at once; 0 for as many as fit into 64 KiB
+   * @param preallocatedBytes the initial size of the file
    */
   BareLog(Path file, int recordBytes, int records, boolean sync, long preallocatedBytes)
       throws IOException {

@@ -11,7 +11,7 @@ import io.blipmq.journal.JournalConfig;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Our journal. */
+/** BlipMQ's journal. */
 final class BlipLog implements Log {
   private final Journal journal;
   private final LogRecord record;
@@ -22,7 +22,7 @@ final class BlipLog implements Log {
     record = new LogRecord.Publish(1, 0, 0, 0, 0, List.of(Message.of(new byte[payloadBytes])));
   }
 
-  /** Bytes on disk for each record so far. */
+  /** Returns the average size of a record on disk. */
   double bytesPerRecord() {
     return (double) journal.stats().bytes() / Math.max(1, journal.stats().appends());
   }

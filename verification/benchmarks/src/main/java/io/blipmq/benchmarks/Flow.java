@@ -8,9 +8,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/** Appends to a log for a time, with so many records in flight, and says how fast that went. */
+/** Appends to a log for a given time, with a fixed number of records in flight, and times it. */
 final class Flow {
-  /** From here on one thread appends, and waits only when all of them are unanswered. */
+  /** With this many records in flight or more, one thread appends and waits only at the limit. */
   private static final int WINDOW = 1_000;
 
   private final Log log;
@@ -26,7 +26,7 @@ final class Flow {
     endNanos = beginNanos + (long) (seconds * 1e9);
   }
 
-  /** Records a second, and how long confirmations took, in nanoseconds. */
+  /** The records per second, and the latency of confirmations in nanoseconds. */
   record Result(double rate, Histogram latency) {}
 
   static Result run(Log log, int inFlight, double seconds) throws Exception {
@@ -91,7 +91,7 @@ final class Flow {
     }
   }
 
-  /** Each confirmation makes the next append, on the log's thread. */
+  /** Makes each append from the previous one's confirmation, on the log's thread. */
   private void chains() throws InterruptedException {
     var done = new CountDownLatch(inFlight);
     for (int i = 0; i < inFlight; i++) {

@@ -4,7 +4,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
 import java.nio.file.Path;
 
-/** Heap in use after a full collection, with more and more messages that a group has not read. */
+/** Measures the heap after a full collection, as a group's unread backlog grows. */
 final class HeapFigures {
   private static final long[] MILLIONS = {1, 5, 20};
   private static final long MILLION = 1_000_000;

@@ -11,9 +11,9 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /**
- * The journal's figures: {@code <folder> [rounds [seconds [recovery messages [most backlog]]]]}.
- * Products take turns, so that a machine that drifts does so for all of them; a table of medians is
- * printed at the end. Nothing is asserted.
+ * Benchmarks the journal. Arguments: {@code <folder> [rounds [seconds [recovery messages [most
+ * backlog]]]]}. The products alternate, so that a drift in the machine's speed affects all of them;
+ * a table of medians is printed at the end. Nothing is asserted.
  */
 final class JournalFigures {
   private static final int SMALL = 256;
@@ -23,7 +23,7 @@ final class JournalFigures {
   private static final int[] IN_FLIGHT = {1, 16, 256};
   private static final String[] POLICIES = {"always", "every_n:64", "interval_ms:20", "none"};
 
-  /** What ours takes for a record of 256 bytes, and of 4 KiB, with all framing. */
+  /** The size of a BlipMQ record, with framing, for a payload of 256 bytes and of 4 KiB. */
   private static final int SMALL_RECORD = 304;
 
   private static final int LARGE_RECORD = LARGE + SMALL_RECORD - SMALL;
@@ -39,12 +39,12 @@ final class JournalFigures {
     this.seconds = seconds;
   }
 
-  /** How a log is opened in a folder. */
+  /** Opens a log in a folder. */
   private interface Opening {
     Log open(Path where) throws Exception;
   }
 
-  /** Runs them all. */
+  /** Runs all benchmarks. */
   public static void main(String[] arguments) throws Exception {
     Path folder = Files.createTempDirectory(Path.of(arguments[0]), "journal-figures");
     int rounds = number(arguments, 1, 5);

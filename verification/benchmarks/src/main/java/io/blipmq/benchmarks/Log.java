@@ -2,12 +2,12 @@ package io.blipmq.benchmarks;
 
 import java.io.IOException;
 
-/** Something that stores records of one size, and says when one is as durable as it is to be. */
+/** A log under test. It stores records of one size, and confirms each once it is durable. */
 interface Log extends AutoCloseable {
-  /** Stores a record; the confirmation may come within the call or later, by any thread. */
+  /** Stores a record. The confirmation may come within the call or later, on any thread. */
   void append(Runnable confirmed) throws Exception;
 
-  /** Whether confirmations come within the call: then each record in flight needs a thread. */
+  /** Whether confirmations come within the call; each record in flight then needs a thread. */
   boolean answersWithinTheCall();
 
   @Override

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 
-/** How long a start takes, beside reading the same files and doing nothing with them. */
+/** Measures the time of a recovery, compared with only reading the same files. */
 final class RecoveryFigures {
   private static final int PAYLOAD_BYTES = 256;
   private static final int BATCH = 100;
@@ -58,7 +58,7 @@ final class RecoveryFigures {
     return java.util.Collections.nCopies(messages, Message.of(new byte[PAYLOAD_BYTES]));
   }
 
-  /** Records alone: nobody writes a checkpoint among them. */
+  /** Writes records directly to a journal, without any checkpoint. */
   private static void write(Path folder, int messages, int batch) throws InterruptedException {
     try (Journal journal = Journal.open(config(folder))) {
       journal.replay((_, _) -> {});
@@ -96,7 +96,7 @@ final class RecoveryFigures {
         });
   }
 
-  /** By a broker, which writes checkpoints as it goes. */
+  /** Publishes through a broker, which writes checkpoints as it goes. */
   private static void publish(Path folder, int messages) throws InterruptedException {
     try (Broker broker = open(folder)) {
       broker.subscribe("t", io.blipmq.api.SubscribeOptions.group("g"), () -> {}).close();
@@ -148,7 +148,7 @@ final class RecoveryFigures {
         what, fromDisk ? "disk" : "cache", messages, took, messages / took, bare);
   }
 
-  /** Has the system forget the files' content, or hold all of it. */
+  /** Evicts the files from the page cache if {@code fromDisk}, and otherwise loads them into it. */
   private static void prepare(Path folder, boolean fromDisk) throws Exception {
     if (!fromDisk) {
       read(folder);
@@ -172,7 +172,7 @@ final class RecoveryFigures {
       for (Path file : files.filter(one -> one.toString().endsWith(".wal")).sorted().toList()) {
         try (FileChannel channel = FileChannel.open(file)) {
           while (channel.read(buffer.clear()) >= 0) {
-            // nothing is done with it
+            // the bytes are discarded
           }
         }
       }

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The middle, the least and the most of some figures, NaN if there are none. As a text it is three
- * columns of a Markdown table.
+ * The median, minimum and maximum of some measurements; NaN if there are none. Its string form is
+ * three columns of a Markdown table.
  */
 public record Spread(double median, double least, double most) {
   private static final double EXACT_ENOUGH = 100;
@@ -24,7 +24,7 @@ public record Spread(double median, double least, double most) {
     return new Spread(median, sorted.getFirst(), sorted.getLast());
   }
 
-  /** Of the ratios of what was taken in the same round. */
+  /** Returns the spread of the ratios between measurements of the same round. */
   public static Spread ofRatios(List<Double> ours, List<Double> its) {
     List<Double> ratios = new ArrayList<>();
     for (int i = 0; i < Math.min(ours.size(), its.size()); i++) {
@@ -38,7 +38,7 @@ public record Spread(double median, double least, double most) {
     return text(median) + " | " + text(least) + " | " + text(most);
   }
 
-  /** With no more digits than a reader wants. */
+  /** Formats a number with only its significant digits. */
   public static String text(double figure) {
     if (Double.isNaN(figure)) {
       return "";

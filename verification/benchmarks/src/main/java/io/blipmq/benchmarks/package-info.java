@@ -1,6 +1,6 @@
 /**
- * Figures of the journal, taken beside other products and beside bare programs that only write,
- * sync and read, in turns in one run.
+ * Benchmarks of the journal. One run alternates between it, other products, and baseline programs
+ * that only write, sync and read.
  *
  * <pre>
  *   JournalFigures ──▶ Flow ──▶ Log ◀── BlipLog, ArtemisLog, ChronicleLog, BareLog

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * previous output. Above the limit, connections are closed, starting with the one whose buffer has
  * been stalled longest, so a stalled peer cannot starve active ones. A stall of less than a second
  * is tolerated, since a disk or network may pause, unless twice the limit is reached. The victim is
- * of the kind, input or output, that takes more memory. Otherwise a crowd that does not read would
- * disconnect a publisher in the middle of a large message.
+ * chosen from input or output buffers, whichever take more memory. Otherwise many non-reading
+ * subscribers would disconnect a publisher in the middle of a large message.
  *
  * <p>A buffer counts with its capacity, because a partly sent one still holds all of it. Reads and
  * writes are larger while the memory is {@linkplain #isPlentiful plentiful}.
@@ -297,7 +297,7 @@ public final class BufferMemory {
       return unsentBytes(channel);
     }
 
-    /** A further write implies that the channel was writable, and so counts as progress. */
+    /** Counts a further write as progress, because it implies that the channel was writable. */
     @Override
     public void changed() {
       long now = now();

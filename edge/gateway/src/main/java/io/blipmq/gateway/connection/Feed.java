@@ -26,7 +26,7 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
   /** The credit if the client sets no limit. It is refilled before it runs out. */
   private static final int UNLIMITED = 1 << 30;
 
-  /** Of two iterations of an event loop, the second reads its sockets after the first has begun. */
+  /** Two iterations of the event loop are needed to be sure that it has read its sockets again. */
   private static final int GRACE_ITERATIONS = 2;
 
   private final FeedScheduler scheduler;
@@ -35,17 +35,20 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
   private int unlimitedUsed;
   private Polled polled = Polled.WAITS;
 
-  /** The last message that was offered. The cursor is kept after a poll only while starved. */
+  /**
+   * The last message that was offered. The cursor outlasts a poll only while {@link Pacing} counts
+   * this feed as starved.
+   */
   private @Nullable Cursor lastCursor;
 
   private long lastOffset;
 
-  /** The event loop's iterations until a starved feed with a full window counts as slow, or 0. */
+  /** The loop iterations left until a starved feed without credit counts as slow; otherwise 0. */
   private int graceLeft;
 
   private boolean graceScheduled;
 
-  /** The topics whose confirmations wait for this feed; null unless it is starved. */
+  /** The topics whose confirmations {@link Pacing} delays for this feed; null if there are none. */
   private @Nullable Set<BrokerTopic> starvedTopics;
 
   /** Whether it may be polled, which is from its start until its removal. */
@@ -159,7 +162,7 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
     } else if (lastOffset + 1 >= cursor.brokerTopic().endOffset(cursor.partitionIndex())) {
       stopPacing();
     } else if (graceLeft == 0) {
-      // The window is full, but the acknowledgements may arrive before the broker can read them.
+      // The credit is used up, but acknowledgements may be waiting unread in the socket.
       graceLeft = GRACE_ITERATIONS;
       scheduleGrace();
     }
@@ -174,7 +177,9 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
     }
   }
 
-  /** A scheduled task waits for the loop's next read of its sockets; an ordinary task does not. */
+  /**
+   * Schedules the next grace check. Unlike an ordinary task, it runs after the sockets are read.
+   */
   private void scheduleGrace() {
     if (!graceScheduled) {
       graceScheduled = true;

@@ -37,7 +37,7 @@ public final class FeedScheduler {
         protected void read() {}
       };
 
-  /** The mailbox's owner must call {@link #deliver} and flush after reading it. */
+  /** Creates a scheduler. After reading the mailbox, its owner must {@link #deliver} and flush. */
   FeedScheduler(GatewayServices services, OutboundBuffer outbound, Mailbox mailbox) {
     this.services = services;
     this.outbound = outbound;
@@ -80,7 +80,7 @@ public final class FeedScheduler {
     return services.connections().pacing();
   }
 
-  /** Queues a feed, to be polled after the mailbox has been read. */
+  /** Queues a feed, to be polled after the mailbox's notifications have been handled. */
   void activate(Feed feed) {
     if (!feed.active && feed.started) {
       feed.active = true;

@@ -24,8 +24,8 @@ public final class Mailbox {
   /**
    * Creates a mailbox.
    *
-   * @param delivered runs on the event loop after letters have been read
-   * @param failed receives an exception from reading a letter, and must end the connection
+   * @param delivered runs on the event loop after notifications have been read
+   * @param failed receives an exception from {@link Letter#read}, and must end the connection
    */
   public Mailbox(ChannelExecutor executor, Runnable delivered, Consumer<RuntimeException> failed) {
     this.executor = executor;
@@ -34,7 +34,7 @@ public final class Mailbox {
     this.failed = failed;
   }
 
-  /** Posts a letter that is not in any mailbox. Any thread; never blocks. */
+  /** Posts a notification that is not in any mailbox. Any thread; never blocks. */
   public void post(Letter letter) {
     Letter before;
     do {
@@ -46,7 +46,7 @@ public final class Mailbox {
     }
   }
 
-  /** Posts a letter, unless an earlier {@code postOnce} of it is still unread. */
+  /** Posts a notification, unless an earlier {@code postOnce} of it is still unread. */
   public void postOnce(Letter letter) {
     if (Letter.WAITING.compareAndSet(letter, 0, 1)) {
       post(letter);
@@ -57,7 +57,7 @@ public final class Mailbox {
     return executor;
   }
 
-  /** Whether the caller is on the event loop that reads the letters. */
+  /** Whether the caller is on the event loop that reads this mailbox. */
   boolean inEventLoop() {
     return executor.inEventLoop();
   }
@@ -95,7 +95,7 @@ public final class Mailbox {
 
     private @Nullable Letter before;
 
-    /** 1 from {@link #postOnce} until it is read. */
+    /** 1 from {@link #postOnce} until this notification is read; otherwise 0. */
     private volatile int waiting;
 
     /** Called on the event loop. */

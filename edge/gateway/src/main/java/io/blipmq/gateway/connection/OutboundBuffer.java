@@ -97,7 +97,7 @@ public final class OutboundBuffer {
     if (gatheredBytes() >= MAX_CAPACITY) {
       flush();
     }
-    // Once the output is closed, answers are discarded, so requests need not wait for them.
+    // A closed output reports MAX_VALUE. Its answers are discarded, so requests need not wait.
     long waiting = channel.bytesBeforeWritable();
     return waiting > OVERFULL_BYTES && waiting != Long.MAX_VALUE;
   }

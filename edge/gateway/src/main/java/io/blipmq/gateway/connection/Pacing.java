@@ -57,7 +57,7 @@ final class Pacing {
         });
   }
 
-  /** Creates the state of a connection that writes its due answers after it has read its mail. */
+  /** Creates the state of a connection that writes its due answers after it reads its mailbox. */
   Publisher publisher(Mailbox mailbox, ChannelExecutor executor) {
     return new Publisher(mailbox, executor);
   }
@@ -67,7 +67,7 @@ final class Pacing {
     private final Mailbox mailbox;
     private final ChannelExecutor executor;
 
-    /** The topic that it has last waited for. */
+    /** The topic that this connection last waited for. */
     private @Nullable BrokerTopic awaited;
 
     /** The timer is never cancelled, so one timer bounds all delays that begin while it runs. */

@@ -64,7 +64,7 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
   public void pending(boolean now) {
     pending = now;
     if (!now && !waiting.isEmpty()) {
-      // In a later task, so that the protocol first writes its answers.
+      // Runs in a later task, so that the protocol writes its answers first.
       ChannelExecutor.of(channel).execute(this::runIfHandled);
     }
   }

@@ -88,7 +88,7 @@ public final class PublishAnswers {
     /** Writes the answer. Called on the event loop. */
     protected abstract void write();
 
-    /** Whether the client learns of a refusal. If not, the log calls the message dropped. */
+    /** Whether the client is told of a refusal. If not, the log reports the message as dropped. */
     protected boolean tellsClient() {
       return true;
     }
@@ -130,7 +130,10 @@ public final class PublishAnswers {
     }
   }
 
-  /** Sets the source of answers for batched messages without one that must wait or are refused. */
+  /**
+   * Sets the factory of answers for messages that were batched without an answer, and then have to
+   * wait or are refused.
+   */
   public void lateAnswers(BiFunction<BrokerTopic, Message, Answer> source) {
     lateAnswers = source;
   }

@@ -7,9 +7,7 @@ import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.admin.Caller;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A client as the administration sees it: its permissions, and its name in the audit. Any thread.
- */
+/** A remote client as a {@code Caller}: its permissions and its audit identity. Any thread. */
 public record RemoteCaller(Access access, Audit audit, ClientConnection connection)
     implements Caller {
   /** Returns the administration for a client. Its changes wait for the journal. */

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * reading while too many publishes are unanswered, while the client leaves its answers unread, and
  * while the protocol has {@linkplain #pause paused} it with commands waiting.
  */
-@SuppressWarnings("NullAway.Init") // acquire sets the parts before any other call
+@SuppressWarnings("NullAway.Init") // acquire initializes the fields before any other call
 public abstract class StreamConnection extends Connection {
   private static final String PASSWORDS_BUSY =
       "too many password checks are pending; connect again later";
@@ -69,7 +69,7 @@ public abstract class StreamConnection extends Connection {
   /** Returns how many bytes the protocol holds of an incomplete command. */
   protected abstract int begunBytes();
 
-  /** Writes the answers and deliveries that are due. Called before each flush; may be replaced. */
+  /** Writes the answers and deliveries that are due, before each flush. May be overridden. */
   protected void writeDue() {
     answers.write();
     scheduler.deliver();
@@ -80,7 +80,7 @@ public abstract class StreamConnection extends Connection {
     return true;
   }
 
-  // ---- parts
+  // ---- components
 
   public final OutboundBuffer outbound() {
     return outbound;
@@ -320,7 +320,7 @@ public abstract class StreamConnection extends Connection {
     executor().execute(this::end);
   }
 
-  /** Closes the connection once the client has taken all that has been written. */
+  /** Closes the connection once the client has read all that has been written. */
   public final void closeWhenWritten() {
     closing = true;
     gate.close(ReadGate.Reason.UNCONFIRMED);
@@ -352,7 +352,7 @@ public abstract class StreamConnection extends Connection {
     outbound = new OutboundBuffer(context().channel(), services.stats(), services.buffers());
     gate = new ReadGate(context().channel());
     inbound = new InboundBuffer(outbound, gate, this::takeSome, this::begunBytes);
-    // Feeding alone would clear the pending mark of a protocol that still has commands to run.
+    // Resume the protocol too: only passing on input would mark queued commands as handled.
     outbound.input().resumeWith(this::proceed);
     answers = new PublishAnswers(services, gate, mailbox(), executor(), maxUnanswered);
     scheduler = new FeedScheduler(services, outbound, mailbox());

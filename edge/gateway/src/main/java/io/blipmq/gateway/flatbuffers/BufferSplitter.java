@@ -68,7 +68,7 @@ final class BufferSplitter {
     return whole;
   }
 
-  /** Whether it has refused a buffer for its size. */
+  /** Whether a buffer was refused because it was too large. */
   boolean wasTooLarge() {
     return tooLarge;
   }

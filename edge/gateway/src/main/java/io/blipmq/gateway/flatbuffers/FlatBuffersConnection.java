@@ -21,7 +21,7 @@ import java.util.Optional;
 final class FlatBuffersConnection extends StreamConnection {
   private static final byte[] SUBSCRIBED = "subscribed".getBytes(StandardCharsets.US_ASCII);
 
-  /** Slow subscribers lose the oldest messages, whatever the broker's default. */
+  /** Slow subscribers lose the oldest messages, regardless of the broker's default policy. */
   private static final SubscribeOptions OPTIONS =
       SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE).withOverflow(OverflowPolicy.DROP_OLDEST);
 

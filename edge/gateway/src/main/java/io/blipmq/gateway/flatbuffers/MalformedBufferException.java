@@ -1,10 +1,10 @@
 package io.blipmq.gateway.flatbuffers;
 
-/** Bytes are not a buffer of this protocol. */
+/** Thrown for bytes that are not a valid buffer of this protocol. */
 final class MalformedBufferException extends Exception {
   private static final long serialVersionUID = 1;
 
-  /** It has no stack trace, so that hostile input stays cheap. */
+  /** Creates an exception without a stack trace, so that hostile input stays cheap. */
   MalformedBufferException(String reason) {
     super(reason, null, false, false);
   }

@@ -23,7 +23,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
 
-/** A connection of version 1, exactly as published. On the connection's event loop. */
+/** A session of protocol version 1, exactly as specified. On the connection's event loop. */
 final class PollSession implements FrameSession {
   private static final int MAX_QOS = QoS.AT_LEAST_ONCE.level();
 

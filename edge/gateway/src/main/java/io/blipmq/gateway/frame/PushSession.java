@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A connection of version 2. On the connection's event loop. */
+/** A session of protocol version 2. On the connection's event loop. */
 final class PushSession implements FrameSession {
   private final GatewayServices services;
   private final StreamConnection connection;
@@ -116,7 +116,7 @@ final class PushSession implements FrameSession {
     PushSubscription subscription = new PushSubscription(id, this, outbound, services.limits());
     ConsumerState consumer = connection.subscribe(frame.pattern(), frame.options(), subscription);
     if (frame.reportsProgress()) {
-      // Only such a client knows that it must unsubscribe to not count as a lost worker.
+      // Only clients that report progress know to unsubscribe to avoid counting as lost workers.
       consumer.join(worker);
       consumer.expectReports();
     }
@@ -336,7 +336,7 @@ final class PushSession implements FrameSession {
   @Override
   public void closed() {
     if (!services.goingDown().get()) {
-      // A client that leaves in an orderly way has unsubscribed.
+      // A client that closes normally has unsubscribed, so any remaining consumers were lost.
       worker.lose();
     }
     subscriptions.clear();

@@ -49,7 +49,7 @@ final class PushSubscription extends Feed {
     return id;
   }
 
-  /** SUBSCRIBED has told the client what a cursor's number stands for. */
+  /** Notes that SUBSCRIBED has told the client which partition a cursor's number stands for. */
   void announced(int cursor) {
     announced.set(cursor);
   }

@@ -41,8 +41,7 @@ public final class ApiKey {
   }
 
   /**
-   * Returns the key from the header or, for reads where a browser cannot set headers, from the
-   * query.
+   * Returns the key from the header or, for reads where browsers cannot set one, from the query.
    */
   private static Optional<String> of(HttpRequest head, Query query) {
     if (head.headers().contains(HttpHeaderNames.AUTHORIZATION)) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Browsers mark cross-site requests with {@code Sec-Fetch-Site}, but only to local or TLS
  * servers, and not for a WebSocket. In the other cases, {@code Origin} decides. Programs other than
- * browsers send neither header or, like Paho, an {@code Origin} of their own making.
+ * browsers send neither header or, like Paho, a made-up {@code Origin}.
  *
  * <p>A proxy may replace {@code Host}, which makes the server's own pages look foreign. They are
  * then recognized by {@code X-Forwarded-Host} or the console's token. A foreign page could send
@@ -69,10 +69,7 @@ final class Cors {
             || origin.equalsIgnoreCase("https://" + host));
   }
 
-  /**
-   * Returns whether the user is following a link, in which case the linking page cannot see the
-   * response.
-   */
+  /** Whether the user is following a link, so that the linking page cannot see the response. */
   private static boolean isNavigation(HttpRequest request) {
     return request.method().equals(HttpMethod.GET)
         && "navigate".equals(request.headers().get("sec-fetch-mode"))

@@ -29,9 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class Exchange {
   private static final Releasable NOTHING = answered -> {};
 
-  /**
-   * A response gives up its permit after this time, even if its event loop has not taken it yet.
-   */
+  /** A large response frees its permit after this time, even if it has not been written yet. */
   private static final long HAND_OVER_SECONDS = 5;
 
   private static final long LOGIN_CHECK_MILLIS = 1_000;
@@ -128,7 +126,7 @@ public final class Exchange {
     return connection.executor().schedule(what, millis, TimeUnit.MILLISECONDS);
   }
 
-  /** Posts a letter to the event loop, unless it is already waiting there. Any thread. */
+  /** Posts a notification to the event loop, unless it is already queued. Any thread. */
   public void post(Mailbox.Letter letter) {
     connection.mailbox().postOnce(letter);
   }
@@ -182,7 +180,7 @@ public final class Exchange {
 
   private void fail(Problem problem) {
     if (streaming) {
-      // Ending the connection tells the peer that the response is not whole.
+      // Closing the connection tells the peer that the response is incomplete.
       connection().close(problem.cause(), problem.detail());
     } else {
       answer(problem.response());

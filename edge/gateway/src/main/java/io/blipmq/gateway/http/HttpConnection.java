@@ -33,10 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class HttpConnection extends Connection {
   private static final Logger LOG = Logger.of(HttpConnection.class);
 
-  /**
-   * The largest unwanted body that is discarded to keep the connection usable. A longer one closes
-   * it.
-   */
+  /** The largest unwanted body that is discarded; a longer one closes the connection. */
   private static final int MAX_DISCARDED = 64 * 1024;
 
   private final HttpContext httpContext;

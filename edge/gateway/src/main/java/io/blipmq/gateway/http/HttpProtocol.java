@@ -21,7 +21,7 @@ public final class HttpProtocol implements Protocol {
           "GET ", "POST ", "PUT ", "PATCH ", "DELETE ", "HEAD ", "OPTIONS ", "TRACE ", "CONNECT ");
   private static final int LONGEST_METHOD = "OPTIONS ".length();
 
-  /** A list can take about ten megabytes, which are counted as a buffer only once it is written. */
+  /** A list response can take ten megabytes, which count as a buffer only once it is written. */
   private static final int MAX_RESPONSES_IN_PROGRESS = 4;
 
   private final Semaphore responsePermits = new Semaphore(MAX_RESPONSES_IN_PROGRESS, true);

@@ -40,10 +40,7 @@ public final class LoginCookie {
         .findFirst();
   }
 
-  /**
-   * Returns the cookie's value unless the request has an API key in a header, which takes
-   * precedence.
-   */
+  /** Returns the cookie's value, unless the request has an API key header, which wins. */
   static Optional<String> used(HttpHeaders headers) {
     return headers.contains(HttpHeaderNames.AUTHORIZATION) ? Optional.empty() : of(headers);
   }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class RequestGate extends ChannelInboundHandlerAdapter {
   private static final int MAX_WAITING_BYTES = 64 * 1024;
 
-  /** How much more a small header takes once it has been decoded. */
+  /** How many times more memory a small header takes once it has been decoded. */
   private static final int HEAD_FACTOR = 32;
 
   private final GatewayServices services;

@@ -89,10 +89,7 @@ final class ResponseWriter {
     return writeLast(full);
   }
 
-  /**
-   * Copies content out of an array that may be twice as large, so that its counted size is its real
-   * size.
-   */
+  /** Copies content out of an oversized array, so that its counted size is its real size. */
   private ByteBuf exact(ByteBuf content) {
     int bytes = content.readableBytes();
     return bytes == 0

@@ -27,7 +27,7 @@ public final class Routes {
    */
   public record Route(
       HttpMethod method, String template, boolean open, boolean body, Endpoint endpoint) {
-    /** A page that everybody may read. */
+    /** Creates a GET route for a page that needs no API key. */
     public static Route page(String path, Supplier<Response> content) {
       return new Route(HttpMethod.GET, path, true, false, e -> e.answer(content.get()));
     }
@@ -114,7 +114,7 @@ public final class Routes {
         best = fits(template, joined) ? joined : best;
       }
     }
-    // Otherwise every misspelled operation would look like a topic that lacks the method.
+    // Require the method to match, or a misspelled operation would be taken as part of the topic.
     return method.equals(HttpMethod.OPTIONS) || find(method, best).isPresent() ? best : path;
   }
 

@@ -17,7 +17,7 @@
  *
  * <p>Netty's own handlers do not fit: {@code HttpObjectAggregator} reads a body before its sender
  * is known, and {@code CorsHandler} and {@code WebSocketServerProtocolHandler} answer by
- * themselves, out of turn.
+ * themselves, out of order.
  *
  * <p>The metrics port is the same server with other routes and its own event loop, so a probe is
  * answered while clients keep the broker busy. A connection beyond its limit replaces the oldest

@@ -27,9 +27,7 @@ final class Cached implements DeliverySink {
 
   private int count;
 
-  /**
-   * Whether the cache includes messages for a single subscriber, which this subscriber will take.
-   */
+  /** Whether the cache has messages addressed to one subscriber, which this subscriber takes. */
   private boolean singlesFound;
 
   private Cached(SingleDeliveries singles, String topic, long end, int most) {

@@ -35,7 +35,7 @@ final class JsonLinesConnection extends StreamConnection {
 
   private static final int LINE_EXTRA = 64 * 1024;
 
-  /** Slow subscribers lose the oldest messages, whatever the broker's default. */
+  /** Slow subscribers lose the oldest messages, regardless of the broker's default policy. */
   private static final SubscribeOptions OPTIONS =
       SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE).withOverflow(OverflowPolicy.DROP_OLDEST);
 

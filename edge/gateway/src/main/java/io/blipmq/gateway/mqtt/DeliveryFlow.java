@@ -154,7 +154,7 @@ final class DeliveryFlow {
       var consumer = Consumers.ofGroup(broker, granted.pattern(), granted.group(), feed::ready);
       if (peer.hub().config().paceShared()
           && peer.terms().receiveMaximum() == PacketDescriptor.MAX_FIELD) {
-        // The client has set no receive maximum, and must not hoard the other members' work.
+        // The client has set no receive maximum, so keep it from hoarding the group's work.
         consumer.pace();
       }
       feed.start(consumer);
@@ -230,7 +230,7 @@ final class DeliveryFlow {
 
   // ---- delivering
 
-  /** Resumes delivery after the client can accept more. */
+  /** Resumes delivery once the client can accept more. */
   void unblock() {
     scheduler.unblock();
   }
@@ -344,7 +344,7 @@ final class DeliveryFlow {
   /**
    * A message that is being delivered.
    *
-   * @param feed null for a retained message, as is the place
+   * @param feed null for a retained message, like {@code place}
    */
   record Delivery(
       Route route,

@@ -19,7 +19,7 @@ final class InFlight {
 
   /** The stage of the exchange. */
   enum State {
-    /** Its packet identifier is being written to the journal. */
+    /** The packet identifier is being written to the journal. */
     NOTED,
     /** PUBLISH has been written. */
     SENT,
@@ -47,16 +47,16 @@ final class InFlight {
   int cursor;
   State state = State.SENT;
 
-  /** Its rank in the order of sending; 0 until it has been added to the window. */
+  /** The message's position in the sending order; 0 until it has been added to the window. */
   long order;
 
   /** Whether the engine still holds the message, and may redeliver it. */
   boolean kept;
 
-  /** Whether the engine has been told that the client has it. */
+  /** Whether the engine has been told that the client received the message. */
   boolean settled;
 
-  /** Whether this connection waits for its acknowledgement. */
+  /** Whether this connection waits for the message's acknowledgement. */
   boolean awaited;
 
   /** Returns whether this type of acknowledgement is valid now [MQTT-4.3.2-5], [MQTT-4.3.3-8]. */

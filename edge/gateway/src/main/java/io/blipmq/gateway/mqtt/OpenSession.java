@@ -139,7 +139,7 @@ final class OpenSession {
     }
   }
 
-  /** A PINGRESP that follows the letters which were in the mailbox when PINGREQ arrived. */
+  /** A PINGRESP that is sent after the notifications that were queued when PINGREQ arrived. */
   private final class Pong extends Mailbox.Letter {
     @Override
     protected void read() {

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * Tracks the messages that a client has yet to acknowledge: QoS 1 until PUBACK, QoS 2 until
  * PUBCOMP. Used on the connection's event loop, except for the journal's callbacks.
  *
- * <p>For a persistent session, each QoS 2 step is noted in the journal, so that no crash delivers a
- * message twice:
+ * <p>For a persistent session, each QoS 2 step is written to the journal as a <i>note</i>, so that
+ * no crash delivers a message twice:
  *
  * <pre>
  *   packet identifier and place noted ─▶ PUBLISH ─▶ PUBREC ─▶ that noted ─▶ PUBREL ─▶ PUBCOMP
@@ -103,7 +103,7 @@ final class OutgoingPublishes {
     }
   }
 
-  /** Called when the journal has the message's note. */
+  /** Called once the journal has stored the message's packet identifier and state. */
   void noted(InFlight one) {
     if (one.state == InFlight.State.NOTED) {
       write(one, 0);
@@ -167,7 +167,7 @@ final class OutgoingPublishes {
   }
 
   /**
-   * Makes a job that a group's member refuses a dead letter; no other member may get it
+   * Makes a dead letter of a job that a group's member refuses, because no other member may get it
    * [MQTT-4.8.2-6].
    */
   private void rejectIfError(InFlight one, int reason) {
@@ -276,7 +276,7 @@ final class OutgoingPublishes {
     Message message = one.message;
     boolean due = one.state == InFlight.State.SENT || one.state == InFlight.State.NOTED;
     if (due && !one.kept && !peer.access().reads(one.route.topic())) {
-      // Only the session has this message, so it waits for a connection that may read it.
+      // Only the session has this message, so keep it for a connection that may read it.
       return true;
     }
     boolean takes =
@@ -353,7 +353,7 @@ final class OutgoingPublishes {
       }
       case SENT -> {
         if (!ofGroup || packetIds.needs(one)) {
-          // The client still owns it, though others may get it too [MQTT-3.10.4-3], [MQTT-4.8.2-4].
+          // The client keeps it, but others may get it too [MQTT-3.10.4-3], [MQTT-4.8.2-4].
           one.kept = false;
           one.settled = true;
           packetIds.keep(one);

@@ -87,7 +87,9 @@ final class PublishFlow {
     }
   }
 
-  /** Batched publishes may be confirmed at once, and then do not count against the client. */
+  /**
+   * Whether the client's limit is reached. Flushes first: batched publishes may confirm at once.
+   */
   private boolean isAtReceiveMaximum() {
     if (unconfirmed + received >= RECEIVE_MAXIMUM) {
       answers.flush();
@@ -240,9 +242,7 @@ final class PublishFlow {
     answers.write();
   }
 
-  /**
-   * Writes PUBACK or PUBREC. At QoS 0 it writes nothing, and exists only if the message must wait.
-   */
+  /** Writes PUBACK or PUBREC. At QoS 0 it writes nothing, and is used only if the publish waits. */
   private final class Answer extends PublishAnswers.Answer {
     private static final int MEMORY_BYTES = 64;
 

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  * Sends retained messages to new subscriptions, so that a client never gets an older value of a
  * topic after a newer one. Used on the connection's event loop.
  *
- * <p>From SUBSCRIBE until the walk through the retained messages ends, the session's own feed
- * delivers nothing new. The feed may have yet to deliver the retained message itself, because it
- * has a backlog or the message has just arrived. Older messages may then precede it, so the
- * retained copy is deferred until the feed has reached that offset.
+ * <p>From SUBSCRIBE until the <i>walk</i> (iteration) over the retained messages ends, the
+ * session's own feed delivers nothing new. The feed may have yet to deliver the retained message
+ * itself, because it has a backlog or the message has just arrived. Older messages may then precede
+ * it, so the retained copy is deferred until the feed has reached that offset.
  */
 final class RetainedFlow extends Mailbox.Letter {
   private final Peer peer;
@@ -34,7 +34,7 @@ final class RetainedFlow extends Mailbox.Letter {
   /** The deferred retained messages, by topic. */
   private final Map<String, List<Deferred>> deferred = new LinkedHashMap<>(0);
 
-  /** The number of walks that wait for their SUBACK. */
+  /** The number of {@link RetainedWalk}s that wait for their SUBACK. */
   private int announced;
 
   /** A retained message that is sent once the feed has passed an offset. */
@@ -48,7 +48,7 @@ final class RetainedFlow extends Mailbox.Letter {
     this.wake = () -> peer.mailbox().postOnce(this);
   }
 
-  /** The walk for a subscription, to be passed to {@link #begin}; empty if nothing is retained. */
+  /** Creates a subscription's iterator, for {@link #begin}; empty if nothing is retained. */
   Optional<RetainedWalk> announce(GrantedSubscription granted) {
     var walk = new RetainedWalk(granted, topics(granted.filter()).iterator());
     if (walk.topic() == null) {
@@ -69,7 +69,7 @@ final class RetainedFlow extends Mailbox.Letter {
     return peer.services().broker().retained();
   }
 
-  /** Starts the walks after their SUBACK has been written. */
+  /** Starts sending the retained messages, after their SUBACK has been written. */
   void begin(List<RetainedWalk> walks) {
     announced -= walks.size();
     session.walks.addAll(walks);
@@ -110,7 +110,7 @@ final class RetainedFlow extends Mailbox.Letter {
   /** Takes one step; false if there is nothing to do for now. */
   boolean sendNext() {
     if (session.walks.isEmpty() && !deferred.isEmpty() && isCaughtUp()) {
-      // The offsets that they waited for have expired or were dropped.
+      // The offsets that the deferred messages waited for have expired or were dropped.
       lookAgain();
     }
     RetainedWalk walk = session.walks.peekFirst();
@@ -148,14 +148,14 @@ final class RetainedFlow extends Mailbox.Letter {
     Message message = value.confirmed();
     ConsumerProgress.Offsets feed = feedOffsets(topic, value.partition());
     if (feed != null) {
-      // A message from before a restart may be anywhere in a backlog.
+      // After a restart the offset is unknown, so assume the end of a resumed session's backlog.
       long offset = value.offset() < 0 && session.resumed ? feed.end() - 1 : value.offset();
       if (message != null && offset >= feed.next() && offset < feed.end()) {
         defer(topic, new Deferred(granted, message, value.partition(), offset));
         return true;
       }
       if (value.changing() && feed.next() > value.offset() + 1) {
-        // A newer value that is about to be confirmed may lie before the feed's position.
+        // Wait: the feed may already have passed a newer value that is about to be confirmed.
         store().afterNextAnswer(topic, value, wake);
         return false;
       }
@@ -191,6 +191,6 @@ final class RetainedFlow extends Mailbox.Letter {
 
   @Override
   protected void read() {
-    // The letter only wakes the connection, which delivers after reading its mailbox.
+    // Nothing to do: this only wakes the connection, which delivers after reading its mailbox.
   }
 }

@@ -55,9 +55,7 @@ final class Sessions {
 
     @Nullable MqttConnection owner;
 
-    /**
-     * Each waiting connection gets the session in turn, so that its pipelined packets are handled.
-     */
+    /** The connections that get the session one after another, so no pipelined packet is lost. */
     final ArrayDeque<MqttConnection> waiting = new ArrayDeque<>(0);
 
     @Nullable Session session;
@@ -100,7 +98,7 @@ final class Sessions {
       store.put(session, since);
       expireLater(slot, session, broker.clock().ageMillis(since));
     }
-    // Suspends afterwards, because only now is it known which groups have other members.
+    // Suspend last, because only now is it known which groups have other members.
     all.forEach(found -> suspend(found.session()));
   }
 
@@ -241,7 +239,7 @@ final class Sessions {
     }
   }
 
-  /** Never returns 0, which stands for a connected client in the store. */
+  /** Returns the time, but never 0, which the store uses for a connected client. */
   private long nowMillis() {
     return Math.max(1, broker.clock().millis());
   }
@@ -275,7 +273,7 @@ final class Sessions {
         }
       }
     } catch (BlipException.ShuttingDown e) {
-      // The next start suspends the session.
+      // The session will be suspended after the next restart.
     } catch (BlipException e) {
       LOG.warn(
           "event=session_not_suspended client=\"{}\" reason=\"{}\"",
@@ -348,7 +346,7 @@ final class Sessions {
   /**
    * Ends a persistent session for an operator, and disconnects its client.
    *
-   * @param ended learns that the journal has recorded or refused the removal
+   * @param ended called once the journal has stored or refused the removal
    * @return false if there is no such session
    */
   synchronized boolean drop(String clientId, RecordedListener ended) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * then any thread.
  */
 final class CommandTable {
-  /** Null on a node that does not lead. */
+  /** Null on a follower node. */
   final @Nullable Channels channels;
 
   final AtomicInteger blockedClients = new AtomicInteger();

@@ -54,7 +54,7 @@ final class ConnectionCommands {
     return all;
   }
 
-  /** A command that needs more of its connection than data types get. */
+  /** Creates a command that needs the whole connection, not only the {@code Client} view. */
   static Command command(
       String name, int arity, BiFunction<RedisConnection, Arguments, Reply> handler) {
     return Command.of(name, arity, (client, args) -> handler.apply((RedisConnection) client, args));

@@ -31,7 +31,7 @@ final class Execution {
   private int nextPush;
   private boolean over;
 
-  /** The number of replies to the commands; -1 until EXEC has its own. */
+  /** The number of commands answered so far; -1 until EXEC's own reply is written. */
   private int answered = -1;
 
   /** Why a push found no room; later removals are refused for the same reason. */

@@ -38,10 +38,10 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
   private static final int MAX_REQUEST_BYTES = 16 << 10;
   private static final long INTERVAL_MILLIS = 100;
 
-  /** A close waits this many intervals for an election. */
+  /** The most check intervals for which closing waits for an election. */
   private static final int ELECTION_CHECKS = 100;
 
-  /** Only Lettuce listens to this channel, and heeds it whatever it calls the master. */
+  /** Only Lettuce listens to this channel, and it reacts regardless of the master's name. */
   private static final String FAILOVER_END = "failover-end";
 
   /** A subscription to a channel or a pattern. */
@@ -107,7 +107,7 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
     ctx.fireChannelRead(read);
   }
 
-  /** Returns false once the client has shown that it wants more than a Sentinel. */
+  /** Inspects requests; returns false at the first one that is not meant for a Sentinel. */
   private boolean follow(ByteBuf in) {
     try {
       while (in.isReadable()) {
@@ -118,7 +118,7 @@ public final class FailoverAnnouncer extends ChannelDuplexHandler {
       }
       return true;
     } catch (RedisError | ProtocolViolation e) {
-      // The handler that serves the client reports it.
+      // The handler that serves the client reports the error.
       return false;
     }
   }

@@ -52,7 +52,7 @@ record KeyCommands(RedisContext context) {
     return recording.then(Reply.integer(deleted));
   }
 
-  /** Answers all keys at once, as Redis may: COUNT is only a hint. */
+  /** Answers SCAN with all keys at once, which Redis permits: COUNT is only a hint. */
   private Reply scan(RedisConnection connection, Arguments args) {
     if (!args.shown(1).matches("[0-9]{1,20}")) {
       throw new RedisError("ERR invalid cursor");

@@ -34,7 +34,7 @@ record KnownScripts(CommandTable table, MissingCommands missing) {
     LENGTH
   }
 
-  /** Each program has changed the text of its script once, the newer text being first here. */
+  /** The known scripts. Each program has had two versions of its script; the newer is first. */
   private static final Map<String, Script> BY_DIGEST =
       Map.of(
           "b9af23c13eeefc2ae7a9375fe3d3645e2e9c9fc8", Script.POP_BATCH,
@@ -74,7 +74,7 @@ record KnownScripts(CommandTable table, MissingCommands missing) {
     }
   }
 
-  /** Checks again, because a connection looks a command up only when the name changes. */
+  /** Returns a known script's digest or throws. Checks each request: command lookups are cached. */
   private String requireDigest(Arguments args) {
     String digest = knownDigest(args);
     if (digest == null) {

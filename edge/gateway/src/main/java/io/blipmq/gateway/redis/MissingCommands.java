@@ -63,7 +63,7 @@ final class MissingCommands implements Check {
               "BlipMQ has no hash slots; connect as to a single server or to Sentinel"),
           new Family(".*", false, "BlipMQ has lists, streams and pub/sub only; see docs/redis.md"));
 
-  /** The last refusal in a family, and how many there were without an hour's pause. */
+  /** A family's last refused command, and the number of refusals since the last quiet hour. */
   private record Refusals(String command, long nanos, long count) {}
 
   private final Map<Family, Refusals> refusals = new ConcurrentHashMap<>();

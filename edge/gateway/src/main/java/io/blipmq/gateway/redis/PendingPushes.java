@@ -33,7 +33,7 @@ import java.util.function.Function;
  *
  * <p>The journal has no record that spans topics. So before a transaction removes anything, the
  * pushes that follow the removal are stored here, and they are deleted when the transaction has
- * ended. The next start runs the pushes that it finds. A crash can therefore repeat a push, but
+ * ended. The next restart runs the pushes that it finds. A crash can therefore repeat a push, but
  * never keeps a removal without it.
  *
  * <p>A push that is refused after its removal stays here too, and is retried every second.

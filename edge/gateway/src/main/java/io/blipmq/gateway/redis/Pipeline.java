@@ -138,11 +138,11 @@ final class Pipeline {
         || (!exclusive
             && isPipelined(request)
             && forStreams == isForStreams(request)
-            // A removal in a transaction has to know that the pushes before it are stored.
+            // In a transaction, a removal must wait until the pushes before it are stored.
             && (execution == null || !pushes || Transaction.isPush(request)));
   }
 
-  /** Pushes and stream writes do not overlap: a list looks empty until its push is confirmed. */
+  /** Whether it is a stream command. These wait for pushes: an unconfirmed list looks empty. */
   private static boolean isForStreams(Request request) {
     return request instanceof Request.Valid valid && valid.command().name().startsWith("x");
   }

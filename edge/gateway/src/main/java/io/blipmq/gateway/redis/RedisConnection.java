@@ -237,7 +237,7 @@ final class RedisConnection extends StreamConnection implements Client {
       new RedisError("ERR Protocol error: " + violation.getMessage()).write(out);
       close(Cause.PROTOCOL_ERROR, String.valueOf(violation.getMessage()));
     } else if (!blocked && !pipeline.isIdle()) {
-      // A client that has sent everything and closed its side still has its commands run.
+      // A client that has sent everything and shut down its output still has its commands run.
       PendingInput.of(context().channel()).pending(true);
     }
   }

@@ -63,7 +63,7 @@ public final class RedisProtocol implements Protocol {
       end++;
     }
     if (end >= MAX_FIRST_BYTES - 1) {
-      // No request has so many arguments, and the decoder says so.
+      // No valid request has this many arguments; the decoder reports the error.
       return Match.YES;
     }
     if (end < length && (end == 1 || first.getByte(start + end) != '\r')) {

@@ -18,7 +18,7 @@ sealed interface Request {
     }
   }
 
-  /** A command of a transaction whose work an earlier one has done. */
+  /** A command in a transaction that was already carried out together with an earlier one. */
   record Answered(Reply reply) implements Request {
     @Override
     public long memoryBytes() {

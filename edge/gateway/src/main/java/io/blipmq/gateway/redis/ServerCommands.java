@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 
 /** The commands that ask about the server. Every node of a cluster has these. */
 final class ServerCommands {
-  /** Clients choose their features by the version. Valkey says this one too. */
+  /** The reported Redis version, by which clients choose features. Valkey reports the same. */
   static final String VERSION = "7.2.4";
 
   private static final Set<String> ALL_SECTIONS = Set.of("all", "default", "everything");

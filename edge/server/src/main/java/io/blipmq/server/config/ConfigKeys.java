@@ -33,7 +33,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 
-// style: one table, longer with each key
+// style: a single table, which grows with each key
 /**
  * The one table of everything that can be configured. Parsing, environment names, error messages
  * and the docs page are all made from it.
@@ -621,7 +621,7 @@ final class ConfigKeys {
 
   private ConfigKeys() {}
 
-  /** Makes a key, which is then one of {@link #all}. */
+  /** Creates a key, and adds it to {@link #all}. */
   private static <T> ConfigKey<T> key(
       String path, KeyType<T> type, T defaultValue, String doc, String... otherPaths) {
     ConfigKey<T> key = new ConfigKey<>(path, List.of(otherPaths), type, defaultValue, doc);
@@ -641,7 +641,7 @@ final class ConfigKeys {
     return tables;
   }
 
-  /** The key of a path as files write it: {@code server.port} or, where it has one, flat. */
+  /** Returns the key for a path in a file: {@code server.port}, or its name without a table. */
   static Optional<ConfigKey<?>> find(String path) {
     for (ConfigKey<?> key : ALL) {
       if (key.paths().contains(path)) {

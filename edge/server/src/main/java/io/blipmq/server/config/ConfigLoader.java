@@ -25,11 +25,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Puts the layers on top of each other and checks what concerns more than one key. */
+/** Merges the layers of configuration, and checks the rules that involve several keys. */
 final class ConfigLoader {
   private static final long MIN_MEMORY = 1 << 20;
 
-  /** The heap that there must be for each connection; it takes 2 to 10 KB of that. */
+  /** The heap that is required for each connection, which really takes 2 to 10 KB. */
   private static final long CONNECTION_BYTES = 16 << 10;
 
   /** Enough for a handful of scrapers and probes. */
@@ -37,7 +37,7 @@ final class ConfigLoader {
 
   private static final Duration STATUS_DEADLINE = Duration.ofSeconds(10);
 
-  /** The last one wins. */
+  /** The sources of settings; a later one overrides the earlier ones. */
   private final List<ConfigLayer> layers;
 
   private final List<String> problems;
@@ -144,14 +144,12 @@ final class ConfigLoader {
                 get(ConfigKeys.REDIS_MASTER_NAME)));
   }
 
-  /** As many connections as are configured, or fewer where the heap has no room for them. */
+  /** Returns the configured connection limit, or a lower one if the heap is too small for it. */
   static int mostConnections(int configured, long heapBytes) {
     return (int) Math.min(configured, heapBytes / CONNECTION_BYTES);
   }
 
-  /**
-   * Without TLS a listener with one protocol never speaks it; the first bytes tell one with all.
-   */
+  /** Validates a configured listener, and converts it. Only one for all protocols detects TLS. */
   private Listener listener(ListenerText text) {
     boolean keys = demandsKeys() && !text.anonymous();
     if (keys && text.only().filter(each -> !each.showsKeys()).isPresent()) {
@@ -216,7 +214,7 @@ final class ConfigLoader {
         .withHelloDeadline(STATUS_DEADLINE)
         .withHttp(
             http.withTimes(http.maxWait(), STATUS_DEADLINE, STATUS_DEADLINE, http.heartbeat())
-                // Where others can reach it, Prometheus calls it by whatever name it has.
+                // Allow any Host on a public address: Prometheus uses whatever name it was given.
                 .withAllowedHosts(
                     address.getAddress().isLoopbackAddress()
                         ? get(HTTP_ALLOWED_HOSTS)
@@ -419,7 +417,7 @@ final class ConfigLoader {
     }
   }
 
-  /** The host is looked up once, here, so that what was checked is what is listened on. */
+  /** Resolves the host once, so that the address that is checked is also the one that is bound. */
   private InetSocketAddress address(ConfigKey<HostPort> key) {
     return resolve(key, get(key).host(), get(ConfigKeys.portOf(key)), demandsKeys());
   }

@@ -24,11 +24,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * The broker as one caller may use it. Each method throws {@link BlipException.NotPermitted} before
- * it changes or shows anything that the caller's permissions do not cover. Any thread.
+ * A view of the broker that checks one caller's permissions. Each method throws {@link
+ * BlipException.NotPermitted} before it changes or shows anything that those permissions do not
+ * cover. Any thread.
  */
 public final class BrokerAccess {
-  /** The table of topics that were declared before they became streams: their ids, by name. */
+  /** Maps name to id for the topics that were declared before they became Redis streams. */
   public static final String DECLARED_STREAMS = "declared-streams";
 
   private final Registry registry;
@@ -76,7 +77,7 @@ public final class BrokerAccess {
     return registry.subscriptions().named(topic, name).flatMap(this::access);
   }
 
-  /** Returns the groups of exactly this topic, and none of a pattern. */
+  /** Returns the groups that subscribe to this topic by name, not through a pattern. */
   public List<GroupAccess> groups(String topic) {
     caller.checkSubscribe(topic);
     return registry.subscriptions().of(topic).stream()
@@ -164,8 +165,9 @@ public final class BrokerAccess {
   /**
    * Begins a request for the messages of a topic or pattern; creates the group if it is missing.
    *
-   * @param worker names the process that asks, for the rule of lost workers; may be empty
-   * @param ready run when a take may find something, or the group has ended; by any thread, and
+   * @param worker identifies the client process, so that its loss counts against its messages; may
+   *     be empty
+   * @param ready runs when a take may find messages or the group has ended; runs on any thread, and
    *     must not block
    * @throws BlipException.QueueFull if too many requests have unsettled messages
    */
@@ -240,7 +242,7 @@ public final class BrokerAccess {
   /**
    * Deletes a topic with its groups, if the caller {@link #mayDestroy} it.
    *
-   * @param recorded told when the journal has the deletion
+   * @param recorded called once the journal has stored the deletion
    * @return false if there is no such topic; the listener is then not called
    */
   public boolean deleteTopic(String topic, Predicate<String> ownGroup, RecordedListener recorded) {
@@ -273,7 +275,7 @@ public final class BrokerAccess {
     registry.afterRecorded(topic, messages > 0 ? new Audited(caller, event, recorded) : recorded);
   }
 
-  /** Notes a change in the audit trail once the journal has answered. */
+  /** Adds a change to the audit trail once the journal has stored or refused it. */
   private record Audited(Caller caller, AuditEvent event, RecordedListener next)
       implements RecordedListener {
     @Override

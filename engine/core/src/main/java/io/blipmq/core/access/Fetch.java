@@ -38,12 +38,12 @@ public final class Fetch {
     this.waiter = leases.request(receipts.newOwner(), worker, consumer, options, ready);
   }
 
-  /** Says who the client is, for reports. */
+  /** Sets the client's address, which reports show. */
   public void peer(String address) {
     consumer.peer(() -> address);
   }
 
-  /** Calls the listener when the journal has its group, which may be new. */
+  /** Calls the listener once the journal has stored the request's group, which may be new. */
   public void afterSubscribed(RecordedListener listener) {
     registry.afterRecorded(consumer, listener);
   }
@@ -52,7 +52,7 @@ public final class Fetch {
    * Takes up to {@code max} messages; returns how many. If there are none, the request is signalled
    * when there may be some.
    *
-   * @param sink sees each under the group's lock, and returns false to leave it and end the take
+   * @param sink receives each lease under the group's lock; returns false to refuse it and stop
    * @throws io.blipmq.api.BlipException if the group has ended, with the reason
    */
   public int take(int max, Predicate<Lease> sink) {
@@ -66,7 +66,7 @@ public final class Fetch {
     return taken.size();
   }
 
-  /** Static, so that the owner keeps neither this request nor its messages. */
+  /** Static, so that the callback keeps no reference to this request or its messages. */
   private static Runnable ownerEnded(Receipts receipts) {
     return () -> receipts.countOwners(-1);
   }
@@ -81,17 +81,17 @@ public final class Fetch {
     return !unsettled.isEmpty() && leases.areKept();
   }
 
-  /** Calls the listener when the journal knows who has the messages that it has taken. */
+  /** Calls the listener once the journal has recorded this request's leases. */
   public void afterLeasesRecorded(RecordedListener listener) {
     consumer.afterRecorded(listener);
   }
 
-  /** Returns whether a message is on its way from the journal. */
+  /** Returns whether the next message is still being read from the journal. */
   public boolean awaitsJournal() {
     return leases.stall() == Leases.Stall.JOURNAL;
   }
 
-  /** Takes nothing more. Idempotent. */
+  /** Stops taking messages. Idempotent. */
   public void stopWaiting() {
     waiter.close();
   }
@@ -99,7 +99,8 @@ public final class Fetch {
   /**
    * Ends the request.
    *
-   * @param received whether the client has its messages; if not, they go back at once
+   * @param received whether the client received its messages; if not, they return to the group at
+   *     once
    */
   public void end(boolean received) {
     waiter.close();

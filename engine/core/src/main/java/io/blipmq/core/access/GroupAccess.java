@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A group of one topic, for a caller that may read it. Offsets refer to the topic's first
  * partition, and ranges exclude their end. Two instances are equal if they stand for the same
- * group; one that is deleted and created again is another. Any thread.
+ * group; a group that is deleted and created again counts as a different group. Any thread.
  */
 public final class GroupAccess {
   private final Registry registry;
@@ -27,7 +27,7 @@ public final class GroupAccess {
     this.partition = partition;
   }
 
-  /** Returns its number, which no other group of this broker has had. */
+  /** Returns the group's id, which the broker never reuses. */
   public int id() {
     return group.id();
   }
@@ -49,17 +49,17 @@ public final class GroupAccess {
     return group.isPaused();
   }
 
-  /** Returns whether it has consumers, or lease owners that were active in the last minute. */
+  /** Whether the group has consumers, or lease owners that were active in the last minute. */
   public boolean hasConsumers() {
     return group.hasConsumers();
   }
 
-  /** Returns the settings that it has of its own. */
+  /** Returns the settings that were set on this group, without the defaults. */
   public GroupSettings ownSettings() {
     return group.ownSettings();
   }
 
-  /** Returns the offset that it reads next; negative once the topic has been deleted. */
+  /** Returns the next offset that the group reads; negative once the topic has been deleted. */
   public long position() {
     return group.position(partition);
   }
@@ -79,7 +79,7 @@ public final class GroupAccess {
     return group.waiting();
   }
 
-  /** Like {@link #waiting}, without the unread messages from an offset on. */
+  /** Like {@link #waiting}, but does not count unread messages at or after {@code end}. */
   public long waitingBefore(long end) {
     return group.waitingBefore(end);
   }
@@ -99,7 +99,7 @@ public final class GroupAccess {
     return group.discard(partition, from, to);
   }
 
-  /** Returns the offsets that are neither settled nor in flight, as rising pairs of from and to. */
+  /** Returns the offsets that are neither settled nor in flight, as ascending from/to pairs. */
   public List<Long> waitingRanges() {
     return group.waitingRanges(partition);
   }
@@ -119,12 +119,12 @@ public final class GroupAccess {
     return group.settledRanges(partition);
   }
 
-  /** Moves the group, and ends all its leases. */
+  /** Moves the group to an offset, and ends all its leases. */
   public void seek(long offset) {
     group.seek(new StartPosition.Offset(offset));
   }
 
-  /** Calls the listener when the journal has the group and all that it has settled up to now. */
+  /** Calls the listener once the journal has stored the group and all its settlements so far. */
   public void afterRecorded(RecordedListener listener) {
     registry.afterRecorded(
         topic(),
@@ -142,7 +142,7 @@ public final class GroupAccess {
         });
   }
 
-  /** Returns the leases of the protocol that the terms name, which apply from now on. */
+  /** Returns the group's leases for the protocol named in the terms, and applies those terms. */
   public Leases leases(Leases.Terms terms) {
     return leases(registry, group, terms);
   }

@@ -17,7 +17,7 @@ final class ListPage {
 
   final NavigableMap<Long, Message> messages = new TreeMap<>();
 
-  /** It has all messages from this offset on, and before {@link #to}. */
+  /** The page has every message from this offset (inclusive) to {@link #to} (exclusive). */
   long from;
 
   final long to;
@@ -28,7 +28,7 @@ final class ListPage {
     this.to = to;
   }
 
-  /** Reads a range, and keeps as much of its end as fits. For threads that may wait. */
+  /** Reads a range, and keeps as many of its last messages as fit. May block on the journal. */
   static ListPage read(Partition partition, long from, long to) {
     ListPage page = new ListPage(from, to);
     var ignored = MessageScan.run(partition, from, to, page::add);
@@ -50,7 +50,7 @@ final class ListPage {
     return offset >= from && offset < to;
   }
 
-  /** Returns how many offsets the next page should have, judging by this one. */
+  /** Estimates from this page's message sizes how many offsets the next page should cover. */
   long nextCount() {
     long count = to - from;
     return Math.clamp(count * MAX_BYTES / Math.max(1, bytes), 1, 8 * count);

@@ -17,14 +17,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which offsets of a list were pushed at the left, and which at the right. Other offsets have no
- * side. Any thread. Its lock comes after the partition's, so it calls nothing but its table.
+ * Records each message's <i>side</i>: whether it was pushed at the left or the right end of a list.
+ * A message that was published in another way has no side. Any thread. This object's lock is taken
+ * after the partition's, so the class calls nothing but its table.
  *
  * <p>The table is written only when the side changes, just before the push. A row's key is the
- * group's number and the row's first offset, in hexadecimal. Its text has the runs from there on:
- * {@code L12 N1 R} means 12 left pushes, one message without a side, and right pushes up to the
- * next row. A start closes the last run at the end of the partition. So after a crash, the last few
- * seconds of messages from other protocols may have the side of the push before them.
+ * group's number and the row's first offset, in hexadecimal. Its value lists the <i>runs</i>,
+ * consecutive offsets with the same side, from that offset on: {@code L12 N1 R} means 12 left
+ * pushes, one message without a side, and right pushes up to the next row. A restart closes the
+ * last run at the end of the partition. So after a crash, the last few seconds of messages from
+ * other protocols may have the side of the push before them.
  */
 final class ListSides implements MessageLog.AppendListener {
   private static final char LEFT = 'L';
@@ -35,7 +37,7 @@ final class ListSides implements MessageLog.AppendListener {
   private static final long RUN_BYTES = 40;
   private static final HexFormat HEX = HexFormat.of();
 
-  /** Offsets from one (inclusive) to another (exclusive). */
+  /** Consecutive offsets: {@code from} is inclusive and {@code to} exclusive. */
   record Run(long from, long to) {}
 
   private final Table table;
@@ -53,7 +55,7 @@ final class ListSides implements MessageLog.AppendListener {
   private volatile long leftEnd;
   private volatile long rightEnd;
 
-  /** Whether the journal lacks the current row. */
+  /** Whether the current row has changes that still have to be written to the journal. */
   private volatile boolean unwritten;
 
   ListSides(Table table, MemoryBudget budget, int group) {
@@ -67,7 +69,7 @@ final class ListSides implements MessageLog.AppendListener {
     return HexFormat.fromHexDigits(key, 0, key.indexOf('/'));
   }
 
-  /** Reads the table; the partition ends at that offset. */
+  /** Loads the runs from the table; {@code visible} is the partition's end offset. */
   synchronized void load(long visible) {
     NavigableMap<Long, Message> rows = rows();
     for (Map.Entry<Long, Message> entry : rows.entrySet()) {
@@ -101,7 +103,7 @@ final class ListSides implements MessageLog.AppendListener {
     return rows;
   }
 
-  /** Notes a push that has got its offsets. */
+  /** Records the side of a push, once the partition has assigned its offsets. */
   synchronized void placed(long first, int count, boolean left) {
     if (deleted) {
       return;
@@ -117,7 +119,7 @@ final class ListSides implements MessageLog.AppendListener {
     write();
   }
 
-  /** Notes that the offsets up to the partition's end which were not pushed have no side. */
+  /** Records that the messages between the last push and the partition's end have no side. */
   synchronized void closeAt(long visible) {
     if (visible > end && !deleted) {
       begin(end, NONE);
@@ -156,7 +158,7 @@ final class ListSides implements MessageLog.AppendListener {
     return prefix + HEX.toHexDigits(start);
   }
 
-  /** The journal has refused the offsets from there on, and they are assigned again. */
+  /** Forgets the runs from this offset on: the journal refused them, so the offsets are reused. */
   private void takeBack(long offset) {
     for (List<Run> runs : List.of(lefts, rights)) {
       while (!runs.isEmpty() && runs.getLast().to() > offset) {
@@ -204,12 +206,12 @@ final class ListSides implements MessageLog.AppendListener {
     return countedRuns;
   }
 
-  /** Returns the offset behind the last push at a side; 0 if there was none. Takes no lock. */
+  /** Returns the offset after the last left or right push; 0 if there was none. Takes no lock. */
   long end(boolean left) {
     return left ? leftEnd : rightEnd;
   }
 
-  /** Returns the last run of a side that starts before an offset, or null. */
+  /** Returns the last run of left or right pushes that starts before an offset, or null. */
   synchronized @Nullable Run before(boolean left, long offset) {
     List<Run> runs = left ? lefts : rights;
     int found = search(runs, offset);
@@ -235,7 +237,7 @@ final class ListSides implements MessageLog.AppendListener {
     return Collections.binarySearch(runs, new Run(from, from), Comparator.comparingLong(Run::from));
   }
 
-  /** Returns the offsets of each row but the last. */
+  /** Returns the range of offsets that each table row covers, except for the last row. */
   List<Run> closedRows() {
     List<Long> starts = List.copyOf(rows().keySet());
     List<Run> closed = new ArrayList<>();
@@ -258,7 +260,7 @@ final class ListSides implements MessageLog.AppendListener {
     count();
   }
 
-  /** The list is gone. */
+  /** Removes all rows and runs, because the list was deleted. */
   synchronized void delete() {
     deleted = true;
     rows().keySet().forEach(start -> table.remove(key(start), Table.NOBODY));

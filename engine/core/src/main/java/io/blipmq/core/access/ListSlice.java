@@ -11,10 +11,10 @@ import java.util.Map;
 
 /** Values of a list from left to right, as they were at one moment. Holds only their offsets. */
 public final class ListSlice {
-  /** Sees values in turn. */
+  /** Receives the values of a scan, one at a time. */
   @FunctionalInterface
   public interface Visitor {
-    /** Returns whether to go on. */
+    /** Returns false to end the scan. */
     boolean see(long offset, Message message);
   }
 
@@ -46,8 +46,9 @@ public final class ListSlice {
   /**
    * Orders waiting offsets: the left pushes, newest first; then the right pushes, oldest first.
    *
-   * @param ranges rising pairs of from and to
-   * @param runs the pushes of one side; all other offsets belong to the other side
+   * @param ranges ascending from/to pairs
+   * @param runs the pushes at one end of the list; all other offsets count as pushed at the other
+   *     end
    */
   static ListSlice of(Partition partition, List<Long> ranges, List<Run> runs, boolean runsAreLeft) {
     List<Span> inside = new ArrayList<>();
@@ -98,7 +99,7 @@ public final class ListSlice {
     return spans.stream().allMatch(span -> partition.placeInMemory(span.from).isPresent());
   }
 
-  /** Shows the values that have not expired. Waits for the journal, unless they are in memory. */
+  /** Visits the values that have not expired. Blocks on the journal unless they are in memory. */
   public void scan(boolean fromLeft, Visitor visitor) {
     boolean[] goesOn = {true};
     MessageScan.Visitor unexpired =
@@ -132,7 +133,7 @@ public final class ListSlice {
     }
   }
 
-  /** Settles the values that still wait in a group; returns how many. */
+  /** Settles those of the values that are neither settled nor in flight; returns how many. */
   public long discard(GroupAccess group) {
     return spans.stream().mapToLong(span -> group.discardWaiting(span.from, span.to)).sum();
   }

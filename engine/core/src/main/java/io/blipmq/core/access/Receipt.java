@@ -21,16 +21,16 @@ import java.util.regex.Pattern;
  *     an offset to another message, which this receipt must not settle.
  * @param owner the request that holds the lease
  */
-// style: the fields of one text
+// style: these are the fields of one receipt string
 public record Receipt(
     long signature, int group, int topic, short partition, short created, long owner, long offset) {
   private static final int NUMBER_BYTES = 20;
   private static final Pattern FORM = Pattern.compile("([0-9a-f]{16})-([0-9]{1,48})-([0-9]{1,18})");
 
   /**
-   * Reads one. The receipt of an older release is read too; it has no valid signature.
+   * Parses a receipt. Also accepts a receipt from an older release, which has no valid signature.
    *
-   * @throws BlipException.InvalidRequest if the text is none
+   * @throws BlipException.InvalidRequest if the text is not a receipt
    */
   public static Receipt parse(String text) {
     Matcher matcher = FORM.matcher(text);

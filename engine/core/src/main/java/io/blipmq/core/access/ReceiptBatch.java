@@ -33,13 +33,13 @@ final class ReceiptBatch implements RecordedListener {
   private final List<Receipt> late = new ArrayList<>();
   private final Set<Subscription> changed = new LinkedHashSet<>();
 
-  /** A lease of each owner that may have caused a dead letter. */
+  /** For each owner, one failed lease, through which the batch waits for its dead letters. */
   private final Map<Long, Lease> failed = new LinkedHashMap<>();
 
   private final AtomicInteger unrecorded = new AtomicInteger(1);
   private final CompletableFuture<Verdict.Outcome> outcome = new CompletableFuture<>();
 
-  /** Where a receipt's message is. */
+  /** The group and partition that a receipt refers to. */
   private record Place(Subscription group, Leases leases, Partition partition) {}
 
   ReceiptBatch(Registry registry, Receipts receipts, String pattern, Verdict verdict) {
@@ -50,7 +50,8 @@ final class ReceiptBatch implements RecordedListener {
   }
 
   CompletableFuture<Verdict.Outcome> run(List<Receipt> all) {
-    // The last of a key first, or releasing an earlier one would take it back as an attempt.
+    // Release in reverse order. Releasing an earlier message of a key first would take the later
+    // ones back, and count an attempt against them.
     proceed((verdict instanceof Verdict.Release ? all.reversed() : all).iterator());
     return outcome;
   }
@@ -88,7 +89,7 @@ final class ReceiptBatch implements RecordedListener {
     return null;
   }
 
-  /** A receipt of an earlier run gets its lease back first; returns null for any other. */
+  /** Restores the lease of a receipt that was issued before a restart; otherwise returns null. */
   private @Nullable CompletableFuture<?> resume(Receipt receipt, Place place) {
     if (!receipts.isOfEarlierRun(receipt)) {
       return null;
@@ -116,7 +117,8 @@ final class ReceiptBatch implements RecordedListener {
   }
 
   /**
-   * Returns null unless the broker has issued it for this pattern, and its group and topic exist.
+   * Resolves a receipt. Returns null unless this broker issued it for this pattern, and its group
+   * and topic still exist.
    */
   private @Nullable Place place(Receipt receipt) {
     if (!receipts.isGenuine(receipt)) {

@@ -21,11 +21,12 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Issues and checks the {@link Receipt}s of one run of a broker. Any thread.
+ * Issues and checks the {@link Receipt}s between one start of a broker and its end (a <i>run</i>).
+ * Any thread.
  *
  * <p>A receipt is signed with a secret that the journal keeps. So nobody can guess one, and a later
- * run or another leader accepts it without having stored it. Each request is an owner of leases;
- * the high half of its number stands for the run.
+ * run or another leader accepts it without having stored it. Each request owns its leases under a
+ * number whose high half identifies the run.
  */
 public final class Receipts {
   private static final String TABLE = "receipts";
@@ -48,7 +49,7 @@ public final class Receipts {
   /** Null until the first receipt; guarded by this object. */
   private @Nullable Mac mac;
 
-  /** Allows so many requests to have unsettled messages at a time. */
+  /** Creates an instance that lets up to {@code maxOwners} requests have unsettled messages. */
   public Receipts(int maxOwners) {
     this.maxOwners = maxOwners;
   }
@@ -82,7 +83,7 @@ public final class Receipts {
 
   // ---- owners
 
-  /** Refuses a request that may become another owner. */
+  /** Throws if the maximum number of requests already have unsettled messages. */
   void refuseIfFull() {
     if (owners.get() >= maxOwners) {
       throw new BlipException.QueueFull(
@@ -92,7 +93,7 @@ public final class Receipts {
     }
   }
 
-  /** A request has taken leases, or has none any more. */
+  /** Updates the count of requests with leases: 1 for a new one, -1 for one that has none left. */
   void countOwners(int change) {
     owners.addAndGet(change);
   }
@@ -148,7 +149,7 @@ public final class Receipts {
     }
   }
 
-  /** Returns whether its message has gone back to the group, as far as that is remembered. */
+  /** Returns whether the receipt's message is known to have returned to its group. */
   boolean hasReturned(Receipt receipt) {
     synchronized (returned) {
       return returned.contains(

@@ -20,37 +20,37 @@ import org.jspecify.annotations.Nullable;
 /**
  * A group's backlog as a list with two ends. Any thread.
  *
- * <p>A push appends to the topic and records its side. The list is then the waiting left pushes,
- * newest first, followed by the waiting right pushes, oldest first. A removal only settles offsets,
- * so the log and the group's settled ranges hold the whole list.
+ * <p>A push appends to the topic and records its side, left or right. The list is then the waiting
+ * left pushes, newest first, followed by the waiting right pushes, oldest first. A removal only
+ * settles offsets, so the log and the group's settled ranges hold the whole list.
  *
  * <p>A pop takes the newest push of its own side, or else the oldest of all other messages.
  * Messages without a side, such as those of other protocols, therefore leave oldest first from
  * either end, and a queue uses nothing but ordinary delivery.
  */
 public final class TopicList {
-  /** A list with more runs and settled ranges than this may be refused further pushes. */
+  /** A list with more {@link ListSides} runs and settled ranges than this may refuse pushes. */
   private static final int FRAGMENTED = 1_024;
 
   private static final int MAX_ROUNDS = 4_096;
 
   /** Why a pop has stopped. */
   public enum Outcome {
-    /** It has its count or its bytes. */
+    /** The pop has reached its limit of values or bytes. */
     FULL,
     /** Nothing more can be taken now; a waiter is signalled when that changes. */
     EMPTY,
-    /** More is on its way; a waiter is signalled when it is there. */
+    /** More values are being read from the journal; a waiter is signalled when they arrive. */
     COMING,
     /** A page is being read for this pop; {@link #whenRead} tells when it is there. */
     READING,
-    /** Unsettled messages take the group's share of memory; try again later. */
+    /** Unsettled messages fill the group's share of memory; try again later. */
     MEMORY
   }
 
   /** A pop in progress, which may take several calls. One thread. */
   public static final class Pop {
-    /** A value counts as so many bytes beside its payload. */
+    /** The overhead that each value counts for, in addition to its payload. */
     private static final int VALUE_BYTES = 128;
 
     private final String owner;
@@ -58,7 +58,7 @@ public final class TopicList {
     private int count;
     private long bytes;
 
-    /** Takes up to {@code count} values, and ends with the one that reaches {@code maxBytes}. */
+    /** Takes up to {@code count} values; the value that reaches {@code maxBytes} is the last. */
     public Pop(String owner, boolean left, int count, long maxBytes) {
       this.owner = owner;
       this.left = left;
@@ -86,7 +86,7 @@ public final class TopicList {
   private final MemoryBudget budget;
   private final ListSides sides;
 
-  /** The last page that was read backwards. Written under this lock, like the next field. */
+  /** The last page that was read backwards. This and the next field are written under the lock. */
   private volatile @Nullable ListPage page;
 
   private CompletableFuture<@Nullable BlipException> reading =
@@ -104,7 +104,7 @@ public final class TopicList {
   /**
    * Opens the list of a group; a group must have only one.
    *
-   * @param sides the table for the sides of all lists
+   * @param sides the table in which all lists store their {@link ListSides}
    */
   public static TopicList open(
       BrokerTopic topic, GroupAccess group, Leases leases, Table sides, MemoryBudget budget) {
@@ -113,14 +113,14 @@ public final class TopicList {
     return list;
   }
 
-  /** Removes the sides of all groups but those with these numbers. */
+  /** Removes the {@link ListSides} rows of every group whose id is not in the set. */
   public static void keepSides(Table sides, Set<Integer> groups) {
     sides.entries().keySet().stream()
         .filter(key -> !groups.contains(ListSides.group(key)))
         .forEach(key -> sides.remove(key, Table.NOBODY));
   }
 
-  /** Returns the offset behind the last message. */
+  /** Returns the offset after the last message. */
   public long end() {
     return partition.visible();
   }
@@ -128,9 +128,9 @@ public final class TopicList {
   // ---- pushing
 
   /**
-   * Refuses a push while memory for state is short, if this list is a reason for that.
+   * Refuses a push if memory for state is short and this list is fragmented.
    *
-   * @throws BlipException.QueueFull if it is
+   * @throws BlipException.QueueFull if the push is refused
    */
   public void checkPush() {
     if (budget.isStateShort() && sides.runCount() + group.settledRanges() > FRAGMENTED) {
@@ -142,7 +142,7 @@ public final class TopicList {
     }
   }
 
-  /** Records the side of a push. Call it from {@code PublishListener.placed}. */
+  /** Records whether a push was left or right. Call it from {@code PublishListener.placed}. */
   public void placed(long firstOffset, int count, boolean left) {
     sides.placed(firstOffset, count, left);
   }
@@ -150,7 +150,7 @@ public final class TopicList {
   // ---- popping
 
   /**
-   * Takes what a pop still wants, as far as that is possible without waiting.
+   * Takes the values that a pop still needs, as far as possible without waiting.
    *
    * @throws BlipException if the group has ended, or the journal could not be read
    */
@@ -177,7 +177,7 @@ public final class TopicList {
     return pop.isFull() ? Outcome.FULL : Outcome.COMING;
   }
 
-  /** Returns the newest waiting push of a side before an offset, or -1. */
+  /** Returns the offset of the newest waiting left or right push before {@code end}, or -1. */
   private long newest(boolean left, long end) {
     Run run = sides.end(left) == 0 ? null : sides.before(left, end);
     for (; run != null; run = sides.before(left, run.from())) {
@@ -196,9 +196,9 @@ public final class TopicList {
     return group.unsettled(run.from(), run.to()) == 0 || run.to() <= group.committed();
   }
 
-  /** Returns null to go on, like the next method. */
+  /** Takes the oldest values. Like the next method, returns null if the pop should continue. */
   private @Nullable Outcome takeOldest(Pop pop, long end, List<Lease> into) {
-    // A push at the pop's own side may have become visible since, and must go first.
+    // A newer push at the end being popped may have become visible, and must be taken first.
     Leases.Filter filter =
         (offset, message) -> (offset < end || sides.end(pop.left) <= end) && pop.admit(message);
     into.addAll(leases.take(pop.owner, pop.count, filter));
@@ -270,12 +270,12 @@ public final class TopicList {
     budget.take((now == null ? 0 : now.bytes) - (before == null ? 0 : before.bytes));
   }
 
-  /** Runs an action once the page that is being read is there; perhaps at once. */
+  /** Runs an action once the current page read has finished, which may be at once. */
   public synchronized void whenRead(Runnable action) {
     var ignored = reading.thenRun(action);
   }
 
-  // ---- looking, and upkeep
+  // ---- inspection and upkeep
 
   /** Returns whether another reader of the topic may still need messages before an offset. */
   public boolean isNeededBy(Set<Subscription> readers, long end) {
@@ -287,16 +287,17 @@ public final class TopicList {
   }
 
   /**
-   * Returns the waiting values.
+   * Returns the values that are neither settled nor in flight.
    *
-   * @param sidelessAtLeft whether messages without a side are shown among the left pushes
+   * @param sidelessAtLeft whether to show messages that were not pushed, such as those of other
+   *     protocols, among the left pushes
    */
   public ListSlice values(boolean sidelessAtLeft) {
     List<Long> ranges = group.waitingRanges();
     return ListSlice.of(partition, ranges, sides.runs(!sidelessAtLeft), !sidelessAtLeft);
   }
 
-  /** Frees what is no longer needed, and records the last run. Call it every few seconds. */
+  /** Frees unneeded memory, and stores the last run of pushes. Call it every few seconds. */
   public void tidy() {
     keep(null);
     sides.closeAt(end());

@@ -36,7 +36,7 @@ public final class TopicLog {
     this.partition = topic.partitions().getFirst();
   }
 
-  /** Returns whether the broker stamps the messages of a topic. */
+  /** Returns whether the broker assigns the timestamps of a topic's messages. */
   public static boolean isStamped(BrokerTopic topic) {
     return topic.partitions().getFirst().stampedFrom() != Long.MAX_VALUE;
   }
@@ -60,9 +60,7 @@ public final class TopicLog {
     return partition.purged();
   }
 
-  /**
-   * Returns the first offset with a broker's timestamp; {@code Long.MAX_VALUE} if there is none.
-   */
+  /** Returns the first offset that the broker has timestamped; {@code Long.MAX_VALUE} if none. */
   public long stampedFrom() {
     return partition.stampedFrom();
   }
@@ -83,7 +81,7 @@ public final class TopicLog {
   }
 
   /**
-   * Shows the messages of a range. A virtual thread waits for the journal.
+   * Visits the messages of a range. A virtual thread waits for the journal.
    *
    * @throws NotInMemory on any other thread, at the first message that only the journal has
    */
@@ -114,7 +112,7 @@ public final class TopicLog {
     partition.markRead(from, to);
   }
 
-  /** Settles an offset for every reader of the topic. The caller checks that it may destroy. */
+  /** Settles an offset for every reader of the topic. The caller must check the permission. */
   public void discard(long offset) {
     for (Subscription reader : Set.copyOf(registry.subscriptions().reading(topic().name()))) {
       reader.discard(partition, offset, offset + 1);
@@ -125,7 +123,7 @@ public final class TopicLog {
    * Watches for a message at or after an offset, or for the topic's deletion. Share one {@code
    * TopicLog} among watchers: the partition keeps a small watch for each until its next message.
    *
-   * @param arrived run at least once when that happens; by any thread, and must not block
+   * @param arrived runs at least once when that happens, on any thread; must not block
    * @return an action that ends the watch
    */
   public Runnable watch(long offset, Runnable arrived) {

@@ -6,31 +6,31 @@ import java.util.Optional;
 
 /** What a worker says about the deliveries whose receipts it sends. */
 public sealed interface Verdict {
-  /** They are done. */
+  /** The messages were processed successfully. */
   record Acknowledge() implements Verdict {}
 
   /**
-   * They have failed, and are to be delivered again.
+   * Processing failed, and the messages are to be delivered again.
    *
-   * @param delayMillis how long they wait first; negative for the group's backoff
+   * @param delayMillis the delay before the redelivery; negative for the group's backoff
    */
   record Retry(long delayMillis, String reason) implements Verdict {}
 
-  /** The worker has not started on them; they go back at once, and that is no attempt. */
+  /** The worker has not started on the messages. They return at once, and no attempt is counted. */
   record Release() implements Verdict {}
 
-  /** They are to become dead letters. */
+  /** The messages are to become dead letters. */
   record Reject(String reason) implements Verdict {}
 
   /**
-   * They need more time.
+   * The worker needs more time for the messages.
    *
-   * @param time from now on; empty for the group's ack deadline
+   * @param time the new deadline, counted from now; empty for the group's ack deadline
    */
   record Extend(Optional<Duration> time) implements Verdict {}
 
   /**
-   * What a verdict could not do.
+   * The receipts to which a verdict could not be applied.
    *
    * @param unknown the receipts for which nothing was done
    * @param late the receipts whose messages had returned to their group

@@ -65,7 +65,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
   /** How many browse requests run at a time; each may hold a few MiB. */
   private static final int MAX_BROWSERS = 4;
 
-  /** What all callers share. */
+  /** The state that is shared by the instances of all callers. */
   private record Shared(
       Scheduler scheduler,
       Explainer explainer,
@@ -100,7 +100,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     this.deferred = deferred;
   }
 
-  /** Returns an administration for another caller, which waits until the log has its changes. */
+  /** Returns an instance for another caller; its operations wait until the log has stored them. */
   public Administration as(Caller other) {
     return new Administration(registry, shared, other, null);
   }
@@ -282,7 +282,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
         .map(found -> new GroupStatus(found.settingsInForce(), found.progress()));
   }
 
-  /** Needs only the permission to subscribe, because a consumer's options can set these too. */
+  /** Needs only the permission to subscribe, because a consumer can change the same settings. */
   @Override
   public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
     beginChangeOfReader(topicOrPattern);
@@ -331,7 +331,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
 
   @Override
   public void seek(String topicOrPattern, String group, List<Long> positions) {
-    positions.forEach(StartPosition.Offset::new); // refuses a negative one before anything moves
+    positions.forEach(StartPosition.Offset::new); // throws if negative, before anything moves
     move(
         topicOrPattern,
         group,
@@ -568,7 +568,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     return new Backups(registry.services().log(), shared.backups());
   }
 
-  // ---- what every change goes through
+  // ---- steps that all changes share
 
   private void beginChange() {
     caller.checkManage();
@@ -609,7 +609,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     }
   }
 
-  /** Audits a change of several messages that the log already has. */
+  /** Audits an already stored change to {@code count} messages, and returns the count. */
   private long counted(String action, String topic, String name, String value, long count) {
     if (count > 0) {
       caller.audit(new AuditEvent(action, topic, Map.of(name, value, "count", count)), null);

@@ -26,7 +26,7 @@ public final class Backups implements BackupSource {
     this.open = open;
   }
 
-  /** Returns a copy of the journal that has no id; the caller closes it. */
+  /** Returns a snapshot of the journal without registering it as a backup; the caller closes it. */
   public LogSnapshot snapshot() {
     return log.orElseThrow(() ->
             new BlipException.InvalidRequest(

@@ -41,9 +41,9 @@ public interface Caller {
   boolean seesPayloads();
 
   /**
-   * Audits a change, once the log has answered.
+   * Audits a change, once the log has stored or refused it.
    *
-   * @param failure why the log refused it; null if the log has it
+   * @param failure why the log refused the change; null if it was stored
    */
   void audit(AuditEvent event, @Nullable BlipException failure);
 }

@@ -83,7 +83,7 @@ public final class ClientAdministration {
       }
     }
     if (last != null && !dryRun) {
-      // The log stores the removals in order.
+      // The log stores the removals in order, so it is enough to wait for the last one.
       AuditEvent event = new AuditEvent(CLEARED, pattern, Map.of("count", count));
       new PendingChange(last, caller, Optional.of(event)).finish();
     }

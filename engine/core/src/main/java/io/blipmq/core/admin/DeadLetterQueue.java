@@ -37,12 +37,12 @@ import java.util.function.LongConsumer;
 
 /**
  * The pending dead letters of one group of a topic, for operators, who resend or discard them.
- * {@link PendingDeadLetters} knows which letters those are. For threads that may wait.
+ * {@link PendingDeadLetters} knows which dead letters are pending. For threads that may wait.
  */
 final class DeadLetterQueue {
   private static final Duration DEADLINE = Duration.ofSeconds(30);
 
-  /** How many of the oldest letters a summary reads. */
+  /** How many of the oldest dead letters a summary reads. */
   private static final int MAX_SUMMARIZED = 1_000;
 
   private final Registry registry;
@@ -73,7 +73,7 @@ final class DeadLetterQueue {
     return new DeadLetterQueue(registry, letters);
   }
 
-  /** Summarizes the groups that have pending letters, ordered by dead-letter topic. */
+  /** Summarizes the groups that have pending dead letters, ordered by dead-letter topic. */
   static List<DeadLetterSummary> all(Registry registry, String after, int most) {
     return registry.topics().all().stream()
         .filter(topic -> topic.hasDeadLetters() && topic.name().compareTo(after) > 0)
@@ -86,7 +86,7 @@ final class DeadLetterQueue {
         .toList();
   }
 
-  /** Whether a message is a pending dead letter, or no dead letter at all. */
+  /** Returns false only for a dead letter that has been resent or discarded. */
   static boolean isOpen(Registry registry, Partition partition, long offset) {
     return !partition.topic().hasDeadLetters()
         || registry.deadLetters().count(partition, offset, offset + 1) > 0;
@@ -97,7 +97,8 @@ final class DeadLetterQueue {
   }
 
   private DeadLetterSummary summary() {
-    // The dead-letter topic's name lacks names that are too long, so the headers replace these.
+    // Parse topic and group from the dead-letter topic's name. Names that are too long for it are
+    // missing there, so the values in the headers replace these below.
     String name = letters.name().substring(DeadLetters.PREFIX.length());
     String[] place = {
       name.substring(0, name.lastIndexOf('/')), name.substring(name.lastIndexOf('/') + 1)
@@ -138,9 +139,9 @@ final class DeadLetterQueue {
   }
 
   /**
-   * Visits the pending letters of a selection before an offset. An offset that turns out to hold no
-   * letter stops being pending: the journal refused or lost the letter, or an earlier release
-   * deleted it.
+   * Visits the selected pending dead letters before an offset. An offset that turns out to be empty
+   * stops being pending: the journal refused or lost its dead letter, or an earlier release deleted
+   * it.
    */
   private void scan(DeadLetterSelection selection, long end, MessageScan.Visitor visitor) {
     MessageFilter filter = MessageFilter.parse(selection.filter());
@@ -180,11 +181,11 @@ final class DeadLetterQueue {
     try {
       registry.locked(() -> letters.deleted() ? 0L : pending.discard(partition, gaps));
     } catch (BlipException.QueueFull | BlipException.StorageFull e) {
-      // There is no room for the broker's group yet; the next scan tries again.
+      // There is no space yet for the group that tracks dead letters; the next scan tries again.
     }
   }
 
-  /** Returns the number of pending letters in a selection. */
+  /** Returns the number of pending dead letters in a selection. */
   long count(DeadLetterSelection selection) {
     if (isAll(selection)) {
       return count();
@@ -194,7 +195,7 @@ final class DeadLetterQueue {
     return count[0];
   }
 
-  /** Discards letters, and returns how many. */
+  /** Discards the selected dead letters, and returns how many. */
   long discard(DeadLetterSelection selection, ReentrantLock lock) {
     long[] count = {0};
     deal(
@@ -212,13 +213,13 @@ final class DeadLetterQueue {
   }
 
   /**
-   * Republishes letters to their topic, only for the group that gave up on them. Letters that
-   * arrive meanwhile are left for the next resend.
+   * Republishes dead letters to their topic, only for the group that gave up on them. Dead letters
+   * that arrive meanwhile are left for the next resend.
    *
-   * @param resent learns how many were resent, also if the resend stops early
+   * @param resent receives the number resent, even if the resend stops early
    * @return how many were resent
    * @throws BlipException.SubscriptionNotFound if the group does not read the topic any more
-   * @throws BlipException.QueueFull if the topic or the group has no room for the next letter
+   * @throws BlipException.QueueFull if the topic or the group has no room for the next message
    */
   long resend(
       String topic,
@@ -275,8 +276,8 @@ final class DeadLetterQueue {
   }
 
   /**
-   * Runs one resend or discard at a time, so that no letter is resent twice. The attached consumer
-   * makes the journal keep the letters meanwhile.
+   * Runs one resend or discard at a time, so that no dead letter is resent twice. It attaches a
+   * consumer, which makes the journal keep the dead letters until the work is done.
    */
   private void deal(DeadLetterSelection selection, ReentrantLock lock, Work work) {
     var ignored = MessageFilter.parse(selection.filter());

@@ -36,10 +36,13 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
   /** Clients set creation times, so a result can look this much older than its job. */
   private static final long CLOCK_SKEW_MILLIS = 3_600_000;
 
-  /** Of two concurrent publishes, the later one can be stored as the original. */
+  /**
+   * Of two concurrent publishes with one deduplication id, the later one can become the original.
+   * This is the tolerance for that race.
+   */
   private static final long RACE_MILLIS = 1_000;
 
-  /** With several groups, the first of these states that a group has is the job's. */
+  /** If groups are in different states, the job reports the one that comes first in this list. */
   private static final List<State> PRECEDENCE =
       List.of(
           State.RETRYING,
@@ -81,7 +84,10 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
     return message.createdMillis() == id.createdMillis() || jobs.settings().brokerTimestamps();
   }
 
-  /** A message leaves the delayed ones only after it is visible, so they are searched first. */
+  /**
+   * Finds a job by its fingerprint. Searches the delayed messages first, because a message is
+   * removed from them only after it has become visible in the topic.
+   */
   private JobStatus searched(BrokerTopic jobs, String group) {
     long earliest = id.createdMillis() - registry.config().dedupWindow().toMillis() - RACE_MILLIS;
     Predicate<Message> isOriginal =
@@ -148,7 +154,7 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
                       .withAttempts(failed.attempts())
                       .withDue(
                           Instant.ofEpochMilli(registry.services().millis()).plus(failed.left()));
-              // It ends once the dead letter is stored, which has the worker's error.
+              // The job counts as running until its dead letter, which has the error, is stored.
               case MessageStatus.GivenUp(int attempts) ->
                   JobStatus.of(State.RUNNING).withAttempts(attempts);
               case MessageStatus.Acknowledged ignored -> JobStatus.of(State.DONE);
@@ -198,7 +204,7 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
     return registry.topics().find(DeadLetters.topic(topic, DeadLetters.owner(group)));
   }
 
-  /** Returns the status by the message's dead letter, or by its copy if it has been resent. */
+  /** Derives the status from the message's dead letter, or from the copy if that was resent. */
   private Optional<JobStatus> dead(Subscription group, Partition partition, long offset) {
     BrokerTopic letters = letters(group);
     if (letters == null) {
@@ -231,7 +237,10 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
         .flatMap(copy -> inGroup(group, copy.partition(), copy.offset(), copy.message()));
   }
 
-  /** The worker's error can quote the job, so it needs the permission for the job or its result. */
+  /**
+   * Returns a dead letter's status. The worker's error can quote the job, so it is shown only to
+   * callers who may read the job or its result.
+   */
   private JobStatus dead(Found letter) {
     Headers headers = letter.message().headers();
     boolean seesError =

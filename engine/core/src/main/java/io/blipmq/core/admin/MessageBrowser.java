@@ -47,12 +47,13 @@ final class MessageBrowser {
   /** The size of the messages that the walks have kept so far. */
   private long keptBytes;
 
-  /** The matches in one partition, in reading order, and where the reading began and ended. */
+  /** One partition's matches in reading order, and the offsets where the read began and ended. */
   private record Walk(List<Hit> found, long start, long end) {}
 
   /**
-   * A candidate for the page. Each partition has at least one, so with many partitions most of them
-   * do not keep their message, and those that reach the page read it again.
+   * A candidate for the page. Every partition contributes at least one. To save memory with many
+   * partitions, most hits do not keep their message; it is read again if the hit is added to the
+   * page.
    */
   private record Hit(int partition, long offset, long createdMillis, @Nullable Message message) {}
 
@@ -315,7 +316,7 @@ final class MessageBrowser {
       lookedBytes += stretch.lookedBytes;
     }
 
-    /** Takes a range's matches from its end; returns where the next range has to end. */
+    /** Takes a range's matches, newest first; returns the end offset for the next range. */
     long takeBackwards(List<Entry> stretch, long before) {
       for (Entry one : stretch.reversed()) {
         if (isFull()) {

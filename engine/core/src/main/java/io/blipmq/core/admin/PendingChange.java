@@ -10,7 +10,10 @@ public final class PendingChange {
   private final Caller caller;
   private final Optional<AuditEvent> event;
 
-  /** Without an event, the request has changed nothing, but an equal change may await the log. */
+  /**
+   * Creates a pending change. The event is empty if the request changed nothing; it may still have
+   * to wait, because an identical earlier change may not be stored yet.
+   */
   PendingChange(RecordedFuture recorded, Caller caller, Optional<AuditEvent> event) {
     this.recorded = recorded;
     this.caller = caller;

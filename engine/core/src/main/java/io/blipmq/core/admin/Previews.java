@@ -22,7 +22,7 @@ final class Previews {
   private Previews() {}
 
   static Purge purge(BrokerTopic topic, List<Long> upTo) {
-    upTo.forEach(StartPosition.Offset::new); // refuses a negative one
+    upTo.forEach(StartPosition.Offset::new); // throws for a negative offset
     List<Partition> partitions = topic.partitions();
     if (!upTo.isEmpty() && upTo.size() != partitions.size()) {
       throw new BlipException.InvalidRequest(
@@ -48,7 +48,7 @@ final class Previews {
     return Purge.of(messages, bytes, ends);
   }
 
-  /** May read the log. */
+  /** Works out the effect of a seek. May read the log. */
   static SeekPlan seek(Subscription subscription, StartPosition to) {
     long again = 0;
     long skipped = 0;

@@ -15,14 +15,14 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Keeps a resend from pushing out messages that its group has not settled, such as the letters that
- * it has just resent. A topic's retention and a subscription's overflow policy would both do that
- * without refusing the publish. For threads that may wait.
+ * Keeps a resend from pushing out messages that its group has not settled, such as the dead letters
+ * that it has just resent. A topic's retention and a subscription's overflow policy would both do
+ * that without refusing the publish. For threads that may wait.
  *
  * @param readers the group, or all unnamed subscriptions of the topic
  */
 record ResendRoom(EngineServices services, List<Subscription> readers) {
-  /** How long the group may take to make room for one letter. */
+  /** How long to wait for the group to make room for one resent message. */
   private static final long PATIENCE_NANOS = Duration.ofSeconds(3).toNanos();
 
   private static final long PAUSE_NANOS = Duration.ofMillis(2).toNanos();
@@ -47,7 +47,7 @@ record ResendRoom(EngineServices services, List<Subscription> readers) {
   }
 
   private Optional<String> obstacle(Partition partition, Message message) {
-    // Under the other policies, the publish itself waits or fails.
+    // Under the other overflow policies, the publish itself waits or fails.
     TopicOptions options = partition.topic().options();
     Optional<Retention> retention =
         options.whenFull() == WhenFull.EVICT_OLDEST ? options.retention() : Optional.empty();
@@ -79,7 +79,7 @@ record ResendRoom(EngineServices services, List<Subscription> readers) {
     return Optional.empty();
   }
 
-  /** Ignores messages in flight that the retention has already removed. */
+  /** Returns the first unsettled offset, ignoring in-flight messages that retention has removed. */
   private static long firstUnsettled(Subscription reader, Partition partition, List<Long> waiting) {
     long kept = partition.firstKept();
     long committed = reader.committed(partition);

@@ -78,7 +78,7 @@ record ScheduleAdministration(Registry registry, Scheduler scheduler, Caller cal
         || scheduler.find(name).isPresent();
   }
 
-  /** Checks that the caller may make a schedule publish, and returns the schedule if it exists. */
+  /** Checks that the caller may publish to a schedule's topic; returns the schedule, if any. */
   private Optional<Schedule> beginPublishing(String name) {
     caller.checkManage();
     LogThread.checkMayWait();

@@ -12,9 +12,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Finds a text in payloads, keys and headers, ignoring case in every script. It also finds letters
- * that are stored with combining accents or as JSON escapes. The time is linear in the size of the
- * message, whatever the text (Knuth, Morris and Pratt). Immutable.
+ * Finds a text in payloads, keys and headers, ignoring case in every script. It also finds
+ * characters that are stored with combining accents or as JSON escapes. The time is linear in the
+ * size of the message, whatever the text (Knuth, Morris and Pratt). Immutable.
  */
 final class TextSearch implements Predicate<Message> {
   private static final int MAX_CHARACTERS = 1_000;
@@ -92,7 +92,7 @@ final class TextSearch implements Predicate<Message> {
 
     private final int[] letters;
 
-    /** For each number of matched letters, how many still match when the next one does not. */
+    /** For each count of matched characters, how many still match after a mismatch. */
     private final int[] fallback;
 
     Needle(String text) {
@@ -107,7 +107,7 @@ final class TextSearch implements Predicate<Message> {
       }
     }
 
-    /** Goes through upper case, which joins forms such as the two Greek sigmas. */
+    /** Folds case via upper case, which unifies forms such as the two Greek sigmas. */
     private static int fold(int letter) {
       return Character.toLowerCase(Character.toUpperCase(letter));
     }
@@ -124,7 +124,7 @@ final class TextSearch implements Predicate<Message> {
       return matched == letters.length;
     }
 
-    /** How many letters match after one more. A complete match stays complete. */
+    /** Returns how many characters match after one more. A complete match stays complete. */
     private int step(int matched, int letter) {
       if (matched == letters.length) {
         return matched;

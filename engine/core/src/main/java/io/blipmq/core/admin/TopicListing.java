@@ -38,7 +38,7 @@ public record TopicListing(Registry registry) {
         .toList();
   }
 
-  /** Sorts only the top entries, because consoles ask each second for a few of very many. */
+  /** Sorts only the top entries, because consoles ask each second for a few of many topics. */
   private static <T> Stream<T> first(Stream<T> all, Comparator<T> order, int most) {
     PriorityQueue<T> first = new PriorityQueue<>(order.reversed());
     all.forEach(one -> {

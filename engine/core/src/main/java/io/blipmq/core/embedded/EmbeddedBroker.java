@@ -32,7 +32,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
     this(broker, null);
   }
 
-  /** With a worker, a crash of the program counts against the messages that it was handling. */
+  /** If a worker is given, a crash of the program counts against the messages it was handling. */
   EmbeddedBroker(Broker broker, @Nullable Worker worker) {
     this(broker, worker, OptionalInt.empty(), broker::close);
   }
@@ -45,7 +45,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
   }
 
   /**
-   * Returns a program's broker that has a port.
+   * Returns an embedded broker that also listens on a port.
    *
    * @param close closes the port and then the broker; must be idempotent
    */
@@ -100,7 +100,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
 
   @Override
   public void close() {
-    // The interrupt status would skip the wait for the acknowledgements of connected clients.
+    // Clear the interrupt status, or closing would not wait for clients' acknowledgements.
     boolean interrupted = Thread.interrupted();
     try {
       close.run();

@@ -30,7 +30,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-// style: one lock orders all styles of receiving; splitting it would hide who wakes whom
+// style: one lock orders all ways to receive; a split would hide which thread wakes which
 /**
  * A consumer of an embedded broker. It takes messages from the subscription only on demand, so no
  * message waits here while another consumer of the group is idle. An unnamed subscription has no
@@ -128,13 +128,13 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     return options;
   }
 
-  /** Waits until the journal has recorded the state that counts a crash of this program. */
+  /** Waits until the journal has stored the state needed to count a crash of this program. */
   private void awaitJournal() {
     RecordedFuture recorded = afterRecorded(new RecordedFuture());
     try {
       recorded.await();
     } catch (BlipException | IllegalStateException e) {
-      // The journal is full or closed, or this is its own thread. A crash then goes uncounted.
+      // The journal is full or closed, or this is its thread. A crash is then not counted.
     }
   }
 
@@ -310,7 +310,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     return !taken.isEmpty();
   }
 
-  /** Takes more from the subscription, as far as the limit allows. */
+  /** Takes more messages from the subscription, up to the consumer's limit. */
   private int take(int max, boolean spinning) {
     signalled = false;
     long allowed = left - taken.size();

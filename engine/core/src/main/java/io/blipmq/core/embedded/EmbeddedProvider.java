@@ -26,7 +26,7 @@ public final class EmbeddedProvider implements BrokerProvider {
   @Override
   public Optional<BlipMQ> open(EmbeddedOptions options, BrokerSettings settings) {
     if (settings.listen().isPresent()) {
-      return Optional.empty(); // the server's provider opens it
+      return Optional.empty(); // the server module's provider opens brokers that listen on a port
     }
     Optional<MessageLog> log =
         options

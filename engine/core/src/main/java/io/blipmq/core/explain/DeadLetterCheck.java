@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 
 /** Finds dead letters that are pending, and that no group has acknowledged. */
 record DeadLetterCheck(EngineView engine) implements Check {
-  /** Letters may have to be read from the log, so only this many topics get their causes. */
+  /** Causes are reported for only this many topics, because finding them may read the log. */
   private static final int MAX_READ = 20;
 
   @Override
@@ -42,7 +42,7 @@ record DeadLetterCheck(EngineView engine) implements Check {
     return partition(count).map(engine.deadLetters()::countAcknowledged).orElse(0L);
   }
 
-  /** Describes a group's pending letters from one topic; reads some of them. */
+  /** Describes a group's pending dead letters from one topic; reads some of them. */
   Finding finding(PendingDeadLetters.Count count) {
     return finding(
         count,

@@ -5,7 +5,7 @@ import java.time.Duration;
 
 /** Names subscriptions and consumers in sentences. Stateless. */
 final class Names {
-  /** A subscription without an ack deadline has one of several years. */
+  /** A deadline above this means that there is none, which is stored as several years. */
   private static final Duration FOREVER = Duration.ofDays(365);
 
   private Names() {}

@@ -1,8 +1,8 @@
 package io.blipmq.core.port;
 
 /**
- * A thread that runs short tasks one after another. The log may write their appends on this same
- * thread once they are done, which spares a single append the wake-up of another thread.
+ * A thread that runs short tasks one after another. When the tasks are done, the log may write
+ * their appends on this thread, which saves waking the log's thread for a single append.
  */
 public interface EventLoopThread {
   /**

@@ -19,18 +19,18 @@ final class AckDeadlines extends Timeout {
   /** The deadline of a consumer that has none. */
   private static final long NEVER_NANOS = Duration.ofDays(3_650).toNanos();
 
-  /** A remote listener sends a sign of life each second, so a shorter silence means nothing. */
+  /** Remote consumers send a heartbeat each second, so a shorter silence means nothing. */
   private static final long MIN_SILENCE_NANOS = 5_000_000_000L;
 
-  /** A client gets at least this long to report a start, however short the deadline is. */
+  /** The least time that a client gets to report that it has started on a message. */
   private static final long MIN_BUFFER_NANOS = 1_000_000_000;
 
   private final ConsumerState consumer;
 
-  /** Whether only a deadline of the group's own applies, not the broker's default. */
+  /** Whether the broker's default deadline is disabled; one set on the group still applies. */
   boolean disabled;
 
-  /** Whether the consumer reports when it starts on a message, and sends signs of life. */
+  /** Whether the consumer reports when it starts on a message, and sends heartbeats. */
   boolean reported;
 
   /** How long the deadline of a started message is extended automatically; 0 for not at all. */
@@ -86,7 +86,7 @@ final class AckDeadlines extends Timeout {
   long dueNanos(UnackedMessage unacked) {
     long deadline = deadlineNanos();
     if (!unacked.started) {
-      // A buffer keeps its messages as long as its consumer keeps starting on them.
+      // Prefetched messages do not expire while the consumer keeps starting on new ones.
       return Math.max(unacked.sinceNanos, lastStartNanos) + Math.max(deadline, MIN_BUFFER_NANOS);
     }
     long extended = unacked.sinceNanos + extendUpToNanos;
@@ -98,7 +98,7 @@ final class AckDeadlines extends Timeout {
     return asked == null ? due : Math.max(due, asked);
   }
 
-  /** Returns the next message whose deadline has passed, which the caller takes out; or null. */
+  /** Returns the next message whose deadline has passed, or null. The caller removes it. */
   @Nullable UnackedMessage overdue(long now) {
     consumer.runs.expand();
     UnackedMessage unacked = oldest;
@@ -178,7 +178,7 @@ final class AckDeadlines extends Timeout {
 
   /**
    * Sets the timer for the oldest message. Settlements leave the timer alone, which keeps them
-   * cheap; it looks for the oldest message when it fires.
+   * cheap; the timer finds the oldest message again when it fires.
    */
   void rewatch() {
     timed = false;

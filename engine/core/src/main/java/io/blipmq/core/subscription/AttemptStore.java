@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * a restart and a change of leader. A message that succeeds at once has no entry, unless its group
  * has {@link KeptLeases}. Guarded by the subscription's lock.
  *
- * <p>A job that kills a program with an embedded broker kills the broker too, which cannot write
- * down the loss. So the table marks a group while it has embedded consumers. A start that finds the
- * mark records each of the next {@value #WATCHED_DELIVERIES} deliveries before the program gets it,
- * and the start after that knows which messages were running.
+ * <p>A job that kills a program with an embedded broker kills the broker too, which then cannot
+ * record the loss. So the table marks a group while it has embedded consumers. If the broker finds
+ * that mark at startup, it records each of the next {@value #WATCHED_DELIVERIES} deliveries before
+ * the program gets it. After another crash, it then knows which messages were running.
  */
 public final class AttemptStore {
   /** The table's name. Keys are {@code group/topic/partition/offset}, all numbers. */
@@ -29,10 +29,10 @@ public final class AttemptStore {
   private static final String EMBEDDED = "embedded";
   private static final int WATCHED_DELIVERIES = 4_096;
 
-  /** An entry that was read at the start, and whose message the cursor has not reached yet. */
+  /** An entry that was recovered at startup, and whose message the cursor has not reached yet. */
   record Restored(
       int attempt, long storedMillis, long dueMillis, Attempts attempts, @Nullable Holder holder) {
-    /** Returns what is left of its wait. No change of the wall clock makes that longer. */
+    /** Returns the remaining backoff. A change of the wall clock never makes it longer. */
     long waitMillis(EngineClock clock) {
       long now = clock.millis();
       long since = Math.max(now - storedMillis, clock.ageMillis(storedMillis, now));
@@ -41,10 +41,10 @@ public final class AttemptStore {
   }
 
   /**
-   * Who has a message of a group that keeps its leases.
+   * The holder of an in-flight message, in a group that keeps its leases across restarts.
    *
    * @param peer the protocol, as in {@link Leases.Terms}
-   * @param deadlineMillis its ack deadline, which begins again at the start
+   * @param deadlineMillis its ack deadline, which begins again after a restart
    * @param untilMillis the end of an extension, since 1970; 0 if there is none
    */
   record Holder(String peer, String owner, long deadlineMillis, long untilMillis) {}
@@ -54,7 +54,7 @@ public final class AttemptStore {
   private final String prefix;
   private final Map<Cursor, Map<Long, Restored>> restored = new HashMap<>(0);
 
-  /** The keys of settled messages: before the settlement is written, and while it is. */
+  /** The keys of settled messages: those not yet sent to the journal, and those being written. */
   private final List<String> settled = new ArrayList<>(0);
 
   private final List<String> recording = new ArrayList<>(0);
@@ -150,7 +150,7 @@ public final class AttemptStore {
     return entry;
   }
 
-  /** Stores a message's attempts, and when its wait is over. */
+  /** Stores a message's attempts, and the end of its backoff. */
   void store(UnackedMessage unacked, long waitNanos) {
     long now = subscription.services().millis();
     long due = waitNanos <= 0 ? 0 : now + waitNanos / 1_000_000;
@@ -158,7 +158,7 @@ public final class AttemptStore {
     write(unacked.cursor, unacked.offset, entry);
   }
 
-  /** Stores who has a message in flight. */
+  /** Stores the holder of an in-flight message. */
   void store(UnackedMessage unacked, Holder holder) {
     var entry =
         new Restored(
@@ -172,7 +172,7 @@ public final class AttemptStore {
     return restored.getOrDefault(cursor, Map.of()).containsKey(offset);
   }
 
-  /** Returns the offsets of the restored entries that were in flight before the start. */
+  /** Returns the offsets of the restored entries that were in flight before the restart. */
   List<Long> held(Cursor cursor) {
     return restored.getOrDefault(cursor, Map.of()).entrySet().stream()
         .filter(entry -> entry.getValue().holder() != null)
@@ -202,7 +202,7 @@ public final class AttemptStore {
     }
     boolean written = put(prefix(cursor) + offset, value.build());
     attempts.stored |= written;
-    // The cursor's next record follows this one, so waiting for that one covers both.
+    // Force a settlement record after this entry, so that waiting for that record covers both.
     subscription.changed(cursor);
     return written;
   }
@@ -212,26 +212,26 @@ public final class AttemptStore {
       table.put(key, value, Table.NOBODY);
       return true;
     } catch (BlipException.QueueFull e) {
-      // Without memory for the entry, only a restart forgets the attempts.
+      // There is no memory for the entry. The attempts are then lost only if the broker restarts.
       return false;
     }
   }
 
   /**
-   * A message has been settled. Its entry stays until the journal has the settlement, or a kill in
-   * between would give the message all its attempts again.
+   * Notes that a message was settled. Its entry stays until the journal has stored the settlement;
+   * otherwise a crash in between would reset the message's attempts.
    */
   void settled(Cursor cursor, long offset) {
     settled.add(prefix(cursor) + offset);
   }
 
-  /** The settlements so far are being written. */
+  /** Notes that the journal has begun to write the settlements so far. */
   void recording() {
     recording.addAll(settled);
     settled.clear();
   }
 
-  /** The journal has the settlements that were being written. */
+  /** Removes the entries of the settlements that the journal has now stored. */
   void recorded() {
     List<String> keys = List.copyOf(recording);
     recording.clear();
@@ -256,14 +256,14 @@ public final class AttemptStore {
     under(start).keySet().forEach(key -> table.remove(key, Table.NOBODY));
   }
 
-  /** An embedded consumer has attached. */
+  /** Notes that an embedded consumer has attached. */
   void embeddedAttached() {
     if (embeddedConsumers++ == 0) {
       put(prefix + EMBEDDED, Message.of(""));
     }
   }
 
-  /** An embedded consumer has left in an orderly way. */
+  /** Notes that an embedded consumer has closed normally. */
   void embeddedLeft() {
     if (--embeddedConsumers == 0) {
       table.remove(prefix + EMBEDDED, Table.NOBODY);

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * from the log.
  */
 final class Backlog {
-  /** Stands for an arrival number when no message can be read now. */
+  /** Returned instead of an arrival number when no message can be read now. */
   static final long UNREADABLE = -1;
 
   private final Cursor cursor;
@@ -40,7 +40,7 @@ final class Backlog {
   /** Messages created before this time are skipped, until the first newer one. */
   private long notBeforeMillis;
 
-  /** The creation time of the first unread message, noted when the backlog left memory. */
+  /** The creation time of the first unread message, noted when the backlog switched to the log. */
   private long leftCreatedMillis;
 
   Backlog(Cursor cursor, Partition partition) {
@@ -90,8 +90,8 @@ final class Backlog {
   }
 
   /**
-   * The arrival number of the next message. If that is {@link #UNREADABLE}, the cursor is looked at
-   * again when there is one.
+   * Returns the arrival number of the next message, or {@link #UNREADABLE}. In that case, the
+   * cursor is checked again when a message becomes readable.
    */
   long readableArrival() {
     if (backlog != null && backlog.shelvedArrival != UNREADABLE) {
@@ -108,12 +108,12 @@ final class Backlog {
     return UNREADABLE;
   }
 
-  /** A lower bound for the arrival of a message that cannot be read yet, if there is one. */
+  /** Returns a lower bound for the arrival number of a stored message that is not readable yet. */
   long awaitArrival() {
     return backlog == null ? partition.awaitArrival(cursor, position) : 0;
   }
 
-  /** Gives up its current page if pages take too much memory, because other cursors go first. */
+  /** Releases the current page if pages use too much memory; other cursors deliver first anyway. */
   void shelveIfCrowded() {
     BacklogReader reader = backlog;
     if (reader != null && reader.shelvedArrival == UNREADABLE && reader.isCrowded()) {
@@ -316,8 +316,9 @@ final class Backlog {
   }
 
   /**
-   * Holds or drops the messages before an offset. Stops at the first message that must not be
-   * dropped, which waits in memory or in the log with all later ones.
+   * Moves past the messages before an offset: keeps up to {@code mostHeld} of them for delivery,
+   * and drops the rest. Stops at the first message that must not be dropped, which waits in memory
+   * or in the log with all later ones.
    */
   private void holdOrDrop(long target, int mostHeld) {
     while (standsBefore(target)) {
@@ -339,7 +340,7 @@ final class Backlog {
     commit();
   }
 
-  /** Switches to reading from the log if it is too far behind to stay in memory. */
+  /** Switches to reading from the log if the cursor is too far behind to stay in memory. */
   void leaveMemory(MemoryPressure pressure) {
     long visible = partition.visible();
     if (backlog != null) {
@@ -372,8 +373,8 @@ final class Backlog {
   }
 
   /**
-   * Publishes its chunk, which keeps it in memory; looks its position up again if the chunk is
-   * gone.
+   * Announces the current chunk to the partition, which then keeps it in memory. If the chunk has
+   * already left memory, looks up the position again.
    */
   void enter() {
     commit();
@@ -397,7 +398,7 @@ final class Backlog {
     commit();
   }
 
-  /** Releases its page, because there is no consumer to deliver to. */
+  /** Releases the page read from the log, because there is no consumer to deliver to. */
   void rest() {
     walker.jump(Chunk.none(), walker.offset);
     commit();
@@ -412,7 +413,7 @@ final class Backlog {
     }
   }
 
-  /** Publishes the walker's position, and wakes the publishers that wait for room. */
+  /** Makes the walker's position visible to publishers, and wakes those that wait for room. */
   private void commit() {
     Chunk memory = backlog == null ? walker.chunk : null;
     if (walker.offset == position && memory == chunk) {

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-// style: the protocols' one handle on a subscription; the rules are in the classes that it calls
+// style: the protocols' single handle on a subscription; the classes it calls have the rules
 /**
  * A consumer attached to a subscription. Any thread.
  *
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * from this consumer can still be acknowledged until another consumer gets it.
  */
 public final class ConsumerState implements AutoCloseable {
-  /** Shared and never thrown, because each HTTP request closes a consumer. */
+  /** A shared instance, never thrown. Every HTTP request closes a consumer, so it must be cheap. */
   @SuppressWarnings("StaticAssignmentOfThrowable")
   private static final BlipException CLOSED =
       new BlipException.Closed("this consumer has been closed");
@@ -48,7 +48,9 @@ public final class ConsumerState implements AutoCloseable {
   final AckDeadlines inFlight = new AckDeadlines(this);
   final InFlightRuns runs = new InFlightRuns(this);
 
-  /** Cursors with messages that only this consumer may have. Guarded by the subscription's lock. */
+  /**
+   * Cursors whose messages are bound to this consumer by key. Guarded by the subscription's lock.
+   */
   final Set<Cursor> owed = new LinkedHashSet<>();
 
   /** The deliveries that the broker has taken back. Guarded by the subscription's lock. */
@@ -57,19 +59,16 @@ public final class ConsumerState implements AutoCloseable {
   private volatile boolean wasRevoked;
   private final @Nullable BitSet partitions;
 
-  /** The topics that it prefers, the most urgent first. */
+  /** The topics that this consumer prefers, the most urgent first. */
   final List<String> priority;
 
-  /**
-   * The consumer that holds the messages which this one polls; differs only for a {@link
-   * LeaseWaiter}.
-   */
+  /** The consumer that owns the messages polled here: this one, except in a {@link LeaseWaiter}. */
   ConsumerState holder = this;
 
-  /** Null unless its deliveries are leases. */
+  /** Null unless this consumer's deliveries are leases. */
   @Nullable LeaseOwner leaseOwner;
 
-  /** Null unless this consumer belongs to a connection, and its group has kept leases. */
+  /** Null unless this consumer belongs to a connection, and its group keeps leases on restart. */
   @Nullable DeliveryGate gate;
 
   /** The owner name under which {@link KeptLeases} records its deliveries; null until it does. */
@@ -80,29 +79,32 @@ public final class ConsumerState implements AutoCloseable {
   private @Nullable Worker worker;
   private @Nullable Pace pace;
 
-  /** Whether it has a suspect, and so gets nothing else. */
+  /** Whether this consumer holds a suspect (see {@link Attempts}), and so gets nothing else. */
   boolean hasSuspect;
 
-  /** Whether its last poll ended at a suspect that it could not take. */
+  /** Whether the last poll stopped at a suspect (see {@link Attempts}) that it could not take. */
   boolean refusedSuspect;
 
-  /** Whether it has let a suspect expire, which suggests that it waits for a whole batch. */
+  /**
+   * Whether this consumer let a suspect (see {@link Attempts}) expire, which suggests that it waits
+   * for a whole batch before it answers.
+   */
   boolean answersInBatches;
 
-  /** Whether it was refused a message because of those that it has in flight. */
+  /** Whether this consumer was refused a message because of those that it has in flight. */
   private boolean throttled;
 
   /** The latest message in flight that was followed by a delivery at QoS 0. */
   private @Nullable UnackedMessage beforeAtMostOnce;
 
-  /** The number of messages in flight that must be recorded in the journal before they run. */
+  /** The number of in-flight messages that the journal must record before they may run. */
   private final AtomicInteger watched = new AtomicInteger();
 
-  /** Completes when the dead letters that it has caused are stored; null if none is under way. */
+  /** Completes when this consumer's dead letters are stored; null if none is being stored. */
   private final AtomicReference<@Nullable CompletableFuture<?>> deadLetters =
       new AtomicReference<>();
 
-  /** Whether one of its deadlines has passed, so that its acknowledgements may be late. */
+  /** Whether this consumer has missed a deadline, so that its acknowledgements may be late. */
   boolean wasOverdue;
 
   boolean oneRequest;
@@ -111,11 +113,11 @@ public final class ConsumerState implements AutoCloseable {
   long creditBytes;
   boolean byBytes;
 
-  /** Written under the lock. */
+  /** Why the consumer ended; null while it is active. Written under the lock. */
   volatile @Nullable BlipException ended;
 
   private record Revocation(Cursor cursor, long offset) {
-    /** Stands for the whole cursor. */
+    /** The offset that reports the removal of the whole cursor. */
     static final long GONE = -1;
   }
 
@@ -129,7 +131,7 @@ public final class ConsumerState implements AutoCloseable {
     options.partitions().forEach(number -> Objects.requireNonNull(this.partitions).set(number));
   }
 
-  /** Returns whether it reads only some partitions. */
+  /** Returns whether this consumer reads only some partitions. */
   boolean hasPartitionFilter() {
     return partitions != null;
   }
@@ -139,15 +141,14 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /**
-   * Makes each message that leaves flight return its credit, whether it was settled or not.
-   * Deliveries at QoS 0 return none. For receivers that take only as many messages as they are
-   * asked for.
+   * Returns a message's credit automatically when it is settled or taken back. Deliveries at QoS 0
+   * return none. For receivers that take only as many messages as they are asked for.
    */
   public void refill() {
     subscription.lock.run(() -> refills = true);
   }
 
-  /** Makes it part of a worker. If that worker is lost, the loss counts against its messages. */
+  /** Assigns this consumer to a worker. If the worker is lost, that counts against its messages. */
   public void join(Worker whose) {
     subscription.lock.run(() -> {
       if (ended == null) {
@@ -159,22 +160,25 @@ public final class ConsumerState implements AutoCloseable {
     });
   }
 
-  /** Whether it runs in the broker's own process, and so does not outlive a restart. */
+  /** Whether this consumer runs in the broker's own process, and so does not outlive a restart. */
   boolean isEmbedded() {
     return worker != null && worker.isEmbedded();
   }
 
-  /** A request has no connection to lose, so its silence is the only sign that its worker died. */
+  /**
+   * Whether a missed deadline counts as a lost worker. An HTTP request has no connection to lose,
+   * so silence is the only sign that its worker died.
+   */
   boolean isLostAtDeadline() {
     return leaseOwner != null && leaseOwner.process != null && subscription.countsLostWorkers();
   }
 
   /**
-   * Takes over deliveries that its worker was running before the broker started, if the group has
+   * Takes over deliveries that its worker was running before the broker restarted, if the group has
    * kept them. That costs no credit. Other deliveries to that worker go back to the group.
    *
    * @return completes on any thread, with the number of each delivery's cursor, or 0 for a delivery
-   *     that it does not have in flight again
+   *     that could not be resumed
    */
   public CompletableFuture<List<Integer>> resume(List<Running> running) {
     return subscription.keptLeases().resume(this, running);
@@ -183,7 +187,7 @@ public final class ConsumerState implements AutoCloseable {
   /** A delivery that a worker has from an earlier connection. */
   public record Running(String topic, int partition, long offset, int attempt) {}
 
-  /** Marks it as a single request, whose client is expected to come back. */
+  /** Marks this consumer as a single request, whose client is expected to come back. */
   public void forOneRequest() {
     subscription.lock.run(() -> {
       oneRequest = true;
@@ -191,12 +195,12 @@ public final class ConsumerState implements AutoCloseable {
     });
   }
 
-  /** Disables its ack deadline, unless its group has a deadline of its own. */
+  /** Disables this consumer's ack deadline, unless one was set on its group. */
   public void disableDeadline() {
     subscription.lock.run(() -> inFlight.disabled = true);
   }
 
-  /** Limits its messages in flight by how quickly it answers, see {@link Pace}. */
+  /** Limits the messages in flight by how quickly this consumer answers; see {@link Pace}. */
   public void pace() {
     subscription.lock.run(() -> pace = new Pace(this, subscription));
   }
@@ -208,7 +212,7 @@ public final class ConsumerState implements AutoCloseable {
     subscription.lock.run(() -> inFlight.reported = true);
   }
 
-  /** Notes a sign of life. */
+  /** Notes a heartbeat from the client. */
   public void alive() {
     subscription.lock.run(() -> inFlight.lastReportNanos = subscription.services().nanos());
   }
@@ -224,7 +228,7 @@ public final class ConsumerState implements AutoCloseable {
     return subscription.settle(this, cursor, from, to, Disposition.START);
   }
 
-  /** Like {@link #started}, and ends their extensions. */
+  /** Like {@link #started}, and also cancels any deadline extensions of these messages. */
   public int restart(int cursor, long from, long to) {
     return subscription.settle(this, cursor, from, to, Disposition.RESTART);
   }
@@ -248,19 +252,20 @@ public final class ConsumerState implements AutoCloseable {
     return subscription.settle(this, List.of(delivery), Disposition.Extend.by(time));
   }
 
-  /** Returns whether it has this attempt of a message in flight. */
+  /** Returns whether this consumer has this attempt of a message in flight. */
   public boolean isInFlight(Delivery delivery) {
     return subscription.isInFlight(this, delivery);
   }
 
-  /** Returns whether a message that it has taken must not run until {@link #afterRecorded}. */
+  /** Returns whether a polled message must not run until {@link #afterRecorded} has completed. */
   public boolean isWatched() {
     return watched.get() > 0;
   }
 
   /**
-   * Takes back its credit, and the messages that it has not started, as if they had never been
-   * delivered. They stay if a message at QoS 0 came after one of them, which would overtake it.
+   * Takes back this consumer's credit, and returns its unstarted messages as if they had never been
+   * delivered. They stay if a QoS 0 message was delivered after one of them, because returning them
+   * would change the order.
    */
   public void release() {
     subscription.lock.run(() -> {
@@ -294,7 +299,7 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /**
-   * Allows it to take this many more messages and payload bytes.
+   * Allows this consumer to take this many more messages and payload bytes.
    *
    * @param bytes 0 in every call if bytes are not limited
    */
@@ -302,7 +307,7 @@ public final class ConsumerState implements AutoCloseable {
     subscription.addCredit(this, messages, bytes);
   }
 
-  /** Sets the name that reports show for it. */
+  /** Sets the name that reports show for this consumer. */
   public void peer(Supplier<String> name) {
     peer = name;
   }
@@ -317,7 +322,7 @@ public final class ConsumerState implements AutoCloseable {
     qos = most;
   }
 
-  /** How many more messages it may take. */
+  /** Returns how many more messages this consumer may take. */
   public long credit() {
     return subscription.lock.call(() -> credit);
   }
@@ -373,7 +378,7 @@ public final class ConsumerState implements AutoCloseable {
     return subscription.settle(this, cursor, from, to, new Disposition.Retry(delayMillis, reason));
   }
 
-  /** Gives back a message that never reached a worker; that is no failed attempt. */
+  /** Gives back a message that never reached a worker, without counting a failed attempt. */
   public void giveBack(int cursor, long offset) {
     subscription.settle(this, cursor, offset, offset, new Disposition.GiveBack(false));
   }
@@ -404,8 +409,8 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /**
-   * Calls the listener once the journal has all settlements so far, which may be at once. A message
-   * that this consumer has given up on is settled only after its dead letter is stored.
+   * Calls the listener once the journal has stored all settlements so far, which may be at once. A
+   * message that this consumer has given up on is settled only after its dead letter is stored.
    */
   public void afterRecorded(RecordedListener listener) {
     CompletableFuture<?> letters = deadLetters.get();
@@ -436,25 +441,25 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /**
-   * Returns why it has ended, if it has: it was closed, its topic or group was deleted, or the
-   * broker is shutting down.
+   * Returns why this consumer has ended, if it has: it was closed, its topic or group was deleted,
+   * or the broker is shutting down.
    */
   public Optional<BlipException> ended() {
     return Optional.ofNullable(ended);
   }
 
-  /** Returns how many messages it has in flight. */
+  /** Returns how many messages this consumer has in flight. */
   public int unsettled() {
     return subscription.lock.call(inFlight::size);
   }
 
-  /** Detaches it, and returns its unsettled messages to the subscription. Idempotent. */
+  /** Detaches this consumer, and returns its unsettled messages to the subscription. Idempotent. */
   @Override
   public void close() {
     subscription.detach(this, CLOSED);
   }
 
-  /** Returns its status; the subscription's lock is held. */
+  /** Returns this consumer's status. Requires the subscription's lock. */
   Status status() {
     long now = subscription.services().nanos();
     Duration since =
@@ -484,8 +489,8 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /**
-   * Returns whether it may take a suspect now. If so, it gets nothing else until the suspect
-   * leaves.
+   * Returns whether this consumer may take a suspect (see {@link Attempts}) now. If so, it gets
+   * nothing else while it holds the suspect.
    */
   boolean admitSuspect() {
     if (leaseOwner != null) {
@@ -511,16 +516,16 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** The deadline of a message in its buffer has passed: the whole buffer goes back, in order. */
+  /** Takes back all unstarted messages, in order, because the deadline of one has passed. */
   void bufferExpired(UnackedMessage first) {
-    // Count an attempt unless the consumer is known to be busy: its report of a start may be on the
-    // way.
+    // Count an attempt unless the consumer is known to be busy with other messages. It may have
+    // started on one of these, with the report still on its way.
     giveBackBuffer(
         inFlight.lastReportNanos > first.sinceNanos
             || inFlight.all().stream().anyMatch(unacked -> unacked.started));
   }
 
-  /** Takes back the messages that it has not started. If they are untouched, that is no attempt. */
+  /** Takes back the unstarted messages; counts no attempt if they are {@code untouched}. */
   private void giveBackBuffer(boolean untouched) {
     List<UnackedMessage> buffer = inFlight.all();
     buffer.removeIf(unacked -> unacked.started);
@@ -531,7 +536,7 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** Returns its messages in flight to the subscription, after it has ended. */
+  /** Returns the in-flight messages to the subscription, after this consumer has ended. */
   void leave() {
     if (gate != null) {
       gate.cancel();
@@ -539,7 +544,8 @@ public final class ConsumerState implements AutoCloseable {
     Worker whose = worker;
     boolean lost = whose != null && whose.isLost() && subscription.countsLostWorkers();
     List<UnackedMessage> all = inFlight.all();
-    // Fail the last message of a key first; otherwise an earlier one takes it back uncounted.
+    // Fail a key's last message first. Failing an earlier one would take the later ones back
+    // without counting the loss against them.
     all.sort(Comparator.comparingLong(unacked -> lost ? -unacked.offset : unacked.offset));
     for (UnackedMessage unacked : all) {
       if (lost) {
@@ -559,7 +565,7 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** Returns whether nothing has to be timed or recorded for each of its deliveries by itself. */
+  /** Whether deliveries may go into {@link InFlightRuns}: none needs its own timer or record. */
   boolean takesRuns() {
     AttemptStore store = subscription.attempts();
     return leaseOwner == null
@@ -608,7 +614,7 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** Removes a message from flight; unless the consumer has settled it, that is a revocation. */
+  /** Removes an in-flight message, and reports it as revoked unless this consumer settled it. */
   void removeInFlight(UnackedMessage unacked, boolean byItself) {
     inFlight.remove(unacked);
     if (unacked == beforeAtMostOnce) {
@@ -633,7 +639,7 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** Returns the credit of messages that have left flight, and lets it take more. */
+  /** Returns the credit of messages that are no longer in flight, so that more can be taken. */
   void leftFlight(int count) {
     boolean hadCredit = credit > 0;
     credit += refills ? count : 0;
@@ -724,7 +730,7 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
-  /** Learns whether settlements were recorded. Called once, by any thread, and must not block. */
+  /** Is told whether settlements were recorded. Called once, by any thread, and must not block. */
   public interface RecordedListener {
     /** The settlements are in the journal, or do not need to be. */
     void recorded();

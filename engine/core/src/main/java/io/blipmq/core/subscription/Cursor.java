@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-// style: where a subscription and a partition meet; its parts live in files of their own
+// style: joins a subscription to a partition; its parts are already separate classes
 /**
  * A subscription's position in one partition: its unread, unsettled and settled messages. Guarded
  * by the subscription's lock, except for the {@link PartitionReader} methods that publishers call.
@@ -40,7 +40,7 @@ public final class Cursor extends PartitionReader {
   private final boolean deadLetters;
 
   /**
-   * Whether it tracks its settled offsets: for the journal, or because they are settled one by one.
+   * Whether settled offsets are tracked: for the journal, or for discarding dead letters singly.
    */
   private final boolean keepsSettled;
 
@@ -51,37 +51,38 @@ public final class Cursor extends PartitionReader {
   private int countedRanges;
 
   /**
-   * Unread offsets below this one may be settled: before a restart or a seek back, or out of turn.
+   * Unread offsets below this one may already be settled: before a restart, before a seek back, or
+   * ahead of the cursor's position.
    */
   private long recoveredEnd;
 
   /**
-   * The offset where it began or was last moved to; {@link #beforeOrigin} says why it skipped the
-   * rest.
+   * The offset at which the cursor began or was last moved; {@link #beforeOrigin} is the reason for
+   * skipping the earlier ones.
    */
   private long origin;
 
   private MessageStatus.Reason beforeOrigin = MessageStatus.Reason.BEFORE_START;
 
-  /** The offsets that it has skipped; null if there are none. */
+  /** The offsets that the cursor has skipped; null if there are none. */
   private @Nullable PassedOver passedOver;
 
-  /** It has read or skipped every offset from this one up to its position. */
+  /** The cursor has read or skipped every offset from this one up to its position. */
   private volatile long start;
 
   /** For a dead-letter topic, the offset below which everything is settled. */
   private volatile long settledTo;
 
-  /** Whether its position matches the settlements that were recovered from the journal. */
+  /** Whether the position matches the settlements that were recovered from the journal. */
   private boolean placed = true;
 
-  /** Whether it is in the dispatcher's queue of cursors that may have messages. */
+  /** Whether the cursor is in the dispatcher's queue of cursors that may have messages. */
   boolean ready;
 
-  /** Whether nobody has polled it since the dispatcher's timer was set. */
+  /** Whether no consumer has polled the cursor since the dispatcher's timer was set. */
   boolean ignored;
 
-  /** Null unless its subscription delivers in the order of arrival. */
+  /** The cursor's place in the merge; null unless the subscription delivers in arrival order. */
   ArrivalMerge.@Nullable Head head;
 
   /** Whether the last delivery ended because the consumer had no room or no credit. */
@@ -103,7 +104,7 @@ public final class Cursor extends PartitionReader {
     backlog.moveTo(readPosition);
   }
 
-  /** Its number within the subscription, from 1. */
+  /** Returns the cursor's number within the subscription, starting at 1. */
   public int id() {
     return id;
   }
@@ -178,7 +179,7 @@ public final class Cursor extends PartitionReader {
     return !taken.isFull() && backlog.awaitMore();
   }
 
-  /** Called once the partition knows this cursor, and so keeps the chunks that it will read. */
+  /** Called once the partition has registered this cursor, and so keeps its chunks in memory. */
   void followed() {
     backlog.enter();
   }
@@ -219,7 +220,10 @@ public final class Cursor extends PartitionReader {
     }
   }
 
-  /** Counts settled ranges as state, since a restart needs them too. Rounds down, to save work. */
+  /**
+   * Charges the settled ranges to the memory for state, since a restart needs them too. Rounds the
+   * count down, to save work.
+   */
   private void countRanges(int ranges) {
     int rounded = ranges - ranges % RANGES_COUNTED_TOGETHER;
     if (rounded != countedRanges) {
@@ -228,25 +232,22 @@ public final class Cursor extends PartitionReader {
     }
   }
 
-  /** An offset has been delivered before the backlog came to it. */
+  /** Notes that an offset was delivered ahead of the cursor's position. */
   void takenAhead(long offset) {
     recoveredEnd = Math.max(recoveredEnd, offset + 1);
   }
 
-  /** Whether an offset may have been taken or settled before the backlog came to it. */
+  /** Whether an offset may have been delivered or settled ahead of the cursor's position. */
   boolean isOutOfTurn(long offset) {
     return offset < recoveredEnd;
   }
 
-  /**
-   * Returns whether it belongs to the group through which operators resend and discard dead
-   * letters.
-   */
+  /** Whether this cursor belongs to the broker's group that tracks pending dead letters. */
   private boolean isDeadLetterDesk() {
     return deadLetters && subscription.name().equals(DeadLetters.RESENDING);
   }
 
-  /** Settles a range of unread offsets, and leaves the unread offsets before it. */
+  /** Settles a range of unread offsets; the unread offsets before the range stay unsettled. */
   void settleAhead(long from, long to) {
     recoveredEnd = Math.max(recoveredEnd, to);
     settleOffsets(from, to);
@@ -256,7 +257,7 @@ public final class Cursor extends PartitionReader {
     subscription.look(this);
   }
 
-  /** Settles offsets wherever they are; returns how many were not settled before. */
+  /** Settles a range of offsets in any state; returns how many were not settled before. */
   long discard(long from, long to) {
     long count = taken.discard(from, to);
     long first = Math.max(from, backlog.position());
@@ -407,7 +408,8 @@ public final class Cursor extends PartitionReader {
   /**
    * Returns the effect of a seek.
    *
-   * @param all from this offset on, every message is delivered; before it, only the unsettled ones
+   * @param all from this offset on, every message would be delivered; before it, only unsettled
+   *     ones
    */
   private SeekPreview preview(long to, long all, long end) {
     if (keepsSettled) {
@@ -419,8 +421,8 @@ public final class Cursor extends PartitionReader {
   }
 
   /**
-   * Moves back to an offset, or as close to it as possible. Before the topic's history, only this
-   * cursor's unsettled messages are sure to exist, so the others stay settled.
+   * Moves back to an offset, or as close to it as possible. Before the topic's retained history,
+   * only this cursor's unsettled messages are sure to exist, so the others there stay settled.
    */
   private void goBack(long offset, long notBeforeMillis) {
     long kept = partition.firstKept();
@@ -493,8 +495,8 @@ public final class Cursor extends PartitionReader {
   }
 
   /**
-   * Ends recovery. Looks its position up again even if it seems right: a checkpoint may have moved
-   * the partition on, and the offsets in between are in the log, not a gap.
+   * Ends recovery. Looks up the position again even if it seems right: a checkpoint may have
+   * advanced the partition, and the offsets in between are then in the log, not a gap.
    */
   void recovered() {
     if (!placed) {
@@ -528,7 +530,7 @@ public final class Cursor extends PartitionReader {
     subscription.look(this);
   }
 
-  // ---- numbers
+  // ---- statistics
 
   /** Returns the offset below which everything is settled. */
   long committed() {
@@ -557,9 +559,7 @@ public final class Cursor extends PartitionReader {
         : backlog.count() + taken.count();
   }
 
-  /**
-   * Returns the lag up to an offset, without unconfirmed messages and those settled out of turn.
-   */
+  /** Returns the lag before an offset, without unconfirmed messages and those settled ahead. */
   long unsettledBefore(long end) {
     long from = backlog.position();
     long to = Math.max(from, Math.min(end, partition.visible()));
@@ -577,7 +577,7 @@ public final class Cursor extends PartitionReader {
     return oldest == 0 || (first != 0 && first < oldest) ? first : oldest;
   }
 
-  // ---- timers and dead letters, by any thread without a lock
+  // ---- timers and dead letters: called by any thread, without a lock
 
   void backoffOver(UnackedMessage unackedMessage) {
     subscription.lock.run(() -> taken.backoffOver(unackedMessage));
@@ -591,7 +591,7 @@ public final class Cursor extends PartitionReader {
     subscription.lock.run(() -> taken.deadLetterRefused(unackedMessage));
   }
 
-  // ---- the partition's calls, by any thread without a lock
+  // ---- called by the partition: any thread, without a lock
 
   @Override
   protected void wake() {

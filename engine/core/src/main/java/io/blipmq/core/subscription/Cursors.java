@@ -42,8 +42,9 @@ final class Cursors {
   }
 
   /**
-   * Adds a new cursor to the arrival order. Only a set of filters has that order, and only from its
-   * second cursor on, because the first cursor's earlier messages precede all others.
+   * Adds a new cursor to the {@link ArrivalMerge}. Only a subscription with a set of filters has a
+   * merge, and only from its second cursor on, because the first cursor's earlier messages precede
+   * all others.
    *
    * @return the merge, if this cursor has started it
    */

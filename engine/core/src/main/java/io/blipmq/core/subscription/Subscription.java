@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-// style: one lock over one state; its parts live in files of their own
+// style: one lock guards all of this state; its parts are already separate classes
 /**
  * A subscription: cursors over the partitions of its topics, shared by its consumers. Any thread.
  *
@@ -41,7 +41,7 @@ public final class Subscription {
   /** The memory charged for a consumer and its state in the connection, in bytes. */
   public static final long CONSUMER_BYTES = 512;
 
-  /** A consumer may linger only if the subscription has at most this many cursors. */
+  /** {@link ConsumerState#pollAndLinger} takes effect only with at most this many cursors. */
   private static final int MAX_LINGERING = 4;
 
   private final Identity identity;
@@ -67,7 +67,7 @@ public final class Subscription {
   private volatile boolean keepsLeases;
   private volatile GroupSettings own = GroupSettings.unchanged();
 
-  /** The released messages in the current poll, which were counted at their first delivery. */
+  /** How many messages of this poll were released unstarted earlier, and so already counted. */
   private int deliveredAgain;
 
   private MessageFilter filter;
@@ -109,12 +109,12 @@ public final class Subscription {
     return identity.group().orElse("#" + id());
   }
 
-  /** Returns whether it is a group. */
+  /** Returns whether this subscription is a group. */
   public boolean named() {
     return identity.group().isPresent();
   }
 
-  /** Returns whether its settlements are written to the journal. */
+  /** Returns whether this subscription's settlements are written to the journal. */
   boolean durable() {
     return recorder != null;
   }
@@ -127,12 +127,12 @@ public final class Subscription {
     return settings;
   }
 
-  /** Returns the settings that it has of its own. */
+  /** Returns the settings that were set on this subscription, without the defaults. */
   public GroupSettings ownSettings() {
     return own;
   }
 
-  /** Returns its own settings, and the broker's defaults for the rest. */
+  /** Returns this subscription's own settings, with the broker's defaults for the rest. */
   public GroupSettings settingsInForce() {
     SubscriptionSettings now = settings;
     return own.withAckDeadline(now.ackDeadline())
@@ -141,7 +141,7 @@ public final class Subscription {
         .withMaxLostWorkers(now.maxLostWorkers());
   }
 
-  /** Replaces its own settings; they apply at once. */
+  /** Replaces this subscription's own settings; they apply at once. */
   public void alter(GroupSettings replacement) {
     lock.run(() -> {
       own = replacement;
@@ -151,7 +151,7 @@ public final class Subscription {
     });
   }
 
-  /** Keeps the attempts of failed messages in a table, if it is a group with a journal. */
+  /** Keeps the attempts of failed messages in a table, if this is a group with a journal. */
   public void storeAttemptsIn(Table table) {
     lock.run(
         () -> attempts = durable() && !pattern().isEmpty() ? new AttemptStore(this, table) : null);
@@ -168,7 +168,7 @@ public final class Subscription {
     }
   }
 
-  /** Returns whether its running jobs stay with their workers through a restart. */
+  /** Returns whether running jobs stay with their workers across a restart. */
   public boolean keepsLeases() {
     return keepsLeases;
   }
@@ -237,7 +237,7 @@ public final class Subscription {
   }
 
   /**
-   * Returns the leases of the protocol that the terms name.
+   * Returns the leases of the protocol named in the terms.
    *
    * @param wanted the settings that apply if a lease owner is the first consumer
    */
@@ -250,22 +250,22 @@ public final class Subscription {
     });
   }
 
-  /** Returns a protocol's leases, which that protocol may not have asked for yet. */
+  /** Returns a protocol's leases, and creates them if the protocol has not asked for them yet. */
   Leases leases(String peer) {
     return leases.computeIfAbsent(peer, absent -> new Leases(this, peer, () -> defaults));
   }
 
-  /** Returns its cursor in a partition, or null; the lock is held. */
+  /** Returns the cursor for a partition, or null. Requires the lock. */
   @Nullable Cursor cursor(String topic, int partition) {
     return cursors.of(topic, partition);
   }
 
-  /** Returns its cursors; the lock is held. */
+  /** Returns the cursors. Requires the lock. */
   List<Cursor> cursors() {
     return cursors.all();
   }
 
-  /** Returns its cursor in a partition, or null; the lock is held. */
+  /** Returns the cursor for a partition, or null. Requires the lock. */
   @Nullable Cursor cursor(Partition partition) {
     return cursors.of(partition);
   }
@@ -275,7 +275,7 @@ public final class Subscription {
     dispatcher.pageSettled();
   }
 
-  /** Returns whether an unsettled message has been delivered since the start. */
+  /** Returns whether an unsettled message has been delivered since the broker started. */
   public boolean wasDelivered(Partition partition, long offset) {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
@@ -331,7 +331,9 @@ public final class Subscription {
     return taken;
   }
 
-  /** Gives each message in its consumers' runs an entry. The lock is held. */
+  /**
+   * Creates an entry for each message in the consumers' {@link InFlightRuns}. Requires the lock.
+   */
   void expandRuns() {
     consumers.forEach(consumer -> consumer.runs.expand());
   }
@@ -340,7 +342,10 @@ public final class Subscription {
     stalls.polled = byRequests;
   }
 
-  /** Signals the consumers that stopped at a suspect, since they may take the messages after it. */
+  /**
+   * Signals the consumers that were blocked by a suspect (see {@link Attempts}), now that it has
+   * left the queue and they may take the messages after it.
+   */
   void suspectLeftQueue() {
     for (ConsumerState consumer : consumers) {
       if (consumer.refusedSuspect) {
@@ -361,7 +366,7 @@ public final class Subscription {
     dispatcher.stopWaiting(consumer);
   }
 
-  /** Returns its lag divided among its consumers; the lock is held. */
+  /** Returns the lag divided by the number of consumers. Requires the lock. */
   long lagPerConsumer() {
     return lag() / Math.max(1, consumers.size());
   }
@@ -514,7 +519,7 @@ public final class Subscription {
     }
   }
 
-  /** Calls the listener once the journal has all settlements so far, which may be at once. */
+  /** Calls the listener once the journal has stored all settlements so far; maybe at once. */
   public void afterRecorded(ConsumerState.RecordedListener listener) {
     lock.run(() -> {
       if (recorder == null || recorder.isRecorded(listener)) {
@@ -523,7 +528,7 @@ public final class Subscription {
     });
   }
 
-  /** Returns a future that completes when the letter is stored and its message settled. */
+  /** Publishes a dead letter; completes once it is stored and the original is settled. */
   CompletableFuture<?> sendDeadLetter(
       UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
     String owner = DeadLetters.owner(this);
@@ -561,9 +566,7 @@ public final class Subscription {
     look(cursors.all().getFirst());
   }
 
-  /**
-   * Returns the next offset to read in a partition; negative if it does not read that partition.
-   */
+  /** Returns the next offset to read in a partition; negative if there is no cursor for it. */
   public long position(Partition partition) {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
@@ -571,7 +574,7 @@ public final class Subscription {
     });
   }
 
-  /** Returns whether it has read all messages of its topics. */
+  /** Returns whether this subscription has read all messages of its topics. */
   public boolean isCaughtUp() {
     return lock.call(cursors::areCaughtUp);
   }
@@ -586,7 +589,7 @@ public final class Subscription {
     }
   }
 
-  /** The partitions it reads, in the order of topics and numbers. */
+  /** Returns the partitions that this subscription reads, ordered by topic and number. */
   public List<Partition> partitions() {
     return lock.call(() -> cursors.inOrder().stream().map(Cursor::partition).toList());
   }
@@ -620,8 +623,8 @@ public final class Subscription {
   }
 
   /**
-   * Settles offsets (the last one exclusive) wherever they are: unread, in flight with any
-   * consumer, or waiting for a retry. Returns how many were not settled before.
+   * Settles a range of offsets in any state: unread, in flight with any consumer, or waiting for a
+   * retry. The end is exclusive. Returns how many were not settled before.
    */
   public long discard(Partition partition, long from, long to) {
     return lock.call(() -> {
@@ -726,7 +729,7 @@ public final class Subscription {
     stalls.end();
   }
 
-  /** Returns its lag, and how long it has been stalled or without consumers. */
+  /** Returns the lag, and how long this subscription has been stalled or without consumers. */
   public Progress progress() {
     return lock.call(() -> stalls.progress(cursors.all(), consumers));
   }
@@ -755,12 +758,12 @@ public final class Subscription {
     });
   }
 
-  /** Returns the memory of the messages that it has read and not settled, in bytes. */
+  /** Returns the memory of the messages that have been read and not settled, in bytes. */
   public long heldBytes() {
     return lock.call(() -> cursors.all().stream().mapToLong(one -> one.taken.heldBytes()).sum());
   }
 
-  /** Returns whether the messages that it gives up on go to a dead-letter topic. */
+  /** Returns whether messages that are given up on go to a dead-letter topic. */
   public boolean keepsDeadLetters() {
     return settings.deadLetters();
   }
@@ -770,7 +773,7 @@ public final class Subscription {
     return lock.call(() -> consumers.stream().mapToLong(one -> one.inFlight.size()).sum());
   }
 
-  /** Returns its counters and positions for one topic. */
+  /** Returns this subscription's counters and positions for one topic. */
   public SubscriptionStats stats(BrokerTopic topic) {
     return lock.call(() -> new SubscriptionReport(this, cursors.of(topic), consumers).of(topic));
   }
@@ -785,7 +788,7 @@ public final class Subscription {
     return waitingBefore(Long.MAX_VALUE);
   }
 
-  /** Like {@link #waiting}, but leaves out the unread messages from an offset on. */
+  /** Like {@link #waiting}, but does not count unread messages at or after {@code end}. */
   public long waitingBefore(long end) {
     return lock.call(() -> {
       long waiting = 0;
@@ -830,7 +833,7 @@ public final class Subscription {
     });
   }
 
-  /** How many separate ranges it has settled above its first unsettled offset. */
+  /** Returns how many separate ranges are settled above the first unsettled offset. */
   public int settledRanges(Partition partition) {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
@@ -867,7 +870,7 @@ public final class Subscription {
 
   /** Publishes to a dead-letter topic. Called without locks. */
   public interface DeadLetterPublisher {
-    /** Publishes a letter, and creates the topic if it is missing. The listener gets the result. */
+    /** Publishes a dead letter, creating the topic if needed. The listener gets the result. */
     void send(String topic, Message letter, PublishListener listener);
   }
 }

@@ -75,7 +75,7 @@ final class UnackedMemory {
     return deferredBytes > 0;
   }
 
-  /** Counts a message of a run towards {@link #chargeDeferred}; false if it needs an entry. */
+  /** Defers a message's charge until {@link #chargeDeferred}; false if it cannot join a run. */
   boolean defer(Message message) {
     if (MemoryBudget.isChargedOnce(message)) {
       return false;

@@ -18,14 +18,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-// style: the states of an entry; splitting them would hide the order of its steps
+// style: one state machine; splitting it would hide the order of its steps
 /**
  * The messages that a cursor has read and not settled. Guarded by the subscription's lock.
  *
  * <p>An entry is pending, in flight, waiting for its backoff, or on its way to the dead letters. A
- * pending entry is in {@code held} if the overflow policy kept it, in a lane if it has a key, and
- * otherwise in {@code returned}. Pending entries go out lowest offset first. An entry that is
- * acknowledged while it is in {@code returned} stays there as settled, and is skipped. {@code
+ * pending entry is in {@code held} if the overflow policy kept it, in {@link KeyLanes} if it has a
+ * key, and otherwise in {@code returned}. Pending entries go out lowest offset first. An entry that
+ * is acknowledged while it is in {@code returned} stays there as settled, and is skipped. {@code
  * unsettled} has every entry that was ever delivered. Messages in {@link InFlightRuns} have no
  * entry yet, so a lookup that may concern them goes through {@link #expanded}.
  *
@@ -45,14 +45,14 @@ final class UnackedMessages {
   private final KeyLanes lanes;
   private final UnackedMemory memory;
 
-  /** How many messages are in flight in the consumers' runs. */
+  /** How many messages are in the consumers' {@link InFlightRuns}. */
   private int inRuns;
 
   private final ArrayDeque<UnackedMessage> held = new ArrayDeque<>(1);
   private final PriorityQueue<UnackedMessage> returned =
       new PriorityQueue<>(1, (a, b) -> Long.compare(a.offset, b.offset));
 
-  /** Null while there are none. */
+  /** The entries that were taken ahead of the backlog's position; null while there are none. */
   private @Nullable NavigableMap<Long, UnackedMessage> ahead;
 
   UnackedMessages(Cursor cursor, Subscription subscription) {
@@ -82,7 +82,7 @@ final class UnackedMessages {
     memory.chargeDeferred();
   }
 
-  /** Settles messages that have left a run. The end is exclusive. */
+  /** Settles messages that were acknowledged in {@link InFlightRuns}. The end is exclusive. */
   void runAccepted(long from, long to, long messageBytes) {
     inRuns -= (int) (to - from);
     subscription.answered();
@@ -99,7 +99,7 @@ final class UnackedMessages {
     enter(unacked);
   }
 
-  /** Returns the delivered entries, after giving one to each message in a run. */
+  /** Returns the delivered entries, after creating one for each message in {@link InFlightRuns}. */
   private OffsetMap expanded() {
     if (inRuns > 0) {
       subscription.expandRuns();
@@ -118,14 +118,15 @@ final class UnackedMessages {
     return lanes.hasOwned(consumer);
   }
 
-  /** Whether a new message of that key may go to a consumer at once. */
+  /** Whether a new message with this key may be delivered to the consumer at once. */
   boolean passes(String key, ConsumerState consumer) {
     return lanes.passes(key, consumer);
   }
 
   /**
-   * Returns whether it must stop reading new messages for now. The cursor becomes ready again when
-   * a message is settled, or when the broker's maintenance finds that others have freed memory.
+   * Returns whether the cursor must stop reading new messages for now. The cursor becomes ready
+   * again when a message is settled, or when the broker's maintenance finds that others have freed
+   * memory.
    */
   boolean isFull() {
     return memory.isBeyondShare() || lanes.pending() >= MAX_PARKED;
@@ -240,7 +241,10 @@ final class UnackedMessages {
     }
   }
 
-  /** An entry that was taken ahead has no TTL deadline, so its topic is asked instead. */
+  /**
+   * Whether an entry's TTL has ended. An entry that was taken ahead of the backlog has no TTL
+   * deadline, so its topic is asked instead.
+   */
   private boolean hasExpired(UnackedMessage unacked) {
     return unacked.deadlineNanos == 0
         ? cursor.isOutOfTurn(unacked.offset) && cursor.brokerTopic().isExpired(unacked.message)
@@ -299,10 +303,10 @@ final class UnackedMessages {
     }
   }
 
-  // ---- out of turn
+  // ---- deliveries ahead of the backlog's position
 
   /**
-   * Delivers one given message, regardless of its turn, its key and its backoff.
+   * Delivers one specific message, regardless of delivery order, its key and its backoff.
    *
    * @param sink must accept it
    * @return false if it is settled or in flight, has expired, or is not for this subscription
@@ -333,7 +337,7 @@ final class UnackedMessages {
     return unacked.state != UnackedMessage.State.IN_FLIGHT && offer(unacked, consumer, sink);
   }
 
-  /** Gives a message that was in flight before the start back to its holder, ahead of its turn. */
+  /** Returns a message to its holder from before the restart, ahead of the backlog's position. */
   void restoreAhead(long offset, Message message) {
     AttemptStore store = subscription.attempts();
     if (offset >= cursor.position() && store != null && store.isRestored(cursor, offset)) {
@@ -366,19 +370,19 @@ final class UnackedMessages {
         || unacked.state == UnackedMessage.State.WAITING;
   }
 
-  /** Whether an offset was taken before the backlog came to it, and is not settled. */
+  /** Whether an offset was taken ahead of the backlog's position, and is not settled. */
   boolean isAhead(long offset) {
     return ahead != null && ahead.containsKey(offset);
   }
 
-  /** Returns how many entries that were taken ahead lie before an offset. */
+  /** Counts the entries before an offset that were taken ahead of the backlog's position. */
   int aheadBefore(long offset) {
     return ahead == null ? 0 : ahead.size() - ahead.tailMap(offset, true).size();
   }
 
   /**
-   * Returns the first offset of a range that was taken ahead and has not come back, or else its
-   * end.
+   * Returns the first offset in a range that was taken ahead of the backlog and has not been given
+   * back; the end of the range if there is none.
    */
   long firstHeldAhead(long from, long to) {
     if (ahead != null) {
@@ -391,7 +395,7 @@ final class UnackedMessages {
     return to;
   }
 
-  /** Queues the pending entries that were taken ahead, once the backlog has passed them. */
+  /** Queues the pending entries that were taken ahead of the backlog, once it has passed them. */
   void reached(long position) {
     while (ahead != null && ahead.firstKey() < position) {
       UnackedMessage unacked = ahead.firstEntry().getValue();
@@ -431,7 +435,7 @@ final class UnackedMessages {
     subscription.keptLeases().delivered(unacked);
   }
 
-  /** Moves an entry in flight to another consumer; that is no new attempt. */
+  /** Moves an in-flight entry to another consumer, without counting a new attempt. */
   void transfer(UnackedMessage unacked, ConsumerState consumer) {
     Objects.requireNonNull(unacked.consumer).removeInFlight(unacked, true);
     unacked.consumer = consumer;
@@ -449,8 +453,8 @@ final class UnackedMessages {
   }
 
   /**
-   * Restores a message that failed or was in flight before the start, with its attempts and its
-   * wait.
+   * Restores a message that failed or was in flight before the restart, with its attempts and its
+   * remaining backoff.
    *
    * @return false if the journal knows nothing about it
    */
@@ -483,9 +487,9 @@ final class UnackedMessages {
     return true;
   }
 
-  // ---- what becomes of it
+  // ---- settling and taking back
 
-  /** Applies an action to a consumer's deliveries in an inclusive range; returns to how many. */
+  /** Applies an action to a consumer's deliveries in an inclusive range; returns their number. */
   int dispose(ConsumerState consumer, long from, long to, ConsumerState.Disposition disposition) {
     boolean oneEntry = from == to && unsettled.get(from) != null;
     int done = oneEntry ? 0 : consumer.runs.dispose(cursor, from, to, disposition);
@@ -592,7 +596,7 @@ final class UnackedMessages {
         && unacked.attempt == attempt;
   }
 
-  /** Takes an entry out of flight, out of its backoff, or out of its lane. */
+  /** Removes an entry from its consumer, from its backoff, or from its key's queue. */
   private void withdraw(UnackedMessage unacked, boolean byConsumer) {
     switch (unacked.state) {
       case IN_FLIGHT -> leaveFlight(unacked, false, byConsumer);
@@ -622,7 +626,7 @@ final class UnackedMessages {
     }
   }
 
-  /** Takes an entry back at once, if it is still in flight. That is no failed attempt. */
+  /** Takes an entry back at once if it is still in flight, without counting a failed attempt. */
   void giveBackIfInFlight(UnackedMessage unacked) {
     if (unacked.state != UnackedMessage.State.IN_FLIGHT) {
       return;
@@ -755,7 +759,7 @@ final class UnackedMessages {
     }
   }
 
-  /** Makes all delivered entries pending at once. That is no failed attempt. */
+  /** Makes all delivered entries pending at once, without counting a failed attempt. */
   void takeBack() {
     for (UnackedMessage unacked : delivered()) {
       if (unacked.state == UnackedMessage.State.IN_FLIGHT
@@ -830,7 +834,8 @@ final class UnackedMessages {
 
   // ---- dead letters
   /**
-   * Gives up on an entry that has left flight; its key waits until the dead letter is stored.
+   * Makes a dead letter of an entry that is no longer in flight; its key waits until the dead
+   * letter is stored.
    *
    * @param asker the consumer whose settlement this is; null if the broker gives up by itself
    */
@@ -879,7 +884,7 @@ final class UnackedMessages {
     }
   }
 
-  // ---- all of it
+  // ---- all entries
 
   /** Forgets all entries, and releases their memory. */
   void clear() {
@@ -924,7 +929,7 @@ final class UnackedMessages {
     return held.size() + unsettled.size() + inRuns + lanes.neverDelivered();
   }
 
-  /** When the oldest was created, in milliseconds since 1970; 0 if there is none. */
+  /** Returns the oldest message's creation time, in milliseconds since 1970; 0 if none. */
   long oldestCreatedMillis() {
     List<UnackedMessage> all = new ArrayList<>(delivered());
     all.addAll(held);

@@ -7,9 +7,9 @@
  *      │                   │             ├─ Backlog ◀─ BacklogReader ◀── MessageLog, if far behind
  *      │  settle             │             ├─ KeyLanes      one consumer at a time for each key
  *      ▼                     │             ├─ UnackedMessages: offset ▶ UnackedMessage, in flight or waiting
- *   UnackedMessage states    │             └─ SettledOffsets: what the journal is told
+ *   UnackedMessage states    │             └─ SettledOffsets: recorded in the journal
  *                            ├─ SettlementRecorder ──▶ MessageLog
- *                            └─ KeptLeases ──▶ AttemptStore     who has what, across a restart
+ *                            └─ KeptLeases ──▶ AttemptStore     keeps leases across a restart
  *
  *   ConsumerState ──▶ InFlightRuns     first deliveries, until they need an UnackedMessage
  *
@@ -24,8 +24,8 @@
  * </pre>
  *
  * <p>One lock for each subscription; consumers poll on their own threads. A subscription may call a
- * partition while it holds its lock, never the other way round. What may call out (dead letters,
- * other consumers' signals) is done after unlocking.
+ * partition while it holds its lock, never the other way round. Calls to other components (dead
+ * letters, other consumers' signals) are made after unlocking.
  */
 @NullMarked
 package io.blipmq.core.subscription;

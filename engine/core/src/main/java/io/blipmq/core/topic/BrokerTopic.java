@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-// style: the one handle of a topic, for publishers, administration and recovery
+// style: the single handle of a topic, for publishers, administration and recovery
 /**
  * A topic: its partitions, its options, and the entry point for publishers. Any thread. Callers may
  * keep the handle. After an explicit deletion, publishing fails with topic not found; after an
@@ -48,7 +48,7 @@ public final class BrokerTopic implements TopicEntry {
 
   private volatile TopicOrigin origin;
 
-  /** When it last stored a deduplication id, in milliseconds since 1970; 0 for never. */
+  /** When the topic last stored a deduplication id, in milliseconds since 1970; 0 for never. */
   private volatile long dedupMillis;
 
   /** Creates an empty topic. */
@@ -80,7 +80,7 @@ public final class BrokerTopic implements TopicEntry {
     return name;
   }
 
-  /** Returns how it was created, which decides whether it can be deleted automatically. */
+  /** Returns how the topic was created, which decides whether it can be deleted automatically. */
   public TopicOrigin origin() {
     return origin;
   }
@@ -89,7 +89,7 @@ public final class BrokerTopic implements TopicEntry {
     return firstOffset;
   }
 
-  /** Returns the record that recreates it, for a checkpoint. */
+  /** Returns the record that recreates the topic, for a checkpoint. */
   public LogRecord.TopicCreated created() {
     return new LogRecord.TopicCreated(
         id, name, options, origin, firstOffset, dedupMillis, settings());
@@ -118,7 +118,7 @@ public final class BrokerTopic implements TopicEntry {
     return partitions.get(partition).firstInMemory();
   }
 
-  /** Whether a subscription reads it, connected or not. Takes no lock. */
+  /** Whether any subscription reads the topic, with or without consumers. Takes no lock. */
   public boolean isSubscribed() {
     for (Partition partition : partitions) {
       if (partition.isFollowed()) {
@@ -244,7 +244,7 @@ public final class BrokerTopic implements TopicEntry {
   /** Publishes messages as a unit, in a partition that {@link #partition} has chosen. */
   public void publish(Partition partition, Publication publication, PublishListener listener) {
     Publication open = publication.fromPublisher();
-    // Dead letters were accepted once, and the broker has added headers since.
+    // Dead letters skip the size check: they passed it before the broker added its headers.
     if (!hasDeadLetters() && Admission.refuseTooLarge(rules.sizeLimit(), open, listener)) {
       return;
     }
@@ -271,12 +271,12 @@ public final class BrokerTopic implements TopicEntry {
     }
   }
 
-  /** Notes that it stored a deduplication id at that time, in milliseconds since 1970. */
+  /** Notes when the topic stored a deduplication id, in milliseconds since 1970. */
   public void gotDedupId(long millis) {
     dedupMillis = Math.max(dedupMillis, millis);
   }
 
-  /** Forwards a publication that missed this closed topic to the next topic of the same name. */
+  /** Forwards a publication for this expired topic to a new topic with the same name. */
   void forward(Publication publication, PublishListener listener) {
     Partition partition;
     try {
@@ -326,7 +326,7 @@ public final class BrokerTopic implements TopicEntry {
     return delayed;
   }
 
-  /** Whether a delayed message or a deduplication id prevents its automatic deletion. */
+  /** Whether a delayed message or a deduplication id prevents the topic's automatic deletion. */
   boolean isHeld() {
     return !delayed.isNone() || (dedupMillis != 0 && rules.dedup().isLive(dedupMillis));
   }
@@ -376,7 +376,7 @@ public final class BrokerTopic implements TopicEntry {
     return name.startsWith(DEAD_LETTERS);
   }
 
-  /** Returns its own retention, or the broker's default. */
+  /** Returns the topic's own retention, or the broker's default. */
   Retention retention() {
     return options
         .retention()
@@ -412,8 +412,8 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   /**
-   * Returns the age of a message of this topic. The broker's own timestamps stand still after the
-   * clock was set back, so such a jump says nothing about their age.
+   * Returns the age of a message of this topic. Timestamps that the broker assigns stand still
+   * after the clock is set back, so for them the age never exceeds the plain difference in time.
    */
   long ageMillis(long createdMillis, long nowMillis) {
     long age = services.clock().ageMillis(createdMillis, nowMillis);
@@ -422,7 +422,7 @@ public final class BrokerTopic implements TopicEntry {
         : Math.min(age, Math.max(0, nowMillis - createdMillis));
   }
 
-  /** Returns a test for creation times that are more than an age ago. */
+  /** Returns a predicate for creation times that are older than {@code ageMillis}. */
   LongPredicate olderThan(long ageMillis) {
     if (services.clock().isReplaying()) {
       return createdMillis -> false;
@@ -519,7 +519,7 @@ public final class BrokerTopic implements TopicEntry {
     return this;
   }
 
-  /** Exempts it from automatic deletion. */
+  /** Exempts the topic from automatic deletion. */
   void declare() {
     origin = TopicOrigin.DECLARED;
   }
@@ -555,7 +555,7 @@ public final class BrokerTopic implements TopicEntry {
     }
   }
 
-  /** Marks it as deleted, and ends its readers and waiting publishers. */
+  /** Marks the topic as deleted, and ends its readers and waiting publishers. */
   public void delete() {
     deleted = true;
     partitions.forEach(Partition::delete);
@@ -573,13 +573,13 @@ public final class BrokerTopic implements TopicEntry {
     }
   }
 
-  /** Returns its delivery and drop counters, which are created on first use. */
+  /** Returns the topic's delivery and drop counters, which are created on first use. */
   public TrafficCounters tally() {
     TrafficCounters made = trafficCounters;
     return made != null ? made : makeTally();
   }
 
-  /** Returns its counters if they have been created. */
+  /** Returns the topic's counters if they have been created. */
   public Optional<TrafficCounters> counted() {
     return Optional.ofNullable(trafficCounters);
   }
@@ -593,7 +593,10 @@ public final class BrokerTopic implements TopicEntry {
     return made;
   }
 
-  /** Samples the counters for the rates; call it regularly. A topic with one message needs none. */
+  /**
+   * Samples the counters for the rates; call it regularly. Creates no counters for a topic that has
+   * had at most one message.
+   */
   public void note() {
     if (trafficCounters != null || published() > 1) {
       tally().note(this::published, services.nanos());
@@ -618,7 +621,7 @@ public final class BrokerTopic implements TopicEntry {
     return rates.publishedPerSecond() + rates.deliveredPerSecond();
   }
 
-  /** Returns the number of its delayed messages. */
+  /** Returns the number of delayed messages for this topic. */
   public long delayed() {
     return delayed.waiting();
   }

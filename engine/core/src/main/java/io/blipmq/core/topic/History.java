@@ -9,9 +9,9 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The old end of a partition: which messages are still there for late subscribers, and which of
- * those are in memory. Guarded by the partition's lock, except for {@link #firstKept}, which any
- * thread reads.
+ * The oldest part of a partition: which messages are kept for late subscribers, and which of those
+ * are in memory. Guarded by the partition's lock, except for {@link #firstKept}, which any thread
+ * reads.
  *
  * <pre>
  *          firstKept            head            visible
@@ -43,7 +43,7 @@ final class History {
   /** Without a configured retention, the log keeps no history before this offset. */
   private volatile long evicted;
 
-  /** The end of the last chunk that has left memory and has messages in the log. */
+  /** The end offset of the last chunk that has left memory and whose messages are in the log. */
   private long logEnd;
 
   /** When the last message before {@code logEnd} was created, or a later time. */
@@ -120,7 +120,7 @@ final class History {
 
   /**
    * Returns the index entries for a checkpoint, including those of chunks in memory. Without a
-   * configured retention, the last entry is at the last offset, so that a start knows when the
+   * configured retention, the last entry is at the last offset, so that recovery knows when the
    * whole history has expired.
    */
   List<Long> allLandmarks(long next) {

@@ -28,10 +28,10 @@ public final class MemoryBudget {
 
   private static final long MIN_FREE_BYTES = 8 << 10;
 
-  /** From this size on, counting a message's holders costs little beside delivering it. */
+  /** From this message size on, counting a message's holders is cheap compared to delivering it. */
   private static final int SHARED_BYTES = 16 << 10;
 
-  /** Messages are compared by identity. */
+  /** How many readers hold each large message; messages are compared by identity. */
   private final Map<Message, Integer> holders = new ConcurrentHashMap<>();
 
   private final long configuredLimit;
@@ -40,7 +40,7 @@ public final class MemoryBudget {
   /** The configured limit, or more while recovered state leaves no room below that. */
   private volatile long limit;
 
-  /** The lowest state since a start that found it above its share; otherwise 0. */
+  /** If recovered state exceeded its share: the lowest size of the state since. Otherwise 0. */
   private volatile long recoveredState;
 
   private final AtomicLong retained = new AtomicLong();
@@ -53,7 +53,7 @@ public final class MemoryBudget {
     this(limitBytes, 0);
   }
 
-  /** Creates one where so many bytes of retained messages do not count towards the state's half. */
+  /** Creates a budget. The allowance for retained messages does not count as state. */
   public MemoryBudget(long limitBytes, long retainedAllowanceBytes) {
     this.configuredLimit = limitBytes;
     this.limit = limitBytes;
@@ -159,8 +159,8 @@ public final class MemoryBudget {
   }
 
   /**
-   * Like {@link #checkState}, for a topic or retained message: these get no room above recovered
-   * state.
+   * Like {@link #checkState}, for a topic or retained message. These may not use the extra room
+   * that is left above oversized recovered state.
    */
   public void checkContent(long bytes, String what) {
     checkState(bytes, what, 0);
@@ -244,12 +244,12 @@ public final class MemoryBudget {
     return configuredLimit / 2 + Math.min(retained.get(), retainedAllowance);
   }
 
-  /** Returns the limit for state that helps to free state, which is an eighth higher. */
+  /** Returns the raised limit, an eighth higher, for state that is added in order to free state. */
   public long overdraftBytes() {
     return stateLimitBytes() + configuredLimit / 16;
   }
 
-  /** Adds state up to {@link #overdraftBytes}. One thread at a time: under the registry lock. */
+  /** Runs an action that may add state up to {@link #overdraftBytes}. Needs the registry lock. */
   public <T> T overdraw(Supplier<T> add) {
     overdrawing = Thread.currentThread();
     try {
@@ -259,12 +259,12 @@ public final class MemoryBudget {
     }
   }
 
-  /** Whether state is so short that idle topics should be deleted early. */
+  /** Whether the memory for state is so short that idle topics should be deleted early. */
   public boolean isStateShort() {
     return state.get() > stateLimitBytes() - configuredLimit / 16;
   }
 
-  /** Whether so little is left that a topic with a few readers may not fit. */
+  /** Whether so little memory for state is left that a topic with a few readers may not fit. */
   public boolean isStateFull() {
     return stateLimitBytes() - state.get() < Math.max(stateLimitBytes() / 200, MIN_FREE_BYTES);
   }

@@ -17,7 +17,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantLock;
 
-// style: one state machine, from admission to the journal's answer
+// style: one state machine, from admission to the journal's confirmation
 /**
  * Appends messages to a partition. Any thread; the publisher holds the partition's lock only while
  * it stores references.
@@ -37,7 +37,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * position names. Only offsets of QoS 0 messages that no group has settled can be assigned again.
  */
 final class PartitionAppender {
-  /** The outcomes of a publication other than its first offset. */
+  /** Negative result codes, returned instead of a publication's first offset. */
   private static final long PENDING = -1;
 
   private static final long WAITING = -2;
@@ -62,7 +62,7 @@ final class PartitionAppender {
 
   private volatile boolean publishersWait;
 
-  /** The partition's end when it first refused a publisher, and that time; guarded by the lock. */
+  /** The end offset and the time at which a publisher was first refused. Guarded by the lock. */
   private long refusedAt = -1;
 
   private long refusedNanos;
@@ -240,7 +240,7 @@ final class PartitionAppender {
     if (append.withdrawn) {
       return NOT_TRIED;
     }
-    // The log's answer needs the lock, so it cannot overtake these steps.
+    // The log's callback needs the lock, so it cannot run before these steps.
     put(messages, waitedNanos, arrival);
     chain.counted(messages.size(), false);
     chain.published(messages.size());
@@ -255,7 +255,7 @@ final class PartitionAppender {
     }
   }
 
-  /** The arrival of the first publication that waits for the journal, or 0. Under the lock. */
+  /** Returns the arrival number of the first unconfirmed publication, or 0. Requires the lock. */
   long pendingArrival() {
     return pending.isEmpty() ? 0 : pending.getFirst().arrival;
   }
@@ -267,7 +267,7 @@ final class PartitionAppender {
     } else if (outcome == PENDING) {
       endAnswered();
     } else if (outcome == WAITING) {
-      // A reader may have made room just before it could see that this publisher waits.
+      // Check again: a reader may have made room just before this publisher was queued.
       roomMade();
     } else {
       services.budget().release(cost);
@@ -399,7 +399,7 @@ final class PartitionAppender {
     partition.show(pending.isEmpty() ? chain.next() : pending.getFirst().first);
   }
 
-  /** The journal's answer to a publication. */
+  /** A publication that waits for the journal, and receives the outcome. */
   private final class PendingAppend implements MessageLog.AppendListener {
     final long first;
     final long arrival;
@@ -447,7 +447,7 @@ final class PartitionAppender {
     }
   }
 
-  /** Handles the answers that the log gave within an append, now that the lock is free. */
+  /** Handles the outcomes that the log reported within an append, now that the lock is free. */
   private void endAnswered() {
     Runnable answer = answeredAtOnce.poll();
     while (answer != null) {

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
  * and the next append wakes it once. The partition calls these methods without holding a lock.
  */
 public abstract class PartitionReader {
-  /** Whether it is among the partition's waiting readers; owned by Partition. */
+  /** Whether this reader is among the waiting readers. Only the partition changes it. */
   final AtomicBoolean waiting = new AtomicBoolean();
 
   @Nullable PartitionReader nextWaiting;
 
-  /** Whether it has stopped reading; owned by Partition. */
+  /** Whether this reader has stopped reading. Only the partition changes it. */
   volatile boolean gone;
 
   /**
@@ -25,8 +25,8 @@ public abstract class PartitionReader {
   boolean idle;
 
   /**
-   * A publication is being stored, after {@link Partition#awaitArrival} found none. Unlike the
-   * other methods, this one is called under the partition's lock, and must not take any.
+   * Called when a publication is being stored, after {@link Partition#awaitArrival} found none.
+   * Unlike the other methods, this one is called under the partition's lock, and must not take any.
    */
   protected void arrived() {}
 
@@ -60,8 +60,8 @@ public abstract class PartitionReader {
   protected abstract void enforce(MemoryPressure memoryPressure);
 
   /**
-   * The first offset that it has read or skipped, or else its position; {@code Long.MAX_VALUE} if
-   * its reading does not affect what is kept. Any thread.
+   * The first offset that this reader has read or skipped, or else its position; {@code
+   * Long.MAX_VALUE} if its reading does not affect what is kept. Any thread.
    */
   protected abstract long start();
 
@@ -76,7 +76,7 @@ public abstract class PartitionReader {
     return false;
   }
 
-  /** Whether it may still ask the log for something between two offsets, both included. */
+  /** Whether this reader may still read an inclusive range of offsets from the log. */
   protected abstract boolean needs(long first, long last);
 
   /**

@@ -9,9 +9,10 @@ import io.blipmq.api.ErrorCode;
  */
 public interface PublishListener {
   /**
-   * Accepted.
+   * Reports that the publication was accepted.
    *
-   * @param firstOffset of the first message, or {@link io.blipmq.api.Confirmation#UNKNOWN_OFFSET}
+   * @param firstOffset the offset of the first message, or {@link
+   *     io.blipmq.api.Confirmation#UNKNOWN_OFFSET}
    */
   void confirmed(int partition, long firstOffset, int count, Durability durability);
 
@@ -33,6 +34,6 @@ public interface PublishListener {
    */
   default void placed(long firstOffset, int count) {}
 
-  /** Not accepted; the text says what to do. */
+  /** Reports that the publication was refused; the text says what to do. */
   void refused(ErrorCode code, String message);
 }

@@ -50,10 +50,10 @@ public record TopicRules(
 
   /** Decides how long the log keeps dead letters that a group has acknowledged. Any thread. */
   public interface DeadLetterRetention {
-    /** Returns who still needs such letters between two offsets, both included. */
+    /** Returns how strongly acknowledged dead letters in an inclusive range are still needed. */
     LogNeeds.Need needOfAcknowledged(Partition letters, long first, long last);
 
-    /** Gives up such letters before an offset, because the log needs their space. */
+    /** Evicts acknowledged dead letters before an offset, because the log needs their space. */
     void evictAcknowledged(Partition letters, long before);
   }
 }

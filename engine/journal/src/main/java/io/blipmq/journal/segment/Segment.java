@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
  * only the record's own pages, and not the file's size and block map too. A sparse file would not
  * help, because its blocks are allocated during the sync.
  *
- * <p>The steps keep starts quick and small journals small. Only the policies that sync before they
+ * <p>The steps keep startup quick and small journals small. Only the policies that sync before they
  * confirm preallocate; the others would write everything to the disk twice. They {@link #pad}
  * instead.
  */
@@ -137,7 +137,7 @@ public final class Segment {
     file.close();
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // the writer alone changes it
+  @SuppressWarnings("NonAtomicVolatileUpdate") // only the writer changes it
   private void changed() {
     changes++;
   }

@@ -13,8 +13,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * A topic of an embedded broker in memory, through the public interface, at QoS 0; one unnamed
- * subscription for each consumer, which holds publishers back and loses nothing.
+ * An in-memory topic of an embedded broker, used through the public API at QoS 0. Each consumer has
+ * an unnamed subscription that blocks publishers and loses nothing.
  */
 final class BlipChannel implements Channel {
   private static final Duration LONG = Duration.ofDays(1);

@@ -13,9 +13,9 @@ final class BlockingQueueChannel implements Channel {
   private final ConsumerThreads consumers = new ConsumerThreads();
 
   /**
-   * Opens it.
+   * Opens the channel.
    *
-   * @param take how many a consumer takes at once, at the most
+   * @param take the most messages that a consumer takes at once
    */
   BlockingQueueChannel(
       Workload workload, Tally[] tallies, IntFunction<BlockingQueue<byte[]>> kind, int take) {

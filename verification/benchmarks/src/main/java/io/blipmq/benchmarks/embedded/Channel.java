@@ -1,9 +1,9 @@
 package io.blipmq.benchmarks.embedded;
 
-/** Something that carries messages from publishers to consumers, each of which gets all. */
+/** Carries messages from publishers to consumers; every consumer gets every message. */
 interface Channel {
   /**
-   * Publishes as that publisher; waits while a consumer is too far behind.
+   * Publishes as the publisher with this index; waits while a consumer is too far behind.
    *
    * @param messages how many, a multiple of the workload's batch
    */
@@ -12,7 +12,7 @@ interface Channel {
   /** Ends the consumers. */
   void close() throws InterruptedException;
 
-  /** How a channel is made: with the consumers' tallies, and its consumers running. */
+  /** Opens a channel with the consumers' counters, and starts its consumers. */
   @FunctionalInterface
   interface Opening {
     Channel open(Workload workload, Tally[] tallies);

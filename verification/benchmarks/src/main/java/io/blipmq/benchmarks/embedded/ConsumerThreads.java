@@ -7,7 +7,7 @@ import java.util.List;
 final class ConsumerThreads {
   private final List<Thread> threads = new ArrayList<>();
 
-  /** What a consumer does again and again. */
+  /** One step of a consumer, which its thread repeats. */
   @FunctionalInterface
   interface Turn {
     void run() throws InterruptedException;
@@ -24,7 +24,7 @@ final class ConsumerThreads {
                   turn.run();
                 }
               } catch (InterruptedException _) {
-                // that is the end
+                // an interrupt ends the thread
               }
             }));
   }

@@ -6,7 +6,7 @@ import com.lmax.disruptor.dsl.Disruptor;
 import com.lmax.disruptor.dsl.ProducerType;
 import com.lmax.disruptor.util.DaemonThreadFactory;
 
-/** LMAX Disruptor: one handler for each consumer; what is copied is copied into the ring. */
+/** LMAX Disruptor, with one handler for each consumer. Copied payloads go into the ring. */
 final class DisruptorChannel implements Channel {
   private final Workload workload;
   private final byte[] payload;

@@ -18,9 +18,9 @@ import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
 /**
- * Runs every product on every workload in turns, each in a JVM of its own, and prints a table:
+ * Runs every product on every workload, alternating, each in a JVM of its own, and prints a table:
  * {@code <rounds> <seconds an iteration> [workload,… [product,…]]}. Nothing is asserted, but a
- * channel that loses a message never ends, and ours fails when an offset is missing.
+ * channel that loses a message never ends, and BlipMQ's fails when an offset is missing.
  */
 final class EmbeddedFigures {
   private static final int ITERATIONS = 3;
@@ -39,7 +39,7 @@ final class EmbeddedFigures {
     this.iterationMillis = (long) (seconds * 1_000);
   }
 
-  /** Deliveries a second, and bytes allocated for each. */
+  /** Deliveries per second, and the bytes allocated for each. */
   private record Figure(double rate, double bytes) {}
 
   public static void main(String[] arguments) throws RunnerException {

@@ -23,7 +23,7 @@ public enum Product {
 
   final String title;
 
-  /** Whether a consumer that waits leaves the processor to others. */
+  /** Whether a waiting consumer parks, instead of spinning. */
   final boolean parks;
 
   Product(String title, boolean parks) {

@@ -33,7 +33,7 @@ final class Rig {
         channel.publish(publisher, workload.messages);
       }
     } catch (InterruptedException _) {
-      // that is the end
+      // an interrupt ends the thread
     }
   }
 

@@ -5,10 +5,7 @@ import java.util.List;
 import java.util.function.IntFunction;
 import org.jctools.queues.MessagePassingQueue;
 
-/**
- * A queue of JCTools for each consumer, which spins while it has nothing, and gives way to others
- * of its core now and then.
- */
+/** A JCTools queue for each consumer. An idle consumer spins, and yields now and then. */
 final class SpinningQueueChannel implements Channel {
   private static final int SPINS = 100;
 
@@ -31,7 +28,7 @@ final class SpinningQueueChannel implements Channel {
     }
   }
 
-  // Spinning is what is measured here; on a machine with few cores it must give way to get on.
+  // Spinning is what is measured, but on a machine with few cores it must yield to make progress.
   @SuppressWarnings("ThreadPriorityCheck")
   private static int pause(int spins) {
     if (spins < SPINS) {

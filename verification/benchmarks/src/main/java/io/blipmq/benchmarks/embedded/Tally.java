@@ -3,8 +3,8 @@ package io.blipmq.benchmarks.embedded;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Counts what one consumer gets. {@link #received} by the consumer's thread only; the latch is set
- * while the consumer has nothing to get.
+ * Counts the messages that one consumer gets. Only the consumer's thread calls {@link #received};
+ * {@link #expect} is called while no message is in flight.
  */
 final class Tally {
   private final int payloadBytes;
@@ -15,13 +15,13 @@ final class Tally {
     this.payloadBytes = payloadBytes;
   }
 
-  /** Before an exchange: counts the latch down when that many have come. */
+  /** Prepares an exchange: the latch is counted down after this many messages. */
   void expect(long messages, CountDownLatch latch) {
     left = messages;
     done = latch;
   }
 
-  /** A message has come. */
+  /** Counts a received message. */
   void received(int bytes) {
     if (bytes != payloadBytes) {
       throw new IllegalStateException("got " + bytes + " bytes instead of " + payloadBytes);

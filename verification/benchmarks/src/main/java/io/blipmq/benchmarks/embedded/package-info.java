@@ -10,7 +10,7 @@
  *                                                      Tally           ◀── SubmissionChannel
  * </pre>
  *
- * A product comes in by implementing {@link io.blipmq.benchmarks.embedded.Channel} and by a line in
+ * To add a product, implement {@link io.blipmq.benchmarks.embedded.Channel} and add a line to
  * {@link io.blipmq.benchmarks.embedded.Product}. Publishers run on threads of the rig, consumers on
  * threads of the channel; both live as long as the channel.
  */

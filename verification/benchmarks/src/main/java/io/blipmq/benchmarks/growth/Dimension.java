@@ -10,7 +10,7 @@ import io.blipmq.api.Topic;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What there is more and more of. All in memory, at QoS 0, 16 bytes a message. */
+/** The quantity that a benchmark scales up. All run in memory, at QoS 0, with 16-byte messages. */
 enum Dimension {
   TOPICS("topics, each with a subscription; published to in turns", 100_000) {
     @Override
@@ -83,12 +83,12 @@ enum Dimension {
 
   abstract Stage stage(BlipMQ broker, int size) throws InterruptedException;
 
-  /** How many deliveries a message makes. */
+  /** Returns how many deliveries one message causes. */
   int deliveries(int size) {
     return 1;
   }
 
-  /** Keeps the latest few messages and is never read. */
+  /** Returns the options of a subscription that keeps only the latest few messages. */
   private static SubscribeOptions forgetful() {
     return SubscribeOptions.unnamed()
         .withQos(QoS.AT_MOST_ONCE)
@@ -96,7 +96,7 @@ enum Dimension {
         .withCapacity(16);
   }
 
-  /** Publishes to the topics in turns. */
+  /** Publishes to the topics round-robin. */
   private static final class Published implements Stage {
     private final List<Topic> topics;
     private int next;
@@ -112,7 +112,7 @@ enum Dimension {
     }
   }
 
-  /** Publishes, and takes the message by whichever consumer's turn it is. */
+  /** Publishes a message, and receives it through the next consumer in rotation. */
   private static final class Taken implements Stage {
     private final Topic topic;
     private final List<Consumer> consumers;

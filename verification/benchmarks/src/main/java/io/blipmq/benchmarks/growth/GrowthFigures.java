@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** Prints what a message costs at each size of each dimension: {@code <rounds> <seconds>}. */
+/** Prints the cost of a message at each size of each dimension: {@code <rounds> <seconds>}. */
 final class GrowthFigures {
-  /** Messages between two looks at the clock. */
+  /** The number of messages between two readings of the clock. */
   private static final int STRIDE = 64;
 
   private GrowthFigures() {}
@@ -38,7 +38,7 @@ final class GrowthFigures {
     return IntStream.iterate(1, size -> size <= dimension.most, size -> size * 10).boxed().toList();
   }
 
-  /** Nanoseconds for each message, over about that time. */
+  /** Returns the nanoseconds per message, measured for about the given time. */
   private static double cost(Stage stage, long nanos) throws InterruptedException {
     long start = System.nanoTime();
     long messages = 0;

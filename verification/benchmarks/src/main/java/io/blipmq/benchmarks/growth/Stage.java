@@ -1,6 +1,6 @@
 package io.blipmq.benchmarks.growth;
 
-/** A broker with so much of something, on which one message more can be done. For one thread. */
+/** A broker that is set up at one size of a {@link Dimension}. Used by one thread. */
 @FunctionalInterface
 interface Stage {
   /** Publishes a message, and receives it where the dimension says so. */

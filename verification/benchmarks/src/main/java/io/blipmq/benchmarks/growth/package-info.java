@@ -1,7 +1,7 @@
 /**
- * What a message costs the engine, against how much of something there is: topics, subscriptions,
- * consumers, patterns, messages that wait. One thread does everything, so that a figure is work and
- * nothing else.
+ * Measures how the cost of a message grows with the number of topics, subscriptions, consumers,
+ * patterns or waiting messages. One thread does everything, so that only work is measured, and no
+ * waiting.
  *
  * <pre>
  *   GrowthFigures ── for each ──▶ Dimension ── at each size ──▶ Stage ── times ──▶ table

@@ -9,9 +9,8 @@ import java.util.ArrayDeque;
 import org.HdrHistogram.Histogram;
 
 /**
- * One connection by MQTT 3.1.1 that publishes to a topic of its own and receives it, at QoS 0. What
- * comes back is the packet that was sent, byte for byte; it begins its payload with the time at
- * which it was due. For one thread.
+ * An MQTT 3.1.1 connection that publishes to its own topic and receives it, at QoS 0. Each packet
+ * comes back unchanged; its payload begins with the time at which it was due. One thread.
  */
 final class BusyConnection {
   private static final int PAYLOAD_BYTES = 256;
@@ -22,7 +21,7 @@ final class BusyConnection {
   private final ByteBuffer packet;
   private final ByteBuffer received = ByteBuffer.allocateDirect(4_096);
 
-  /** When what is on its way was due. */
+  /** The due times of the messages in flight. */
   private final ArrayDeque<Long> due = new ArrayDeque<>();
 
   BusyConnection(SocketChannel channel, int number) {
@@ -34,7 +33,7 @@ final class BusyConnection {
     packet.putShort((short) topic.length).put(topic);
   }
 
-  /** Says hello and subscribes, on a channel that blocks. */
+  /** Connects and subscribes, while the channel is still in blocking mode. */
   void subscribe(Contender contender) throws IOException {
     ByteBuffer subscribe = ByteBuffer.allocate(7 + topic.length);
     subscribe.put((byte) 0x82).put((byte) (5 + topic.length)).putShort((short) 1);
@@ -68,9 +67,9 @@ final class BusyConnection {
   }
 
   /**
-   * Takes what has come and notes its latencies.
+   * Reads the messages that have arrived, and records their latencies.
    *
-   * @return how many messages
+   * @return the number of messages
    * @throws UncheckedIOException if one was lost or came twice, or the connection has ended
    */
   int receive(Histogram latencies) {

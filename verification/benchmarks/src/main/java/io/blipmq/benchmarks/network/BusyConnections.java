@@ -16,12 +16,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
 /**
- * Connections by MQTT, each of which publishes to a topic of its own and receives them. One thread
- * does it for all of them, evenly spread over the second; a latency counts from when its message
- * was due, not from when it was sent.
+ * Many MQTT connections, each of which publishes to its own topic and receives it. One thread
+ * serves them all, and spreads the publishes evenly. A latency counts from when its message was
+ * due, not from when it was sent.
  */
 final class BusyConnections implements AutoCloseable {
-  /** As long as nothing is due, it looks this often for what has come. */
+  /** The interval for polling for messages while no publish is due. */
   private static final long LOOK_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -32,7 +32,7 @@ final class BusyConnections implements AutoCloseable {
 
   private BusyConnections() throws IOException {}
 
-  /** So many connections send so many messages a second, all together. */
+  /** The number of connections, and the messages per second that they send together. */
   record Load(int connections, int perSecond, Duration warmUp, Duration measured) {}
 
   /** Returns the latencies in nanoseconds. */
@@ -59,7 +59,7 @@ final class BusyConnections implements AutoCloseable {
     channel.register(selector, SelectionKey.OP_READ, connection);
   }
 
-  /** Sends what is due within that time, and waits for the last of it. */
+  /** Publishes for the given time, and waits for the last message to come back. */
   private void exchange(Duration time, int perSecond) throws IOException {
     long gap = TimeUnit.SECONDS.toNanos(1) / perSecond;
     long total = time.toNanos() / gap;

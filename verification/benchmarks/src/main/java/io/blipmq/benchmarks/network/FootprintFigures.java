@@ -11,18 +11,17 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * From the start of each broker, all in turns, until it has answered a client, and what it occupies
- * then: {@code <repository> <folder> <rounds>}. The first start of each is not counted.
+ * Measures each broker's time from launch to its first answer, and its memory afterwards.
+ * Arguments: {@code <repository> <folder> <rounds>}. The brokers alternate, and the first start of
+ * each is not counted.
  */
 final class FootprintFigures {
-  /**
-   * It is left alone for so long before its memory is looked at; ours gives back some in that time.
-   */
+  /** How long a broker idles before its memory is measured; BlipMQ releases some meanwhile. */
   private static final Duration REST = Duration.ofSeconds(15);
 
   private static final double MEBIBYTE = 1 << 20;
 
-  /** Milliseconds to serving, and resident bytes. */
+  /** The milliseconds until the broker serves, and its resident bytes. */
   private record Figure(double millis, double bytes) {}
 
   private FootprintFigures() {}

@@ -8,13 +8,13 @@ import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What connections that have been welcomed and do nothing cost a broker in resident memory. */
+/** Measures the resident memory that idle, established connections cost a broker. */
 final class IdleConnections {
   private static final int FIRST = 200;
 
   private IdleConnections() {}
 
-  /** Bytes for each of so many, beyond the first {@value #FIRST}, which make it settle down. */
+  /** Returns the bytes per connection, measured after {@value #FIRST} warm-up connections. */
   static double bytesEach(Contender contender, Running broker, int count) throws IOException {
     List<SocketChannel> connections = new ArrayList<>();
     try {
@@ -37,7 +37,7 @@ final class IdleConnections {
     }
   }
 
-  /** A connection that has been welcomed. */
+  /** Opens a connection and completes its handshake. */
   static SocketChannel greet(Contender contender, Running broker) throws IOException {
     SocketChannel connection =
         SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), broker.port));

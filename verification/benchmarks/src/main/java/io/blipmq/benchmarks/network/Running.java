@@ -19,12 +19,12 @@ final class Running implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /** Null for a broker that somebody else has started. */
+  /** Null for a broker that was started externally. */
   private final @Nullable Process process;
 
   final int port;
 
-  /** Its own; goes away with it. */
+  /** The broker's own folder, which is deleted on close. */
   final Path folder;
 
   private Running(@Nullable Process process, int port, Path folder) {
@@ -33,7 +33,7 @@ final class Running implements AutoCloseable {
     this.folder = folder;
   }
 
-  /** Starts it on a port that nobody uses, with a new folder in that one. */
+  /** Starts a broker on a free port, with a new folder under {@code parent}. */
   static Running start(Contender contender, Path repository, Path parent, String fsync)
       throws IOException {
     Path folder = Files.createTempDirectory(parent, "broker");
@@ -81,12 +81,12 @@ final class Running implements AutoCloseable {
     }
   }
 
-  /** Its resident memory, in bytes; 0 where the system does not tell. */
+  /** Returns the broker's resident memory in bytes; 0 if the system does not report it. */
   long residentBytes() throws IOException {
     return memoryBytes("VmRSS:");
   }
 
-  /** The most resident memory that it has had, in bytes; 0 where the system does not tell. */
+  /** Returns the broker's peak resident memory in bytes; 0 if the system does not report it. */
   long peakBytes() throws IOException {
     return memoryBytes("VmHWM:");
   }
@@ -106,7 +106,7 @@ final class Running implements AutoCloseable {
         .orElse(0);
   }
 
-  /** Stops it, waits until it is gone, and deletes its folder. */
+  /** Stops the broker, waits until it has exited, and deletes its folder. */
   @Override
   public void close() throws IOException {
     if (process != null) {

@@ -32,7 +32,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The table of everything that can be asked for over HTTP. */
+/** The table of all routes of the HTTP API. */
 public final class Api {
   static final String ROOT = "/api/v1";
   static final String TOPIC = ROOT + "/topics/{topic}";
@@ -41,10 +41,10 @@ public final class Api {
   private Api() {}
 
   /**
-   * The operations, which share what their requests have not settled yet.
+   * Returns the routes. They share the receipts of unsettled deliveries.
    *
-   * @param mqtt what MQTT keeps
-   * @param more what others add to the table
+   * @param mqtt lists and ends MQTT sessions
+   * @param more additional routes from other modules
    */
   public static Routes routes(HttpConfig config, MqttAdministration mqtt, List<Route> more) {
     Receipts receipts = new Receipts(config.maxConsumers());
@@ -100,8 +100,8 @@ public final class Api {
   }
 
   /**
-   * Returns the administration for whoever has sent a request. It checks the permissions; a route
-   * checks them too, to refuse a request before it is parsed.
+   * Returns the administration for a request's sender. It checks the permissions; a route checks
+   * them too, to refuse a request before it is parsed.
    */
   static Administration admin(Exchange exchange) {
     return RemoteCaller.admin(exchange.services(), exchange.access(), exchange.connection());
@@ -128,7 +128,7 @@ public final class Api {
         });
   }
 
-  /** For who may publish to the topic. */
+  /** Wraps an endpoint so that it requires the permission to publish to the topic. */
   private static Endpoint publishing(Endpoint endpoint) {
     return exchange -> {
       exchange.access().publish(exchange.request().path("topic"));
@@ -136,7 +136,7 @@ public final class Api {
     };
   }
 
-  /** For who may read all that the topic, or pattern, matches. */
+  /** Wraps an endpoint so that it requires the permission to read the topic or pattern. */
   static Endpoint reading(Endpoint endpoint) {
     return exchange -> {
       exchange.access().subscribe(exchange.request().path("topic"));
@@ -155,7 +155,7 @@ public final class Api {
                     .endObject())));
   }
 
-  /** The OpenAPI document that is part of the program. */
+  /** Returns the bundled OpenAPI document. */
   static byte[] description() {
     try (InputStream in = Api.class.getResourceAsStream("openapi.json")) {
       if (in == null) {

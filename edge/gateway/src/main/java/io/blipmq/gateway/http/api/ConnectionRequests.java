@@ -110,7 +110,7 @@ final class ConnectionRequests {
     ClientConnection closed = found.get();
     Map<String, String> detail =
         Map.of("peer", closed.address(), "principal", closed.principal().name());
-    // The journal has no part in this. The connection closes last, because it may be this one.
+    // Nothing is journaled, so audit at once. Close last, because it may be this connection.
     AuditEvent event = new AuditEvent("connection.closed", Long.toString(id), detail);
     Api.admin(exchange).clients().change(event, recorded -> recorded.complete(null));
     exchange.answer(Response.empty(HttpResponseStatus.NO_CONTENT));

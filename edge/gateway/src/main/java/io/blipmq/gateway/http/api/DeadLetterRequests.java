@@ -141,7 +141,7 @@ final class DeadLetterRequests {
       return true;
     }
 
-    /** Topics with dead letters have one partition. */
+    /** Parses a dead letter's offset. A dead-letter topic has only one partition. */
     private static long offset(String letter) {
       if (!letter.startsWith("0:")) {
         throw new BlipException.InvalidRequest(

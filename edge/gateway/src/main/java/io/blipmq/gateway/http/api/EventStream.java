@@ -45,7 +45,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   private static final int POLL_MESSAGES = 256;
   private static final int PART_BYTES = 64 * 1024;
 
-  /** The number of parts sent before the event loop's other connections get a turn. */
+  /** The number of parts sent before yielding to the event loop's other connections. */
   private static final int MAX_PARTS = 16;
 
   private final Exchange exchange;
@@ -54,10 +54,10 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   private final long heartbeatMillis;
   private @Nullable ConsumerState consumer;
 
-  /** The events of the poll in progress. Empty between polls: nothing counts this memory. */
+  /** The events of the current poll. Emptied between polls, because this memory is not counted. */
   private JsonWriter part = new JsonWriter();
 
-  /** Whether the peer has been given an id before it was known that the topic has one partition. */
+  /** Whether the peer was sent an event id before the topic's partition count was known. */
   private boolean provisionalId;
 
   private boolean sending;
@@ -111,8 +111,8 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   }
 
   /**
-   * Tells a peer that follows from the latest message where that is, by an id without an event. If
-   * the connection breaks before the first event, the peer then resumes without a gap.
+   * Sends an id without an event, which tells a peer that starts at the latest message its
+   * position. If the connection breaks before the first event, the peer resumes without a gap.
    */
   private void sendFirstId(StartPosition start) {
     List<Long> committed = new ConsumerProgress(consumer()).committed();
@@ -182,7 +182,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     if (numbered && cursor.brokerTopic().partitions().size() == 1) {
       part.raw(ID).value(offset).raw(LINE_END);
     } else if (provisionalId) {
-      // An empty id makes the peer forget the one that it has.
+      // An empty id makes the peer forget its last event id.
       part.raw(ID).raw(LINE_END);
     }
     provisionalId = false;

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * connection's event loop.
  */
 final class FetchEndpoint extends Mailbox.Letter implements Releasable {
-  /** How much longer than it was asked to a request waits for messages that are on disk. */
+  /** How long past its timeout a request waits for messages that are being read from disk. */
   private static final long JOURNAL_PATIENCE_MILLIS = 1_000;
 
   private final Exchange exchange;
@@ -124,7 +124,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     }
   }
 
-  /** The answer goes out even if the journal refuses: workers have to drain a full disk. */
+  /** Sends the answer even if the journal refuses the leases, so workers can drain a full disk. */
   private static final class Reply extends Mailbox.Letter implements Completion {
     private final Exchange exchange;
     private final JsonWriter json;

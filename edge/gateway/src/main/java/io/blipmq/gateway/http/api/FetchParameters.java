@@ -36,7 +36,7 @@ final class FetchParameters {
 
   private FetchParameters() {}
 
-  /** Refuses what makes no sense for those who only look. */
+  /** Refuses the parameters that do not apply to reading without a group. */
   static void checkRead(Query query, boolean events) {
     if (query.text("group").isPresent()) {
       throw new BlipException.InvalidRequest(
@@ -47,7 +47,7 @@ final class FetchParameters {
     query.allow(events ? FOLLOWING : READING);
   }
 
-  /** Refuses what makes no sense for a group. */
+  /** Refuses the parameters that do not apply to receiving for a group. */
   static void checkReceive(Query query) {
     query.allow(RECEIVING);
     if (query.text("group").isEmpty()) {
@@ -57,7 +57,7 @@ final class FetchParameters {
     }
   }
 
-  /** How to subscribe: a group's messages are to be settled, others are only shown. */
+  /** Returns the subscribe options. Only a group's messages have to be settled. */
   static SubscribeOptions options(Query query) {
     SubscribeOptions options =
         query

@@ -13,13 +13,13 @@ import java.util.Optional;
 
 /** Writes the groups of one response with their figures and settings. One thread. */
 final class GroupJson {
-  /** The one setting that is true or false. */
+  /** The only boolean setting. */
   static final String KEEP_LEASES = "keep_leases";
 
   private final Administration admin;
   private final JsonWriter json;
 
-  /** A group of a pattern is listed for each of its topics, and its progress looks at them all. */
+  /** Caches progress: a pattern's group is listed once per topic, but has one progress for all. */
   private final Map<List<String>, Optional<GroupStatus>> statuses = new HashMap<>();
 
   GroupJson(Administration admin, JsonWriter json) {
@@ -34,7 +34,7 @@ final class GroupJson {
     json.endObject();
   }
 
-  /** Writes the members of a subscription. One without a name has only its figures. */
+  /** Writes the JSON members of a subscription. An unnamed one has only its statistics. */
   void writeMembers(SubscriptionStats stats) {
     json.subscription(stats);
     stats.positions().stream()

@@ -14,9 +14,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The groups of all topics, one entry for each topic that a group reads: in the order of topics and
- * groups, or those that are furthest behind. MQTT sessions and subscriptions without a name are not
- * among them. Stateless.
+ * Lists the groups, with one entry for each topic that a group reads. The list is sorted by topic
+ * and group, or by lag. It omits MQTT sessions and unnamed subscriptions. Stateless.
  */
 final class GroupList {
   private static final Comparator<Entry> BY_NAME =
@@ -33,7 +32,7 @@ final class GroupList {
       return !stats.pattern().isEmpty() && !stats.name().startsWith("#");
     }
 
-    /** No group has a slash in its name. */
+    /** Returns the key for paging. It is unambiguous, because group names have no slash. */
     String place() {
       return topic + "/" + stats.name();
     }

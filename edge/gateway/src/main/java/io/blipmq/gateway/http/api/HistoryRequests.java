@@ -23,7 +23,7 @@ final class HistoryRequests {
 
   private static void write(JsonWriter json, List<Optional<Step>> steps) {
     json.beginObject().name("step_ms").value(ActivityHistory.STEP.toMillis());
-    // The first one is never a gap.
+    // The first step is never a gap, so it gives the start time.
     steps.stream()
         .findFirst()
         .flatMap(first -> first)

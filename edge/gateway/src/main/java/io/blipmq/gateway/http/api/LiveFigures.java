@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The figures that consoles show, once a second as long as one is open: made once for all that look
- * at the same. By a virtual thread, which ends with the last console.
+ * Sends live statistics to the open consoles once a second, built once for each distinct view. Runs
+ * on a virtual thread, which ends when the last console closes.
  */
 final class LiveFigures {
   private static final Logger LOG = Logger.of(LiveFigures.class);
@@ -34,23 +34,23 @@ final class LiveFigures {
   private static final byte[] DATA = "data: ".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] END = "\n\n".getBytes(StandardCharsets.US_ASCII);
 
-  /** Guarded by this. */
+  /** The streams of the open consoles. Guarded by this. */
   private final Set<LiveStream> open = new LinkedHashSet<>();
 
-  /** Whether there is a thread for them. Guarded by this. */
+  /** Whether the sending thread is running. Guarded by this. */
   private boolean running;
 
-  /** How many things are wrong, which takes longer to find out than the rest, and since when. */
+  /** The number of findings and when it was computed; cached, because the checks are slow. */
   private record Findings(long count, long sinceNanos) {}
 
   private volatile Findings findings = new Findings(0, System.nanoTime() - FINDINGS_NANOS);
 
   /**
-   * What a console shows of the topics.
+   * The topics that a console shows.
    *
-   * @param topic the one that it shows by itself; empty for a page of all
-   * @param prefix what the names on the page begin with
-   * @param busiest whether it has the busiest ones instead of those behind a name
+   * @param topic the single topic to show; empty for a page of topics
+   * @param prefix the prefix of the names on the page
+   * @param busiest whether the page lists the busiest topics, instead of sorting by name
    */
   record View(String topic, String prefix, boolean busiest, Page page) {
     static View of(Query query) {
@@ -80,7 +80,7 @@ final class LiveFigures {
     }
   }
 
-  /** Sends them until the peer leaves. */
+  /** Streams the statistics until the peer disconnects. */
   void follow(Exchange exchange) {
     View view = View.of(exchange.request().query());
     exchange.services().refuseIfGoingDown();
@@ -93,7 +93,7 @@ final class LiveFigures {
       running = true;
     }
     GatewayServices services = exchange.services();
-    // One that comes later need not wait for the next second.
+    // If the thread is already running, send the new console its first update at once.
     Thread.startVirtualThread(first ? () -> run(services) : () -> tell(services, List.of(stream)));
   }
 
@@ -101,7 +101,7 @@ final class LiveFigures {
     open.remove(stream);
   }
 
-  /** Those that are there; if there are none, the thread has ended. */
+  /** Returns the open streams. If there are none, marks the sending thread as ended. */
   private synchronized List<LiveStream> present() {
     running = !open.isEmpty();
     return List.copyOf(open);
@@ -129,7 +129,7 @@ final class LiveFigures {
     return known.count();
   }
 
-  /** What fails once may work a second later; the thread has to live on for all that follow. */
+  /** Sends one update. Only logs a failure, because the thread must go on for later updates. */
   private void tell(GatewayServices services, List<LiveStream> streams) {
     try {
       makeAndTell(services, streams);
@@ -143,7 +143,7 @@ final class LiveFigures {
     BrokerStats stats = services.broker().stats();
     long lag = services.broker().lag();
     long wrong = findings(services.broker());
-    // One event at a time: together, those of many views could fill the heap.
+    // Build one event at a time: the events of many views together could fill the heap.
     streams.stream()
         .collect(Collectors.groupingBy(LiveStream::view))
         .forEach((view, readers) -> {

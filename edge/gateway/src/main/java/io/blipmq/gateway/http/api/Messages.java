@@ -11,13 +11,13 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 
 /**
- * Messages of a topic. To read it leaves nothing behind, so it is a GET, which web pages can send
- * by an image; to receive for a group moves the group, so it is a POST.
+ * Reads and receives a topic's messages. Reading changes nothing, so it is a GET, which any web
+ * page can trigger with an image tag. Receiving advances a group, so it is a POST.
  */
 record Messages(HttpConfig config, Receipts receipts) {
   /**
-   * Shows messages: a page of what is there, or what comes, as one answer or as a stream of events,
-   * as the client accepts it.
+   * Reads messages without a group: a page of stored ones, or new ones as one response or as an
+   * event stream, depending on what the client accepts.
    */
   void read(Exchange exchange) {
     if (BrowseEndpoint.isMeant(exchange.request().query())) {
@@ -45,14 +45,14 @@ record Messages(HttpConfig config, Receipts receipts) {
   }
 
   /**
-   * The first release received for a group with GET. That still works with a bearer token; without
-   * one, an image on any web page could use up a group's messages.
+   * Whether this is the first release's way to receive for a group, with GET. It needs a bearer
+   * token; without one, an image tag on any web page could use up a group's messages.
    */
   private static boolean isDeprecatedReceive(Request request) {
     return request.query().text("group").isPresent() && ApiKey.isInHeader(request.headers());
   }
 
-  /** Gives messages to a consumer of a group, with receipts. */
+  /** Delivers a group's messages, with a receipt for each. */
   void receive(Exchange exchange) {
     FetchParameters.checkReceive(exchange.request().query());
     FetchEndpoint.begin(exchange, receipts, config.maxWait());

@@ -95,7 +95,7 @@ final class PublishEndpoint implements Endpoint {
     private final Exchange exchange;
     private final boolean batch;
 
-    /** The messages whose ids are reported: all or none. */
+    /** The messages whose ids the response reports: all of them, or none. */
     private final List<Message> identified;
 
     private List<Run> runs = List.of();

@@ -20,7 +20,7 @@ import tools.jackson.core.JsonToken;
 
 /**
  * Acknowledges deliveries, gives them back or extends their deadline, by their receipts. Answers
- * once the journal has it, with the receipts that it could do nothing for and those that came late.
+ * once the journal has stored the changes, and lists the unknown and the late receipts.
  */
 record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
   private static final int MAX_RECEIPTS = 10_000;
@@ -45,7 +45,6 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
                 (outcome, failure) -> exchange.post(new Answer(exchange, order, outcome, failure)));
   }
 
-  /** Reads a body. */
   static Order read(byte[] body, Verb verb) {
     Order order = new Order(verb);
     Json.object("the body", body, 0, body.length, Json.skipNull(order::member));
@@ -53,7 +52,7 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
     return order;
   }
 
-  /** What a body says. One thread. */
+  /** The parsed body of a request. Used by one thread. */
   static final class Order {
     private final Verb verb;
     private final List<Receipt> receipts = new ArrayList<>();
@@ -133,7 +132,7 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
     }
   }
 
-  /** Carries the engine's answer to the event loop. */
+  /** Carries the engine's result to the event loop. */
   private static final class Answer extends Mailbox.Letter {
     private final Exchange exchange;
     private final Order order;

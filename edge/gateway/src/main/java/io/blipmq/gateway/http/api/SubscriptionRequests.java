@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/** Subscriptions: shown, made, moved, deleted, and their dead letters sent back. Stateless. */
+/** The routes that show, create, move and delete groups, and resend dead letters. Stateless. */
 final class SubscriptionRequests {
   private static final int MAX_POSITIONS = 100_000;
 
@@ -66,7 +66,7 @@ final class SubscriptionRequests {
     void apply(Admin admin, String pattern, String group);
   }
 
-  /** Returns the endpoint of a change that needs nothing but the group. */
+  /** Returns the endpoint for a change that takes no arguments besides the group. */
   private static Endpoint change(GroupChange change) {
     return managing(exchange -> {
       Request request = exchange.request();
@@ -102,7 +102,7 @@ final class SubscriptionRequests {
     });
   }
 
-  /** Shows the settings that are in force, to whoever may watch or read. */
+  /** Shows the effective settings. Requires the permission to watch or read. */
   static void show(Exchange exchange) {
     String pattern = exchange.request().path("topic");
     String group = exchange.request().path("group");
@@ -117,8 +117,8 @@ final class SubscriptionRequests {
   }
 
   /**
-   * Makes a group where there is none, so that what is published from now on waits for it, and
-   * changes the settings that the body has.
+   * Creates the group if it is missing, so that messages published from now on wait for it, and
+   * applies the settings in the body.
    */
   static void put(Exchange exchange) {
     Request request = exchange.request();
@@ -135,7 +135,7 @@ final class SubscriptionRequests {
         .putGroup(request.path("topic"), options, changes, exchange.doneWhenRecorded());
   }
 
-  /** Moves a group, for all its consumers; a dry run says what would happen, and where it goes. */
+  /** Moves a group for all its consumers. A dry run reports the target and the effect instead. */
   static void seek(Exchange exchange) {
     Request request = exchange.request();
     request.query().allow(List.of(TopicRequests.DRY_RUN));
@@ -186,14 +186,14 @@ final class SubscriptionRequests {
         });
   }
 
-  /** What a body asks for. One thread. */
+  /** The parsed body of a request. Used by one thread. */
   private static final class GroupBody {
     private @Nullable StartPosition from;
     private List<Long> positions = List.of();
     private String filter = "";
     private GroupSettings preset = GroupSettings.unchanged();
 
-    /** As {@link GroupSettings#toMap} has them. */
+    /** The settings, in the format of {@link GroupSettings#toMap}. */
     private final Map<String, String> settings = new HashMap<>();
 
     void readGroup(byte[] body) {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/** Topics, subscriptions and what they have done, as JSON. Stateless. */
+/** Converts topics, subscriptions and their statistics to and from JSON. Stateless. */
 final class TopicJson {
   private static final long MOST = 1L << 53;
 
@@ -40,7 +40,7 @@ final class TopicJson {
     write(json, topic, options, TopicSettings.unchanged());
   }
 
-  /** Writes a topic, with its options and the settings that it has. */
+  /** Writes a topic with its options and settings. */
   static void write(
       JsonWriter json, TopicStats topic, @Nullable TopicOptions options, TopicSettings settings) {
     json.beginObject();
@@ -88,7 +88,7 @@ final class TopicJson {
         : topic.subscriptions();
   }
 
-  /** Options with what a body says changed; an empty body changes nothing. */
+  /** Applies a request body to a topic's options; an empty body changes nothing. */
   static TopicOptions options(byte[] body, TopicOptions before) {
     if (body.length == 0) {
       return before;
@@ -98,7 +98,7 @@ final class TopicJson {
     return draft.finish();
   }
 
-  /** The settings that a body changes. */
+  /** Parses the settings that a request body changes. */
   static TopicSettings settings(byte[] body) {
     Draft draft = new Draft(TopicOptions.defaults());
     if (body.length > 0) {
@@ -131,7 +131,7 @@ final class TopicJson {
       whenFull = before.whenFull();
     }
 
-    /** What belongs together may come in any order, and is looked at in the end. */
+    /** Builds the options at the end, because related members may come in any order. */
     TopicOptions finish() {
       return new TopicOptions(
           options.partitions(),

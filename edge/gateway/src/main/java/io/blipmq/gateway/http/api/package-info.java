@@ -1,7 +1,7 @@
 /**
- * What can be asked for over HTTP: one class for each kind of request, and {@link
- * io.blipmq.gateway.http.api.Api}, the table of them all. {@code openapi.json} beside it says the
- * same to clients, and a test holds the two together.
+ * The HTTP API: one class for each kind of request, and {@link io.blipmq.gateway.http.api.Api}, the
+ * table of routes. {@code openapi.json} describes the same routes to clients, and a test checks
+ * that the two agree.
  *
  * <pre>
  *   PublishEndpoint  POST …/messages    one message, or a batch of lines; answered when confirmed
@@ -13,7 +13,7 @@
  *   BackupRequests ──▶ FileStream       a copy of the journal, file by file
  * </pre>
  *
- * On the event loop of the connection; what may take long is done by a virtual thread.
+ * Endpoints run on the connection's event loop; slow work runs on a virtual thread.
  */
 @NullMarked
 package io.blipmq.gateway.http.api;

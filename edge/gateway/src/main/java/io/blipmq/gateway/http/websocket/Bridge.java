@@ -58,7 +58,7 @@ abstract class Bridge extends ChannelDuplexHandler {
       }
       switch (read) {
         case CloseWebSocketFrame close -> {
-          // The sub-protocol first handles everything that came before it.
+          // Let the sub-protocol first handle everything that came before the close frame.
           byte[] content = ByteBufUtil.getBytes(close.content());
           PendingInput.of(ctx.channel()).whenHandled(() -> answerClose(ctx, content));
         }
@@ -161,7 +161,7 @@ abstract class Bridge extends ChannelDuplexHandler {
         });
   }
 
-  /** The time counts from now: the close frame may wait behind data that the peer never reads. */
+  /** Starts the close timeout now: the close frame may wait behind data that is never read. */
   private static void endSoon(ChannelHandlerContext ctx) {
     if (!ctx.channel().eventLoop().isShuttingDown()) {
       var ignored = ctx.executor().schedule(() -> end(ctx), CLOSING_MILLIS, TimeUnit.MILLISECONDS);

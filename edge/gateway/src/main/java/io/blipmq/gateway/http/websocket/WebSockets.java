@@ -57,10 +57,7 @@ public final class WebSockets implements Upgrade {
    */
   public record SubProtocol(String name, boolean lines, Protocol protocol) {}
 
-  /**
-   * Offers these sub-protocols. If there are none, upgrade requests are treated as ordinary
-   * requests.
-   */
+  /** Offers these sub-protocols. With none, upgrade requests are treated as ordinary requests. */
   public WebSockets(List<SubProtocol> known) {
     this.known = List.copyOf(known);
   }

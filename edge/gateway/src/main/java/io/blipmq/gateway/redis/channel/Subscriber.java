@@ -56,7 +56,7 @@ public final class Subscriber {
   /** Null until the client subscribes on the leader with permission to read channels. */
   private @Nullable Channels channels;
 
-  /** Any thread runs {@code wake} when there is something to {@link #deliver}. */
+  /** Creates a subscriber; {@code wake} runs on any thread when it can {@link #deliver}. */
   public Subscriber(GatewayServices services, Runnable wake) {
     this.services = services;
     this.wake = wake;
@@ -167,7 +167,7 @@ public final class Subscriber {
     return waitingBytes.get();
   }
 
-  /** Whether it has fallen so far behind that it has missed a message, and has to be closed. */
+  /** Whether the subscriber is so far behind that it missed a message and must be closed. */
   public boolean hasOverflowed() {
     return overflowed;
   }

@@ -12,7 +12,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** The connection that a command runs for. On its event loop. */
-// style: the one view that commands have of their connection
+// style: the single view that commands have of their connection
 public interface Client extends Publisher {
   /** Returns the key of that name in the selected database. */
   Key key(byte[] name);
@@ -61,7 +61,7 @@ public interface Client extends Publisher {
     return null;
   }
 
-  /** Sets the reply of that command, which is then not run: the caller does its work. */
+  /** Sets the reply of a command from {@link #nextInTransaction}; the caller does its work. */
   default void answerEarly(Arguments command, Reply reply) {}
 
   /** Runs tasks on the connection's event loop, also after its end. Any thread may use it. */
@@ -73,11 +73,11 @@ public interface Client extends Publisher {
     /** Returns the reply. The timestamp is 0 unless the topic stamps its messages. */
     Reply reply(long firstOffset, long stampMillis);
 
-    /** The messages have their offsets, and no reader has seen them. Under the engine's lock. */
+    /** Called under the engine's lock once the messages have offsets, before they are visible. */
     default void placed(long firstOffset) {}
   }
 
-  /** Learns whether a reply was written. Called once, on the event loop. */
+  /** Is told whether a reply was written. Called once, on the event loop. */
   @FunctionalInterface
   interface Written {
     /** Reports the outcome; false means that the connection ended first. */

@@ -20,8 +20,8 @@ public final class PendingReply implements Reply {
   }
 
   /**
-   * Sets the reply; a later call replaces it if it has not been written. It may be a pending reply
-   * in turn.
+   * Sets the reply; a later call replaces it if it has not been written. It may itself be a pending
+   * reply.
    */
   public void complete(Reply reply) {
     result = reply;

@@ -7,7 +7,7 @@ import io.blipmq.gateway.redis.resp.Reply;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Holds a reply back until the journal has several changes. Any thread. */
+/** Holds a reply back until the journal has stored several changes. Any thread. */
 public final class Recording implements Completion {
   private final PendingReply pending;
   private final AtomicInteger open = new AtomicInteger(1);

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Counts and limits the memory of blocked commands. One for each gateway; any thread. */
 final class WaitMemory {
-  /** What a blocked command holds for each key, beside the key's name. */
+  /** The memory that a blocked command holds for each key, without the key's name. */
   private static final long KEY_BYTES = 512;
 
   /** Smaller waits are always admitted: the number of connections bounds them. */

@@ -82,7 +82,7 @@ record IndexCommands(RedisContext context) {
               recording.then(deletes ? Reply.integer(Math.min(1, all.size())) : Reply.OK));
           return shown;
         };
-    // This reply stands unless both commands succeed.
+    // This default reply is replaced only if both commands succeed.
     removal.complete(new RedisError("ERR nothing was removed, because LRANGE has failed"));
     client.answerEarly(next, removal);
     return context.offload(client, () -> list.exclusively(both));

@@ -5,7 +5,7 @@ import io.blipmq.gateway.redis.command.Client;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Settles popped values once their replies are written; those of pipelined pops together. */
+/** Settles popped values once their replies are written. Pipelined pops are settled together. */
 final class Popped implements Client.Written {
   private final List<Element> elements;
 

@@ -78,7 +78,7 @@ public final class Arguments {
   /**
    * A decimal integer, by Redis's strict rules: no plus, no leading zero.
    *
-   * @throws RedisError if it is none
+   * @throws RedisError if it is not one
    */
   public long integer(int index) {
     return integer(index, RedisError.NOT_INTEGER);

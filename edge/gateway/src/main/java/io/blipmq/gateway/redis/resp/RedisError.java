@@ -37,7 +37,7 @@ public final class RedisError extends RuntimeException implements Reply {
     };
   }
 
-  /** A refusal by the engine or by permissions. */
+  /** Converts a refusal by the engine or by a permission check. */
   public static RedisError of(ErrorCode code, String detail) {
     String prefix =
         switch (code) {
@@ -64,7 +64,7 @@ public final class RedisError extends RuntimeException implements Reply {
         ErrorCode.CONFLICT, "WRONGTYPE Operation against a key holding the wrong kind of value");
   }
 
-  /** The answer of a node that does not lead; the connection is closed after it. */
+  /** Returns a follower node's answer to a write; the connection is closed after it. */
   public static RedisError readOnly() {
     return of(ErrorCode.NOT_LEADER, "You can't write against a read only replica.");
   }

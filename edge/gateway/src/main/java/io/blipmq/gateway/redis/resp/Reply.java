@@ -1,6 +1,6 @@
 package io.blipmq.gateway.redis.resp;
 
-/** The answer to a command. Written once, on the connection's event loop, when its turn comes. */
+/** The answer to a command. Written once, in command order, on the connection's event loop. */
 @FunctionalInterface
 public interface Reply {
   Reply OK = out -> out.status("OK");
@@ -8,7 +8,7 @@ public interface Reply {
   Reply NULL_ARRAY = RespWriter::nullArray;
   Reply EMPTY_ARRAY = out -> out.array(0);
 
-  /** Writes it; must not throw. */
+  /** Writes the reply; must not throw. */
   void write(RespWriter out);
 
   static Reply integer(long value) {

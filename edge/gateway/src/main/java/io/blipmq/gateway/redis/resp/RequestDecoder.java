@@ -71,7 +71,7 @@ public final class RequestDecoder {
    *
    * @return null if all bytes are taken and no request is complete
    * @throws RedisError as soon as a request is known to be too large; later calls skip its rest
-   * @throws ProtocolViolation if the bytes are no request; the decoder is useless afterwards
+   * @throws ProtocolViolation if the bytes are not a request; the decoder is useless afterwards
    */
   public @Nullable Arguments next(ByteBuf in) throws ProtocolViolation {
     while (in.isReadable()) {
@@ -97,7 +97,7 @@ public final class RequestDecoder {
     return null;
   }
 
-  /** {@code redis-cli --pipe} sends an empty line. */
+  /** Handles a byte between requests. {@code redis-cli --pipe} sends an empty line there. */
   private void between(byte next) throws ProtocolViolation {
     if (next != '\r' && next != '\n') {
       beginNumber('*', next);

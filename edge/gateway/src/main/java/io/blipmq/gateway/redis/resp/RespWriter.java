@@ -108,13 +108,13 @@ public final class RespWriter {
     return this;
   }
 
-  /** Begins a map, which RESP2 has as a flat array; keys and values follow in turns. */
+  /** Begins a map, which is a flat array in RESP2; keys and values alternate. */
   public RespWriter map(int pairs) {
     number(resp3 ? '%' : '*', resp3 ? pairs : 2L * pairs);
     return this;
   }
 
-  /** Begins a push, which RESP2 has as an array. */
+  /** Begins a push, which is an array in RESP2. */
   public RespWriter push(int size) {
     number(resp3 ? '>' : '*', size);
     return this;

@@ -182,9 +182,7 @@ final class Fields {
     return count > 0 && count % 2 == 0 && !payload.hasRemaining() ? fields : null;
   }
 
-  /**
-   * Reads a length line. Returns a negative number if it is invalid or exceeds the remaining bytes.
-   */
+  /** Reads a length line; negative if it is invalid or exceeds the remaining bytes. */
   private static int length(ByteBuffer payload, char type) {
     if (!skip(payload, type)) {
       return -1;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One XREADGROUP. On its connection's event loop. */
 final class GroupRead extends Wait {
-  /** How often an expired read looks again for an entry that arrived during its last attempt. */
+  /** How often a timed-out read retries for an entry that arrived during its last attempt. */
   private static final int MAX_LATE_ATTEMPTS = 3;
 
   /**

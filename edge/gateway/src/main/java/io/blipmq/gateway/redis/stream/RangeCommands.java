@@ -42,7 +42,7 @@ record RangeCommands(StreamCommands streams) {
     return count;
   }
 
-  /** A short reply would look like the end of the stream, so one that does not fit is refused. */
+  /** Reads a range. Refuses one that does not fit, since a short reply would look complete. */
   private Reply read(
       EntryReader reader, StreamId start, StreamId end, long count, boolean reverse) {
     long from = reader.atOrAfter(start);
