@@ -7,7 +7,7 @@
 
   <groupId>io.blipmq</groupId>
   <artifactId>blipmq-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1.0.0</version>
   <packaging>pom</packaging>
 
   <name>BlipMQ</name>

@@ -7,7 +7,7 @@
 
   <groupId>io.blipmq</groupId>
   <artifactId>blipmq-benchmarks-hivemq</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1.0.0</version>
 
   <dependencies>
     <dependency>
