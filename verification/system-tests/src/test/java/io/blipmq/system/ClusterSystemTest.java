@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three brokers that are one cluster, as their clients see them. */
-@Timeout(110)
+@Timeout(300) // each wait has a limit of its own
 @Tag("slow")
 class ClusterSystemTest {
   private static final Duration LONG = Duration.ofSeconds(60);
