@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * last stamp from a checkpoint and from the messages after it.
  */
 final class Stamps implements MessageLog.AppendListener {
-  /** The lowest timestamp, so that readers can use lower ones for messages that have none. */
+  /** No timestamp is below this, which leaves 0 and 1 for readers to mark unstamped messages. */
   private static final long FIRST_MILLIS = 2;
 
   private final Partition partition;
