@@ -61,7 +61,7 @@ final class AwkwardNamesIT {
     run(ShellCommand.of("groups pause").argument(topic).option("--group", group));
     assertThat(broker.topics().describe(topic).subscriptions().getFirst().paused()).isTrue();
     assertThat(run(ShellCommand.of("explain").argument(topic).argument(group)))
-        .contains(Printable.of(group) + " of " + Printable.of(topic));
+        .contains("Group \"%s\" of \"%s\"".formatted(Printable.of(group), Printable.of(topic)));
     assertThat(run(ShellCommand.of("groups")).lines())
         .hasSize(2)
         .last()
