@@ -62,11 +62,11 @@ if [[ -d $work/root ]]; then
   # It also follows the system's time zones if they are newer than its own.
   echo '# version 2999a' >"$work/root/usr/share/zoneinfo/tzdata.zi"
   BLIPMQ_TLS_CERTIFICATES=/cert.pem BLIPMQ_TLS_KEYS=/key.pem start third
-  expect "the time-zone rules" tzdb=2999a "$(grep -o 'tzdb=[^ ]*' "$work/third.out")"
   ! "$blipmq" stats --tls --addr "127.0.0.1:$port" &>/dev/null || fail "an unknown authority is trusted"
   cp "$work/root/cert.pem" "$work/root/etc/ssl/certs/ca-certificates.crt"
   blip stats --tls >/dev/null
   stop third
+  expect "the time-zone rules" tzdb=2999a "$(grep -o 'tzdb=[^ ]*' "$work/third.out")"
 fi
 
 # The other archive, with this machine's Java.
