@@ -58,6 +58,7 @@ final class OwnServer implements AutoCloseable {
             port.share(grpc)
                 // Ends dead connections, and keeps firewalls from dropping idle ones.
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+                .intercept(new SerialAppends())
                 .intercept(gate)
                 .intercept(notices)
                 .intercept(new SyncedReplies(this::syncedIndex))
