@@ -78,6 +78,17 @@ final class RedisStreamsIT {
   }
 
   @Test
+  void aStreamThatWasAListHasGeneratedNoId() throws IOException {
+    try (var running = RunningGateway.start();
+        var client = new Client(running)) {
+      client.call("RPUSH s a b");
+      assertThat(client.call("LPOP s 2")).isEqualTo("[a, b]");
+      client.call("XGROUP CREATE s g $ MKSTREAM");
+      assertThat(client.call("XINFO STREAM s")).contains("last-generated-id, 0-0,");
+    }
+  }
+
+  @Test
   void sharesEntriesWithOtherProtocols() throws IOException {
     try (var running = RunningGateway.start();
         var client = new Client(running)) {

@@ -75,7 +75,7 @@ public final class EntryReader {
    * one.
    */
   public StreamId lastIdBefore(long end) {
-    if (end <= log.topic().created().firstOffset()) {
+    if (end <= origin()) {
       return StreamId.MIN;
     }
     StreamId id = firstId(end - 1, end);
