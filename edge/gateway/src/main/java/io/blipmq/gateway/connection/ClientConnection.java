@@ -260,6 +260,16 @@ public final class ClientConnection {
     return subscriptions.getAsInt();
   }
 
+  public boolean isClosed() {
+    return !channel.isOpen();
+  }
+
+  /** Returns whether the connection ended with a socket error, such as a reset. */
+  public boolean isLost() {
+    Ending why = ending.get();
+    return why != null && why.cause() == Cause.CONNECTION_LOST;
+  }
+
   /** Returns why the connection is being held back; empty if it is not. */
   public Optional<String> waiting() {
     ReadGate reads = gate;

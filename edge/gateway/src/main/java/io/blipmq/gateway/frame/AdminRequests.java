@@ -86,7 +86,12 @@ final class AdminRequests {
     slowly(
         correlationId,
         admin ->
-            results(AdminCalls.serve(admin, admin::backups, call.operation(), call.arguments())));
+            results(
+                AdminCalls.serve(
+                    admin,
+                    () -> admin.backups().forClient(connection.client()::isClosed),
+                    call.operation(),
+                    call.arguments())));
   }
 
   private static List<ServerFrame> results(List<Tags> rows) {

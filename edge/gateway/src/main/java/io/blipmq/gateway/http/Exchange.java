@@ -42,6 +42,7 @@ public final class Exchange {
   private @Nullable Future<?> loginCheck;
   private boolean streaming;
   private volatile boolean over;
+  private volatile boolean unanswered;
 
   Exchange(HttpConnection connection, Request request, Access access) {
     this.connection = connection;
@@ -86,6 +87,14 @@ public final class Exchange {
   /** Returns whether the response has been sent, or can no longer be sent. */
   public boolean over() {
     return over;
+  }
+
+  /**
+   * Returns whether the response could not be sent, or the connection broke afterwards, so that the
+   * peer may not have read it. An orderly close after the response does not count. Any thread.
+   */
+  public boolean isPeerLost() {
+    return unanswered || connection().isLost();
   }
 
   /** Registers a resource to be notified when the exchange ends. */
@@ -230,6 +239,7 @@ public final class Exchange {
 
   void end(boolean answered) {
     if (!over) {
+      unanswered = !answered;
       over = true;
       if (loginCheck != null) {
         loginCheck.cancel(false);

@@ -28,7 +28,6 @@ import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.core.explain.Explainer;
 import io.blipmq.core.explain.Report;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
-import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
@@ -71,7 +70,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
       Explainer explainer,
       ReentrantLock deadLetterLock,
       Semaphore browsers,
-      Map<String, LogSnapshot> backups) {}
+      Map<String, Backups.Open> backups) {}
 
   private final Registry registry;
   private final Shared shared;
@@ -565,7 +564,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
           "this login cannot see payloads (console.payloads), and a backup contains"
               + " them; use the command line");
     }
-    return new Backups(registry.services().log(), shared.backups());
+    return new Backups(registry.services().log(), shared.backups(), () -> false);
   }
 
   // ---- steps that all changes share

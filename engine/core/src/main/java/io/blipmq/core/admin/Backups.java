@@ -10,36 +10,58 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 
 /**
  * The journal backups that are in progress. The journal limits their number, and ends those that
- * are not read. Any thread that may wait for a disk.
+ * are not read. When the limit is reached, backups whose last client has been lost make room. They
+ * stay until then, because the client may reconnect. Any thread that may wait for a disk.
  */
 public final class Backups implements BackupSource {
   private static final int BLOCK_BYTES = 256 << 10;
 
   private final Optional<MessageLog> log;
-  private final Map<String, LogSnapshot> open;
+  private final Map<String, Open> open;
+  private final BooleanSupplier clientLost;
 
-  Backups(Optional<MessageLog> log, Map<String, LogSnapshot> open) {
+  /** A backup, and whether the client that used it last has been lost. */
+  record Open(LogSnapshot snapshot, BooleanSupplier clientLost) {}
+
+  Backups(Optional<MessageLog> log, Map<String, Open> open, BooleanSupplier clientLost) {
     this.log = log;
     this.open = open;
+    this.clientLost = clientLost;
+  }
+
+  /** Returns the same backups for a remote client. Any thread may call {@code lost}. */
+  public Backups forClient(BooleanSupplier lost) {
+    return new Backups(log, open, lost);
   }
 
   /** Returns a snapshot of the journal without registering it as a backup; the caller closes it. */
   public LogSnapshot snapshot() {
-    return log.orElseThrow(() ->
+    MessageLog journal =
+        log.orElseThrow(() ->
             new BlipException.InvalidRequest(
-                "this broker has no journal, so there is nothing to back up"))
-        .snapshot();
+                "this broker has no journal, so there is nothing to back up"));
+    try {
+      return journal.snapshot();
+    } catch (BlipException.QueueFull full) {
+      open.forEach((id, backup) -> {
+        if (backup.clientLost().getAsBoolean()) {
+          end(id);
+        }
+      });
+      return journal.snapshot();
+    }
   }
 
   @Override
   public Snapshot begin() {
-    open.values().removeIf(snapshot -> !snapshot.isOpen());
+    open.values().removeIf(backup -> !backup.snapshot().isOpen());
     LogSnapshot snapshot = snapshot();
     String id = UUID.randomUUID().toString();
-    open.put(id, snapshot);
+    open.put(id, new Open(snapshot, clientLost));
     Map<String, Long> files = new LinkedHashMap<>();
     snapshot.files().forEach(file -> files.put(file.name(), file.bytes()));
     return new Snapshot(id, files);
@@ -47,11 +69,11 @@ public final class Backups implements BackupSource {
 
   /** Returns a backup; throws {@link BlipException.Closed} if it has ended. */
   public LogSnapshot require(String backup) {
-    LogSnapshot snapshot = open.get(backup);
-    if (snapshot == null || !snapshot.isOpen()) {
+    Open found = open.computeIfPresent(backup, (id, old) -> new Open(old.snapshot(), clientLost));
+    if (found == null || !found.snapshot().isOpen()) {
       throw new BlipException.Closed("the backup does not exist or has ended; start a new one");
     }
-    return snapshot;
+    return found.snapshot();
   }
 
   /** Returns a file of a backup; throws {@link BlipException.InvalidRequest} if it has none. */
@@ -81,9 +103,9 @@ public final class Backups implements BackupSource {
 
   @Override
   public void end(String backup) {
-    LogSnapshot snapshot = open.remove(backup);
-    if (snapshot != null) {
-      snapshot.close();
+    Open found = open.remove(backup);
+    if (found != null) {
+      found.snapshot().close();
     }
   }
 }

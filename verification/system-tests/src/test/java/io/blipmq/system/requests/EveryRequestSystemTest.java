@@ -158,12 +158,6 @@ final class EveryRequestSystemTest {
     try (var resets = new Resets(broker(), dialect)) {
       assertAll(rows.stream().map(row -> () -> resets.check(row)));
     }
-    if (rows.stream().anyMatch(row -> row.text().contains("backup"))) {
-      // A backup whose answer was never read takes one of four places for five minutes.
-      checkTheBroker();
-      stop();
-      startUnlessRunning();
-    }
   }
 
   /**

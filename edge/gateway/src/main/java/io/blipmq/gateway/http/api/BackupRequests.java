@@ -31,7 +31,7 @@ final class BackupRequests {
 
   private static Endpoint permitted(BiConsumer<Exchange, Backups> endpoint) {
     return exchange -> {
-      Backups backups = Api.admin(exchange).backups();
+      Backups backups = Api.admin(exchange).backups().forClient(exchange::isPeerLost);
       exchange.request().query().allow(List.of());
       endpoint.accept(exchange, backups);
     };
