@@ -539,8 +539,6 @@
           <configuration>
             <release>${main.release}</release>
             <testRelease>${java.release}</testRelease>
-            <!-- Always a javac of its own, so that the -J flags below work under any Maven JDK. -->
-            <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <showDeprecation>true</showDeprecation>
@@ -552,7 +550,10 @@
               -->
               <arg>-Xlint:all,-processing,-classfile,-path,-requires-automatic,-requires-transitive-automatic,-serial,-missing-explicit-ctor</arg>
               <arg>-Werror</arg>
-              <!-- javac is short-lived, and a quarter faster without the optimizing compiler. -->
+              <!--
+                A Maven that runs on an older JDK starts a javac for each module, and only that gets the -J
+                flags. It is short-lived, and a quarter faster without the optimizing compiler.
+              -->
               <arg>-J-XX:+UseSerialGC</arg>
               <arg>-J-XX:TieredStopAtLevel=1</arg>
             </compilerArgs>
@@ -674,8 +675,8 @@
               </goals>
               <configuration>
                 <version>[${java.release},)</version>
-                <!-- Even when Maven runs on it: the style check asks for a toolchain too. -->
-                <useJdk>Never</useJdk>
+                <!-- A Maven that runs on this JDK compiles in its own JVM, which stays warm. -->
+                <useJdk>IfMatch</useJdk>
               </configuration>
             </execution>
           </executions>
@@ -738,6 +739,7 @@
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                   <!-- One line: javac takes a plugin and its options as one argument. -->
                   <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.blipmq -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepOpt:NullAway:CheckOptionalEmptiness=true</arg>
+                  <!-- .mvn/jvm.config has the same flags for the compiler inside Maven. -->
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>

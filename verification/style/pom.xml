@@ -17,6 +17,8 @@
 
   <properties>
     <main.release>${java.release}</main.release>
+    <!-- The toolchain's Java. -->
+    <style.java>java</style.java>
     <!-- The formatter lives on the compiler's insides, and Guava on Unsafe. -->
     <test.jvm.unsafe>allow</test.jvm.unsafe>
     <test.jvm.args>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
@@ -53,7 +55,7 @@
             </goals>
             <configuration>
               <skip>${style.skip}</skip>
-              <executable>java</executable>
+              <executable>${style.java}</executable>
               <arguments>
                 <argument>-XX:+UseSerialGC</argument>
                 <argument>-XX:TieredStopAtLevel=1</argument>
@@ -102,4 +104,17 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- There is no toolchain if Maven itself runs on a JDK that is new enough. -->
+      <id>maven-on-new-jdk</id>
+      <activation>
+        <jdk>[25,)</jdk>
+      </activation>
+      <properties>
+        <style.java>${java.home}/bin/java</style.java>
+      </properties>
+    </profile>
+  </profiles>
 </project>
