@@ -39,5 +39,10 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

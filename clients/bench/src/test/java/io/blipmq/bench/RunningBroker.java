@@ -6,6 +6,7 @@ import io.blipmq.core.port.Environment;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.testkit.Configs;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,7 +19,7 @@ final class RunningBroker implements AutoCloseable {
 
   private final Broker broker =
       Broker.open(
-          BrokerConfig.defaults(256 << 20).withMaxMessageBytes(LARGEST_MESSAGE),
+          Configs.with(BrokerConfig.defaults(256 << 20), "maxMessageBytes", LARGEST_MESSAGE),
           Optional.empty(),
           Environment.system());
   private final Gateway gateway;

@@ -8,10 +8,12 @@ import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.testkit.Configs;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.PollFrameCodec;
 import io.blipmq.wire.ServerFrame;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -157,7 +159,11 @@ final class BackPressureIT {
     try (RunningGateway server =
             RunningGateway.withLog(
                 log,
-                config -> config.withLimits(config.limits().withPerConnection(10, 4 * LARGE)));
+                config ->
+                    config.withLimits(
+                        Configs.with(
+                            config.limits(),
+                            Map.of("maxSubscriptions", 10, "maxUnconfirmedBytes", 4 * LARGE))));
         Peer peer = Peer.pushed(server.port());
         Peer other = Peer.pushed(server.port())) {
       Thread sender =

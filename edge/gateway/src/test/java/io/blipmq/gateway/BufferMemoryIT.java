@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.testkit.Configs;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import java.io.ByteArrayOutputStream;
@@ -24,7 +25,7 @@ final class BufferMemoryIT {
 
   private static RunningGateway start(long bufferBytes) {
     return RunningGateway.start(
-        config -> config.withLimits(config.limits().withBufferBytes(bufferBytes)));
+        config -> config.withLimits(Configs.with(config.limits(), "bufferBytes", bufferBytes)));
   }
 
   private static byte[] ascii(String text) {

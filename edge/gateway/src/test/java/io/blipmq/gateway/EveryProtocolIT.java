@@ -10,6 +10,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.Incidents;
+import io.blipmq.testkit.Configs;
 import io.blipmq.wire.ClientFrame;
 import java.io.IOException;
 import java.net.Socket;
@@ -84,8 +85,8 @@ final class EveryProtocolIT {
   void closesReadersThatStopAndServesTheOthers(Dialect dialect) throws IOException {
     List<Socket> stalled = new ArrayList<>();
     try (RunningGateway server =
-            RunningGateway.start(
-                config -> config.withLimits(config.limits().withBufferBytes(600_000)));
+            RunningGateway.start(config ->
+                config.withLimits(Configs.with(config.limits(), "bufferBytes", 600_000)));
         Peer publisher = Peer.pushed(server.port());
         Peer witness = Peer.pushed(server.port())) {
       for (int i = 0; i < 6; i++) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.testkit.Configs;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.FrameDescriptor;
 import io.blipmq.wire.ServerFrame;
@@ -12,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -159,8 +161,11 @@ final class HostileBytesIT {
   @Test
   void limitsSubscriptionsOfAConnection() {
     try (RunningGateway small =
-            RunningGateway.start(
-                config -> config.withLimits(config.limits().withPerConnection(2, 1 << 20)));
+            RunningGateway.start(config ->
+                config.withLimits(
+                    Configs.with(
+                        config.limits(),
+                        Map.of("maxSubscriptions", 2, "maxUnconfirmedBytes", 1 << 20))));
         Peer peer = Peer.pushed(small.port())) {
       Push.subscribe(peer, "t", SubscribeOptions.unnamed(), 1);
       Push.subscribe(peer, "t", SubscribeOptions.unnamed(), 1);

@@ -3,8 +3,10 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -89,8 +91,12 @@ final class HttpConnectionIT {
   @Test
   void aBodyThatIsTooLargeIsRefusedBeforeItHasCome() {
     try (RunningGateway small =
-        RunningGateway.start(
-            config -> config.withHttp(config.http().withLimits(1_000, 10_000, 10)))) {
+        RunningGateway.start(config ->
+            config.withHttp(
+                Configs.with(
+                    config.http(),
+                    Map.of(
+                        "maxBodyBytes", 1_000, "maxBufferedBytes", 10_000, "maxConsumers", 10))))) {
       try (RawHttp raw = RawHttp.connect(small.port())) {
         raw.send(post(T + "/messages", "Content-Length: 1001\r\n", "only the beginning"));
         raw.send("x".repeat(1001 - "only the beginning".length()));
@@ -110,8 +116,17 @@ final class HttpConnectionIT {
   @Test
   void bodiesThatArriveShareOneBudget() {
     try (RunningGateway small =
-            RunningGateway.start(
-                config -> config.withHttp(config.http().withLimits(8_000, 10_000, 10)));
+            RunningGateway.start(config ->
+                config.withHttp(
+                    Configs.with(
+                        config.http(),
+                        Map.of(
+                            "maxBodyBytes",
+                            8_000,
+                            "maxBufferedBytes",
+                            10_000,
+                            "maxConsumers",
+                            10))));
         RawHttp first = RawHttp.connect(small.port());
         RawHttp second = RawHttp.connect(small.port())) {
       String head = post(T + "/messages", "Content-Length: 8000\r\n", "");
@@ -339,8 +354,8 @@ final class HttpConnectionIT {
   void pagesOfOtherOriginsAreRefused() {
     String mine = "https://app.example";
     try (RunningGateway gateway =
-            RunningGateway.start(
-                config -> config.withHttp(config.http().withAllowedOrigins(List.of(mine))));
+            RunningGateway.start(config ->
+                config.withHttp(Configs.with(config.http(), "allowedOrigins", List.of(mine))));
         HttpPeer http = new HttpPeer(gateway.port())) {
       http.post(T + "/messages", "x", "Origin", "https://evil.example").problem(403, 403);
       HttpPeer.Answer allowed = http.post(T + "/messages", "x", "Origin", mine).expect(200);

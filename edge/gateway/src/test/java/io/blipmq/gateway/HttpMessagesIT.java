@@ -14,9 +14,11 @@ import io.blipmq.api.WhenFull;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -370,8 +372,17 @@ final class HttpMessagesIT {
   @Test
   void requestsThatHoldMessagesAreBounded() {
     try (RunningGateway small =
-            RunningGateway.start(
-                config -> config.withHttp(config.http().withLimits(1 << 20, 1 << 20, 1)));
+            RunningGateway.start(config ->
+                config.withHttp(
+                    Configs.with(
+                        config.http(),
+                        Map.of(
+                            "maxBodyBytes",
+                            1 << 20,
+                            "maxBufferedBytes",
+                            1 << 20,
+                            "maxConsumers",
+                            1))));
         HttpPeer peer = new HttpPeer(small.port())) {
       peer.send("PUT", T + "/groups/g", "").expect(204);
       peer.post(T + "/messages", "a").expect(200);

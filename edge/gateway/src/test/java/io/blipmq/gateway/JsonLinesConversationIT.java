@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.testkit.Configs;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -242,7 +243,7 @@ final class JsonLinesConversationIT {
   void whatTheCacheHasPushedOutDoesNotComeBackWhenSomethingIsTaken() {
     try (RunningGateway small =
             RunningGateway.start(
-                config -> config.withLimits(config.limits().withCachedMessages(2)));
+                config -> config.withLimits(Configs.with(config.limits(), "cachedMessages", 2)));
         Lines sender = Lines.connect(small.port())) {
       sender.done(sendAll("t", "a")).done(sendAll("t", "b")).done(sendOne("t", "c"));
       sender.done(sendOne("t", "d")).done(sendAll("t", "e"));

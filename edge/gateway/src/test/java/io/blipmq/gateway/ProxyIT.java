@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.config.AddressRange;
+import io.blipmq.testkit.Configs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -197,7 +198,9 @@ final class ProxyIT {
     try (RunningGateway keyed = RunningGateway.withKeys("key");
         RunningGateway listed =
             RunningGateway.withKeys(
-                config -> config.withHttp(config.http().withAllowedOrigins(List.of("http://app"))),
+                config ->
+                    config.withHttp(
+                        Configs.with(config.http(), "allowedOrigins", List.of("http://app"))),
                 "key")) {
       assertThat(upgrade(keyed.port())).isEqualTo(101);
       assertThat(upgrade(listed.port())).isEqualTo(403);

@@ -7,6 +7,7 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.config.Limits;
+import io.blipmq.testkit.Configs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -80,7 +81,7 @@ final class RunningGateway implements AutoCloseable {
         Authenticator.OPEN,
         config -> config.withLimits(limits),
         Transport.best(),
-        BrokerConfig.defaults(64 << 20).withMaxMessageBytes(bytes));
+        Configs.with(BrokerConfig.defaults(64 << 20), "maxMessageBytes", bytes));
   }
 
   static RunningGateway start() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.testkit.Configs;
 import java.net.http.WebSocketHandshakeException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -148,8 +149,9 @@ final class WebSocketIT {
     assertThat(refused(server.port(), "/ws", LINES, "Origin", "http://evil.example"))
         .isEqualTo(403);
     try (RunningGateway open =
-        RunningGateway.start(
-            config -> config.withHttp(config.http().withAllowedOrigins(List.of("http://app"))))) {
+        RunningGateway.start(config ->
+            config.withHttp(
+                Configs.with(config.http(), "allowedOrigins", List.of("http://app"))))) {
       assertThat(refused(open.port(), "/ws", LINES, "Origin", "http://app")).isEqualTo(101);
       assertThat(refused(open.port(), "/ws", LINES, "Origin", "http://evil")).isEqualTo(403);
     }

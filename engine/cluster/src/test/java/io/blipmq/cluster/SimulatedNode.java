@@ -11,6 +11,7 @@ import io.blipmq.journal.SimulationDisk;
 import io.blipmq.journal.SimulationTime;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SteppedJournal;
+import io.blipmq.testkit.Configs;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -56,7 +57,7 @@ final class SimulatedNode {
         JournalConfig.of(unused, new io.blipmq.api.FsyncPolicy.None())
             .withSegmentBytes(8_192)
             .withNanos(time::nanos);
-    brokerConfig = BrokerConfig.defaults(4 << 20).withHistoryMessages(50);
+    brokerConfig = Configs.with(BrokerConfig.defaults(4 << 20), "historyMessages", 50);
     disk = new SimulationDisk(random);
   }
 

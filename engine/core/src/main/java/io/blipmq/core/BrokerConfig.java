@@ -147,62 +147,6 @@ public record BrokerConfig(
         retainedAllowanceBytes);
   }
 
-  public BrokerConfig withHistoryMessages(int messages) {
-    return new BrokerConfig(
-        subscriptions,
-        messages,
-        historyAge,
-        maxDeadLetters,
-        defaultTtl,
-        dedupWindow,
-        maxMessageBytes,
-        memoryLimitBytes,
-        createTopics,
-        retainedAllowanceBytes);
-  }
-
-  public BrokerConfig withMaxDeadLetters(int letters) {
-    return new BrokerConfig(
-        subscriptions,
-        historyMessages,
-        historyAge,
-        letters,
-        defaultTtl,
-        dedupWindow,
-        maxMessageBytes,
-        memoryLimitBytes,
-        createTopics,
-        retainedAllowanceBytes);
-  }
-
-  public BrokerConfig withMaxMessageBytes(int bytes) {
-    return new BrokerConfig(
-        subscriptions,
-        historyMessages,
-        historyAge,
-        maxDeadLetters,
-        defaultTtl,
-        dedupWindow,
-        bytes,
-        memoryLimitBytes,
-        createTopics,
-        retainedAllowanceBytes);
-  }
-
-  public BrokerConfig withCreateTopics(boolean create) {
-    return new BrokerConfig(
-        subscriptions,
-        historyMessages,
-        historyAge,
-        maxDeadLetters,
-        defaultTtl,
-        dedupWindow,
-        maxMessageBytes,
-        memoryLimitBytes,
-        create,
-        retainedAllowanceBytes);
-  }
-
   public BrokerConfig withDedupWindow(Duration window) {
     return new BrokerConfig(
         subscriptions,

@@ -10,6 +10,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.port.LogNeeds.Need;
+import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -168,7 +169,7 @@ class KeptDeadLettersTest extends BacklogFixture {
 
   @Test
   void beyondTheLimitTheOldestLeaveAndAreCounted() {
-    engine = Engine.on(small().withMaxDeadLetters(100), new MemoryLog());
+    engine = Engine.on(Configs.with(small(), "maxDeadLetters", 100), new MemoryLog());
     die(500);
     engine.advance(Duration.ofSeconds(2));
     same(look(), range(400, 500));

@@ -6,6 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -21,7 +22,7 @@ final class NoHistoryTest {
       IntStream.range(0, 1_500).mapToObj(i -> "m" + i).toList();
 
   private static Engine engine(int historyMessages, boolean journaled) {
-    BrokerConfig config = Engine.defaults().withHistoryMessages(historyMessages);
+    BrokerConfig config = Configs.with(Engine.defaults(), "historyMessages", historyMessages);
     return journaled ? Engine.on(config, new MemoryLog()) : Engine.inMemory(config);
   }
 

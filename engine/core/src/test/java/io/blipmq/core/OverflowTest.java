@@ -11,6 +11,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Engine.Answer;
+import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -127,7 +128,8 @@ class OverflowTest {
   @Test
   void theMemoryLimitBecomesQueueFullAndHistoryGivesWay() {
     Engine small =
-        Engine.inMemory(io.blipmq.core.BrokerConfig.defaults(4 << 20).withHistoryMessages(10_000));
+        Engine.inMemory(
+            Configs.with(io.blipmq.core.BrokerConfig.defaults(4 << 20), "historyMessages", 10_000));
     String large = "x".repeat(10_000);
     for (int i = 0; i < 2_000; i++) {
       assertThat(small.publish("t", Engine.qos0(large)).refusal).isNull();

@@ -14,9 +14,11 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.Engine.Got;
+import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -236,7 +238,9 @@ class PublishAndSubscribeTest {
 
   @Test
   void refusesWhatItCannotTake() {
-    var small = Engine.inMemory(Engine.defaults().withMaxMessageBytes(3).withCreateTopics(false));
+    var small =
+        Engine.inMemory(
+            Configs.with(Engine.defaults(), Map.of("maxMessageBytes", 3, "createTopics", false)));
     assertThatThrownBy(() -> small.publish("t", "a"))
         .isInstanceOf(BlipException.TopicNotFound.class);
     small.broker.admin().create("t", TopicOptions.defaults());

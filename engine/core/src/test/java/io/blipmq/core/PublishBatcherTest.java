@@ -15,6 +15,7 @@ import io.blipmq.core.access.PublishBatcher;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,7 +129,7 @@ class PublishBatcherTest implements PublishBatcher.Owner {
 
   @Test
   void refusesOnlyTheMessageThatIsTooLarge() {
-    engine = Engine.inMemory(Engine.defaults().withMaxMessageBytes(100));
+    engine = Engine.inMemory(Configs.with(Engine.defaults(), "maxMessageBytes", 100));
     add("a", "x".repeat(101), "b");
 
     assertThat(outcomes()).containsExactly("0", "TOO_LARGE", "1");
@@ -196,7 +197,7 @@ class PublishBatcherTest implements PublishBatcher.Owner {
 
   @Test
   void publishesNothingAfterTheOwnerHasStopped() {
-    engine = Engine.inMemory(Engine.defaults().withMaxMessageBytes(100));
+    engine = Engine.inMemory(Configs.with(Engine.defaults(), "maxMessageBytes", 100));
     add("x".repeat(101), "a");
     published = batcher::stop;
     batcher.flush();

@@ -11,6 +11,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.topic.SizeLimit;
+import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +20,7 @@ class SizeLimitTest {
   private static final int LIMIT = 10_000;
 
   private final Engine engine =
-      Engine.on(Engine.defaults().withMaxMessageBytes(LIMIT), new MemoryLog());
+      Engine.on(Configs.with(Engine.defaults(), "maxMessageBytes", LIMIT), new MemoryLog());
 
   private static Message withHeader(int payloadBytes, String value) {
     return Message.builder(new byte[payloadBytes]).header("h", value).build();

@@ -27,6 +27,7 @@ import io.blipmq.core.table.Tables;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.Publication;
+import io.blipmq.testkit.Configs;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.HashMap;
@@ -474,10 +475,9 @@ class TopicExpiryTest {
   @Test
   void aTopicStaysIfAPublishWouldNotCreateItAgain() {
     publish("t", QoS.AT_MOST_ONCE);
-    config = config.withCreateTopics(false);
+    config = Configs.with(config, "createTopics", false);
     restart(Restart.FROM_THE_BEGINNING);
     pass(Duration.ofDays(30));
-
     assertThat(has("t")).isTrue();
   }
 

@@ -171,19 +171,6 @@ public record JournalConfig(
         nanos);
   }
 
-  public JournalConfig withOutstandingBytes(long bytes) {
-    return new JournalConfig(
-        folder,
-        policy,
-        segmentBytes,
-        maxBytes,
-        historyPercent,
-        recovery,
-        bytes,
-        retryInterval,
-        nanos);
-  }
-
   public JournalConfig withRetryInterval(Duration interval) {
     return new JournalConfig(
         folder,

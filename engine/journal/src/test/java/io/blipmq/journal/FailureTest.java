@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.testkit.Configs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -208,7 +209,7 @@ final class FailureTest {
         }
       }
     });
-    JournalConfig config = LogOnDisk.config("none").withOutstandingBytes(200);
+    JournalConfig config = Configs.with(LogOnDisk.config("none"), "outstandingBytes", 200);
     Journal journal = LogOnDisk.open(config, disk);
     try {
       append(journal, 0);

@@ -4,6 +4,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.journal.recovery.RecoveryPolicy;
+import io.blipmq.testkit.Configs;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;
@@ -74,6 +75,6 @@ record SimulationPlan(
   }
 
   BrokerConfig broker() {
-    return BrokerConfig.defaults(memoryBytes).withHistoryMessages(50);
+    return Configs.with(BrokerConfig.defaults(memoryBytes), "historyMessages", 50);
   }
 }

@@ -24,6 +24,7 @@ import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
+import io.blipmq.testkit.Configs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -67,7 +68,8 @@ final class BrokerNode implements AutoCloseable {
 
   private ClusterNode.Life begin(MessageLog log, Journal local) {
     // Older ones are read from the journal.
-    BrokerConfig brokerConfig = BrokerConfig.defaults(256 << 20).withHistoryMessages(100);
+    BrokerConfig brokerConfig =
+        Configs.with(BrokerConfig.defaults(256 << 20), "historyMessages", 100);
     Broker opened = Broker.open(brokerConfig, Optional.of(log), Environment.system());
     broker = opened;
     return new ClusterNode.Life() {

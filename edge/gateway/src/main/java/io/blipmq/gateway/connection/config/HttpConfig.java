@@ -46,19 +46,6 @@ public record HttpConfig(
         Duration.ofSeconds(15));
   }
 
-  public HttpConfig withAllowedOrigins(List<String> origins) {
-    return new HttpConfig(
-        origins,
-        allowedHosts,
-        maxBodyBytes,
-        maxBufferedBytes,
-        maxConsumers,
-        maxWait,
-        requestTimeout,
-        idleTimeout,
-        heartbeat);
-  }
-
   public HttpConfig withAllowedHosts(List<String> names) {
     return new HttpConfig(
         allowedOrigins,
@@ -66,20 +53,6 @@ public record HttpConfig(
         maxBodyBytes,
         maxBufferedBytes,
         maxConsumers,
-        maxWait,
-        requestTimeout,
-        idleTimeout,
-        heartbeat);
-  }
-
-  /** Returns a copy with these limits. */
-  public HttpConfig withLimits(int bodyBytes, long bufferedBytes, int consumers) {
-    return new HttpConfig(
-        allowedOrigins,
-        allowedHosts,
-        bodyBytes,
-        bufferedBytes,
-        consumers,
         maxWait,
         requestTimeout,
         idleTimeout,

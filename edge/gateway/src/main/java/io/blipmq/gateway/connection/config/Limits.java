@@ -46,41 +46,4 @@ public record Limits(
         cachedMessages,
         Runtime.getRuntime().maxMemory() / 8);
   }
-
-  /** Returns a copy with these per-connection limits. */
-  public Limits withPerConnection(int subscriptions, int unconfirmedBytes) {
-    return new Limits(
-        maxMessageBytes,
-        subscriptions,
-        unconfirmedBytes,
-        maxBatch,
-        maxBatchBytes,
-        flushInterval,
-        cachedMessages,
-        bufferBytes);
-  }
-
-  public Limits withCachedMessages(int messages) {
-    return new Limits(
-        maxMessageBytes,
-        maxSubscriptions,
-        maxUnconfirmedBytes,
-        maxBatch,
-        maxBatchBytes,
-        flushInterval,
-        messages,
-        bufferBytes);
-  }
-
-  public Limits withBufferBytes(long bytes) {
-    return new Limits(
-        maxMessageBytes,
-        maxSubscriptions,
-        maxUnconfirmedBytes,
-        maxBatch,
-        maxBatchBytes,
-        flushInterval,
-        cachedMessages,
-        bytes);
-  }
 }
