@@ -17,6 +17,8 @@
 
   <properties>
     <publish.skip>false</publish.skip>
+    <!-- Most other modules wait for this one. -->
+    <test.forks>2</test.forks>
   </properties>
 
   <dependencies>

@@ -3,6 +3,8 @@
 # package's README. Then a Python producer gets its result from the Node.js worker.
 #
 #   verification/scripts/packages.sh [FOLDER]    FOLDER has the packages; without it they are built first
+#
+# TESTED_LAUNCHER names another broker than the checkout's.
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 # shellcheck source=verification/scripts/broker.sh
 source "$repository/verification/scripts/broker.sh"
@@ -11,7 +13,7 @@ source "$repository/verification/scripts/manual.sh"
 
 release=$(realpath --canonicalize-missing "${1:-$work/release}")
 [[ -n ${1:-} ]] || "$repository/distribution/packages.sh" "$release"
-blipmq=$repository/blipmq
+blipmq=${TESTED_LAUNCHER:-$repository/blipmq}
 start broker
 export BLIPMQ_ADDR=127.0.0.1:$port PYTHONPATH=$work/site
 mkdir "$work/app"

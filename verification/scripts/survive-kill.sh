@@ -8,12 +8,15 @@
 # must end with exactly these lines, line n at offset n - 1. Each group must end with every line, in
 # order; what comes twice must be one stretch that ends where the group was when the broker died, and
 # no longer than what a reader may have without acknowledgement (--prefetch).
+#
+# TESTED_LAUNCHER names another broker than the checkout's.
 set -euo pipefail
 
 lines=${1:-200000}
 prefetch=1024
 parts=50
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
+blipmq=${TESTED_LAUNCHER:-$root/blipmq}
 work=$(mktemp -d)
 broker='' publisher='' red='' blue=''
 
@@ -103,26 +106,26 @@ BLIPMQ_ADDR="127.0.0.1:$PORT"
 start_broker() {
   local began
   began=$(milliseconds)
-  "$root/blipmq" start >>"$work/broker.out" 2>>"$work/broker.err" &
+  "$blipmq" start >>"$work/broker.out" 2>>"$work/broker.err" &
   broker=$!
   until_true 240 listens "$PORT" || fail "the broker does not listen on port $PORT"
   echo "survive-kill: the broker serves after $(($(milliseconds) - began)) ms"
 }
 
-"$root/blipmq" --version >/dev/null # builds it where that is missing
+"$blipmq" --version >/dev/null # builds it where that is missing
 start_broker
 
-"$root/blipmq" sub lines --group red --from earliest --prefetch $prefetch \
+"$blipmq" sub lines --group red --from earliest --prefetch $prefetch \
   --connect-timeout 30s >"$work/red" 2>"$work/red.err" &
 red=$!
-"$root/blipmq" sub lines --group blue --from earliest --prefetch $prefetch --format json \
+"$blipmq" sub lines --group blue --from earliest --prefetch $prefetch --format json \
   --connect-timeout 30s >"$work/blue" 2>"$work/blue.err" &
 blue=$!
 
 # What is published before a group exists is not kept for it, so the groups come first.
 both_groups() {
   local stats
-  stats=$("$root/blipmq" stats lines --json 2>/dev/null) || return 1
+  stats=$("$blipmq" stats lines --json 2>/dev/null) || return 1
   [[ $stats == *'"red"'* && $stats == *'"blue"'* ]]
 }
 until_true 240 both_groups || fail "the two groups do not come up"
@@ -145,7 +148,7 @@ feed() {
 }
 
 began=$(milliseconds)
-feed | "$root/blipmq" pub lines --lines --qos 1 --connect-timeout 30s --verbose - \
+feed | "$blipmq" pub lines --lines --qos 1 --connect-timeout 30s --verbose - \
   2>"$work/pub.err" &
 publisher=$!
 
@@ -221,7 +224,7 @@ misplaced=$(LC_ALL=C sed -n \
 for group in red:$red_repeats blue:$blue_repeats; do
   ((${group#*:} <= prefetch)) || fail "${group%:*} got ${group#*:} lines twice, window $prefetch"
 done
-"$root/blipmq" stats lines --json >"$work/stats"
+"$blipmq" stats lines --json >"$work/stats"
 [[ $(grep -o '"lag":0,' "$work/stats" | wc -l) == 2 ]] ||
   fail "a group has a lag at the end: $(<"$work/stats")"
 

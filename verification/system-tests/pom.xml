@@ -102,10 +102,15 @@
   <build>
     <plugins>
       <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- MessageCostTest counts the garbage that optimized code leaves. -->
+          <argLine>${test.jvm} -XX:TieredStopAtLevel=4</argLine>
+        </configuration>
+      </plugin>
+      <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- MessageCostSystemTest counts the garbage that optimized code leaves. -->
-          <argLine>${test.jvm} -XX:TieredStopAtLevel=4</argLine>
           <!-- The long classes of the package requests start first, so that both forks end together. -->
           <runOrder>reversealphabetical</runOrder>
         </configuration>

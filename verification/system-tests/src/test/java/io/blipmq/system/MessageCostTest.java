@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What a message costs the broker in garbage and in threads that have to wake up. These are counts,
  * the same on every machine, where times are not. Whoever makes one smaller lowers its limit here.
  */
-final class MessageCostSystemTest {
+final class MessageCostTest {
   /** It is 382 for a message of 256 bytes, which the broker keeps; one more array would be 272. */
   private static final double MOST_BYTES = 520;
 
@@ -116,7 +116,7 @@ final class MessageCostSystemTest {
 
   private long wakeUps() {
     try (Stream<Path> tasks = Files.list(OUR_THREADS)) {
-      return tasks.mapToLong(MessageCostSystemTest::wakeUps).sum();
+      return tasks.mapToLong(MessageCostTest::wakeUps).sum();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

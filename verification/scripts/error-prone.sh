@@ -1,0 +1,67 @@
+#!/usr/bin/env bash
+# Checks all Java sources with Error Prone and NullAway, and fails on any finding. It needs no build.
+#
+#   verification/scripts/error-prone.sh
+#
+# As a part of Maven's compilations, the checks would be loaded and warmed up twice for each module,
+# and the tests would wait for them. Here they run twice in all: on the sources for Java 21, and on the rest.
+# shellcheck source=verification/scripts/programs.sh
+source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
+cd "$root"
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+files() {
+  git ls-files --cached --others --exclude-standard "$@" | grep -vxFf <(git ls-files --deleted)
+}
+
+# Maven gets a copy of the POMs, so that it does not disturb a build in the checkout.
+files '*pom.xml' .mvn | xargs cp --parents --target-directory "$work"
+
+# class_path <arguments of Maven>: prints the jars that the build depends on
+class_path() {
+  local command=(mvn -B -T1 -Dstyle.skip=true "$@" dependency:build-classpath)
+  # The second attempt is for a download that failed.
+  (cd "$work" && { "${command[@]}" >maven.log || "${command[@]}" >maven.log; }) || {
+    cat "$work/maven.log" >&2
+    return 1
+  }
+  grep '^/' "$work/maven.log" | tr : '\n' | grep '\.jar$' | sort -u | paste -sd :
+}
+libraries=$(class_path test-compile)
+checks=$(class_path --non-recursive -Perror-prone -DincludeScope=runtime)
+
+plugin='-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.blipmq'
+for option in JSpecifyMode HandleTestAssertionLibraries CheckOptionalEmptiness; do
+  plugin+=" -XepOpt:NullAway:$option=true"
+done
+jvm=(-J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 -J-XX:ReservedCodeCacheSize=128m -J-Xms2g
+  -J--sun-misc-unsafe-memory-access=allow)
+for package in api code comp file main model parser processing tree util; do
+  jvm+=("-J--add-opens=jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED")
+done
+
+# check <Java release> <file that lists the sources>
+check() {
+  "${java}c" "${jvm[@]}" --release "$1" -parameters -proc:none -Werror -d "$work/classes" \
+    -classpath "$work/classes:$libraries" -processorpath "$checks" "$plugin" \
+    -XDcompilePolicy=simple --should-stop=ifError=FLOW -XDaddTypeAnnotationsToSymbol=true "@$2"
+}
+
+property() {
+  sed -n "s/.*<$1>\([0-9]*\)<.*/\1/p" pom.xml
+}
+
+while IFS= read -r file; do
+  module=${file%%/src/*}
+  # A module that sets main.release uses the newer Java, as all tests do.
+  if [[ $file == "$module"/src/main/* && $(<"$module/pom.xml") != *'<main.release>'* ]]; then
+    echo "$file" >>"$work/libraries"
+  else
+    echo "$file" >>"$work/rest"
+  fi
+done < <(files '*/src/main/java/*.java' '*/src/test/java/*.java' ':!*/module-info.java')
+
+check "$(property main.release)" "$work/libraries"
+check "$(property java.release)" "$work/rest"
+echo "error-prone: passed ($(cat "$work/libraries" "$work/rest" | wc -l) files)"
