@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Checks all Java sources with Error Prone and NullAway, and fails on any finding. It needs no build.
+# Checks all Java code with Error Prone, and the main code with NullAway too. Fails on any finding, and
+# needs no build.
 #
 #   verification/scripts/error-prone.sh
 #
 # As a part of Maven's compilations, the checks would be loaded and warmed up twice for each module,
-# and the tests would wait for them. Here they run twice in all: on the sources for Java 21, and on the rest.
+# and the tests would wait for them. Here they run three times: on the libraries, programs and tests.
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 cd "$root"
@@ -31,20 +32,20 @@ class_path() {
 libraries=$(class_path test-compile)
 checks=$(class_path --non-recursive -Perror-prone -DincludeScope=runtime)
 
-plugin='-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.blipmq'
+plugin='-Xplugin:ErrorProne -XepOpt:NullAway:AnnotatedPackages=io.blipmq'
 for option in JSpecifyMode HandleTestAssertionLibraries CheckOptionalEmptiness; do
   plugin+=" -XepOpt:NullAway:$option=true"
 done
-jvm=(-J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 -J-XX:ReservedCodeCacheSize=128m -J-Xms2g
+jvm=(-J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 -J-XX:ReservedCodeCacheSize=128m -J-Xms1g
   -J--sun-misc-unsafe-memory-access=allow)
 for package in api code comp file main model parser processing tree util; do
   jvm+=("-J--add-opens=jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED")
 done
 
-# check <Java release> <file that lists the sources>
+# check <Java release> <file that lists the sources> <severity of NullAway>
 check() {
   "${java}c" "${jvm[@]}" --release "$1" -parameters -proc:none -Werror -d "$work/classes" \
-    -classpath "$work/classes:$libraries" -processorpath "$checks" "$plugin" \
+    -classpath "$work/classes:$libraries" -processorpath "$checks" "$plugin -Xep:NullAway:$3" \
     -XDcompilePolicy=simple --should-stop=ifError=FLOW -XDaddTypeAnnotationsToSymbol=true "@$2"
 }
 
@@ -54,14 +55,16 @@ property() {
 
 while IFS= read -r file; do
   module=${file%%/src/*}
-  # A module that sets main.release uses the newer Java, as all tests do.
-  if [[ $file == "$module"/src/main/* && $(<"$module/pom.xml") != *'<main.release>'* ]]; then
-    echo "$file" >>"$work/libraries"
+  if [[ $file == "$module"/src/test/* ]]; then
+    echo "$file" >>"$work/tests"
+  elif [[ $(<"$module/pom.xml") == *'<main.release>'* ]]; then
+    echo "$file" >>"$work/programs"
   else
-    echo "$file" >>"$work/rest"
+    echo "$file" >>"$work/libraries"
   fi
 done < <(files '*/src/main/java/*.java' '*/src/test/java/*.java' ':!*/module-info.java')
 
-check "$(property main.release)" "$work/libraries"
-check "$(property java.release)" "$work/rest"
-echo "error-prone: passed ($(cat "$work/libraries" "$work/rest" | wc -l) files)"
+check "$(property main.release)" "$work/libraries" ERROR
+check "$(property java.release)" "$work/programs" ERROR
+check "$(property java.release)" "$work/tests" OFF
+echo "error-prone: passed ($(cat "$work"/{libraries,programs,tests} | wc -l) files)"

@@ -103,10 +103,29 @@
     <plugins>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- MessageCostTest counts the garbage that optimized code leaves. -->
-          <argLine>${test.jvm} -XX:TieredStopAtLevel=4</argLine>
-        </configuration>
+        <executions>
+          <execution>
+            <id>default-test</id>
+            <configuration>
+              <excludes combine.children="append">
+                <exclude>**/MessageCostTest.java</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+          <!-- It counts the garbage that optimized code leaves. -->
+          <execution>
+            <id>message-cost</id>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <argLine>${test.jvm} -XX:TieredStopAtLevel=4</argLine>
+              <includes>
+                <include>**/MessageCostTest.java</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>

@@ -2,7 +2,12 @@ package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Settlement;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -47,11 +52,33 @@ final class QuickStart {
                   .running("pub", "training", "one")
                   .launch()) {
         assertThat(command.exitCode()).as(command.errors()).isZero();
+        useEachProtocol(daemon);
         assertThat(daemon.stop()).as(daemon.errors()).isZero();
       }
       return archives;
     } catch (IOException | InterruptedException e) {
       throw new AssertionError("could not make the archives of classes", e);
+    }
+  }
+
+  /** Makes the daemon load the classes that most tests need. */
+  private static void useEachProtocol(Daemon daemon) throws IOException, InterruptedException {
+    try (MqttSocket mqtt = new MqttSocket(daemon.socket());
+        ValkeySocket redis = new ValkeySocket(daemon.port());
+        BlipMQ client = daemon.client();
+        Consumer group = client.topic("training").subscribe("training")) {
+      assertThat(mqtt.connect("training")).isTrue();
+      assertThat(mqtt.subscribe(List.of("other/#"))).isTrue();
+      mqtt.publishRetained("training", "two");
+      group.settle(new Settlement.Accept(List.of(group.receive()))).join();
+      redis.call("LPUSH", "list", "one");
+      redis.call("RPOP", "list");
+    }
+    for (String path : List.of("/api/v1/topics/training/messages?from=earliest", "/metrics")) {
+      int port = path.equals("/metrics") ? daemon.httpPort() : daemon.port();
+      try (InputStream page = URI.create("http://127.0.0.1:" + port + path).toURL().openStream()) {
+        assertThat(page.readAllBytes()).isNotEmpty();
+      }
     }
   }
 
