@@ -52,13 +52,15 @@ import java.util.function.BooleanSupplier;
 final class Household {
   private static final int MONTHS = 12;
   private static final int DAYS_A_MONTH = 30;
-  private static final long SMALL_JOURNAL_BYTES = 4 << 20;
   private static final Duration TICK = Duration.ofMillis(2);
 
   /** The size of a run. */
   enum Scale {
-    /** A fiftieth of the topics, with limits to match. */
-    SMALL(20_000, 2, 2 << 20),
+    /**
+     * A twentieth of the topics, with limits to match. Checkpoints grow until the broker remembers
+     * the names of 16,384 deleted topics, which must happen in the first half of the year.
+     */
+    SMALL(50_000, 2, 5 << 20),
 
     /** The limits that a daemon has with 128 MB of heap. */
     FULL(1_000_000, 4, 64 << 20);
@@ -103,7 +105,7 @@ final class Household {
   private Broker open() {
     JournalConfig journal = JournalConfig.of(folder, FsyncPolicy.parse("none"));
     if (scale == Scale.SMALL) {
-      journal = journal.withSegmentBytes(64 << 10).withMaxBytes(SMALL_JOURNAL_BYTES);
+      journal = journal.withSegmentBytes(64 << 10).withMaxBytes(10 << 20);
     }
     return Broker.open(
         BrokerConfig.defaults(scale.memoryBytes),
@@ -156,11 +158,10 @@ final class Household {
    * many hours. So the clock runs at its real speed until the journal has caught up.
    */
   private void letTheJournalCatchUp(Broker broker) {
+    // The health says when space is short. The stored bytes do not: they include preallocated
+    // space.
     BooleanSupplier behind =
-        () ->
-            broker.logStats().checkpointDue()
-                || (scale == Scale.SMALL
-                    && broker.logStats().storedBytes() > SMALL_JOURNAL_BYTES / 10 * 9);
+        () -> broker.logStats().checkpointDue() || !broker.logHealth().reason().isEmpty();
     if (behind.getAsBoolean()) {
       await()
           .atMost(Duration.ofSeconds(60))
