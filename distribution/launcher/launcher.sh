@@ -143,29 +143,6 @@ choose_memory() {
   esac
 }
 
-# Sets priority_flags. After a start, the JVM's compilers compete with the event loops for the processors,
-# so on Linux they get the lowest priority. That needs no privileges, but the JVM warns that it might.
-choose_priority() {
-  priority_flags=''
-  case "${BLIPMQ_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" in
-    *Priorit* | *PrintWarnings*) return 0 ;;
-  esac
-  proc=${system_root:-}/proc
-  [ -r "$proc/self/stat" ] && [ -r "$proc/self/status" ] || return 0
-  # The flags would also reset a priority that the operator has chosen, which is field 19 in proc(5).
-  read -r stat <"$proc/self/stat"
-  # shellcheck disable=SC2086 # the fields are words
-  set -- ${stat##*) }
-  [ "${17:-}" = 0 ] || return 0
-  # A filter for system calls may kill a process that changes its priority, so a child tries it first.
-  while read -r key value; do
-    if [ "$key" = Seccomp: ] && [ "$value" != 0 ]; then
-      (nice -n 1 true; exit $?) 2>/dev/null || return 0
-    fi
-  done <"$proc/self/status"
-  priority_flags='-XX:ThreadPriorityPolicy=1 -XX:CompilerThreadPriority=19 -XX:-PrintWarnings'
-}
-
 # Sets collector to the garbage collector that the user has chosen, if any, and drops the flags of the
 # others: the JVM refuses to start with two.
 read_collector() {
@@ -253,8 +230,7 @@ run() {
     start)
       role=daemon
       choose_memory
-      choose_priority
-      flags="$daemon_flags $memory_flags $priority_flags"
+      flags="$daemon_flags $memory_flags"
       ;;
     pub | pubfile | sub | bench) flags=$command_flags ;;
     # Over before the second compiler would be of use.

@@ -158,8 +158,7 @@ final class Household {
    * many hours. So the clock runs at its real speed until the journal has caught up.
    */
   private void letTheJournalCatchUp(Broker broker) {
-    // The health says when space is short. The stored bytes do not: they include preallocated
-    // space.
+    // The health says when space is short; the stored bytes include preallocated space.
     BooleanSupplier behind =
         () -> broker.logStats().checkpointDue() || !broker.logHealth().reason().isEmpty();
     if (behind.getAsBoolean()) {

@@ -208,25 +208,14 @@ final class LauncherSystemTest {
         .doesNotContainPattern("-XX:\\+Use\\w+GC");
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "0, 0, 1, '', true",
-    "0, 2, 0, '', true",
-    "0, 2, 159, '', false",
-    "-5, 0, 0, '', false",
-    "0, 0, 0, -XX:ThreadPriorityPolicy=0, false",
-  })
-  void theCompilersGetALowPriorityOnlyWhereThatIsSafe(
-      int niceness, int seccomp, int niceExitCode, String own, boolean lowered) throws Exception {
+  /** On a busy machine, compilers with a low priority would leave the broker interpreted. */
+  @Test
+  void theCompilersKeepTheirPriority() throws Exception {
     built(false);
-    file("proc/self/stat", "7 (a) b) S 1 7 7 0 -1 4 9 0 0 0 1 1 1 1 20 " + niceness + " 1 0\n");
-    file("proc/self/status", "Name:\tblipmq\nSeccomp:\t" + seccomp + "\n");
-    script("bin/nice", "exit " + niceExitCode);
+    file("proc/self/stat", "7 (blipmq) S 1 7 7 0 -1 4 9 0 0 0 1 1 1 1 20 0 1 0\n");
+    file("proc/self/status", "Name:\tblipmq\nSeccomp:\t0\n");
 
-    String command = run("env", "BLIPMQ_JAVA_OPTS=" + own, "./blipmq", "start");
-
-    assertThat(command).startsWith("java: ");
-    assertThat(command.contains("-XX:CompilerThreadPriority=19")).isEqualTo(lowered);
+    assertThat(run("./blipmq", "start")).startsWith("java: ").doesNotContain("Priority");
   }
 
   @Test
