@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Unchanged clients with one address go on while the lead moves and leaders are killed. */
-@Tag("campaign")
+@Tag("slow")
 @Timeout(600)
 final class AnyNodeSystemTest {
   private static final Duration LONG = Duration.ofSeconds(60);

@@ -36,7 +36,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.JedisSentinelPool;
 
 /** Six libraries push through Sentinel while the leader of three nodes is paused, then killed. */
-@Tag("campaign")
+@Tag("slow")
 final class SentinelClientsSystemTest {
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final String HOST = "127.0.0.1";
