@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.internal.BrokerTables;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.bridge.Bridge;
 import io.blipmq.connectors.bridge.BridgeOptions;
 import io.blipmq.connectors.bridge.BridgeStats;
@@ -34,6 +35,7 @@ import java.util.function.Consumer;
  * and close with the broker. As a {@link Check}, on any thread, it reports failing ones.
  */
 final class Connectors implements AutoCloseable, Check {
+  private static final Logger LOG = Logger.of(Connectors.class);
   private static final String CONNECTING = "the first connection attempt is in progress";
 
   private final Map<WebhookEntry, Webhook> webhooks = new LinkedHashMap<>();
@@ -63,6 +65,7 @@ final class Connectors implements AutoCloseable, Check {
                   entry.group().group().orElseThrow(),
                   GroupSettings.unchanged().withRetryBackoffMax(entry.longestBackoff().get()));
         }
+        warnOfBrokersBackoff(entry, broker);
       }
       for (BridgeEntry entry : config.bridges()) {
         label = "bridge " + entry.options().name();
@@ -73,6 +76,19 @@ final class Connectors implements AutoCloseable, Check {
       throw new StartFailedException(label + ": " + e.getMessage(), e);
     }
     return connectors;
+  }
+
+  /** Warns if the broker's longest backoff applies, which is usually far below a webhook's own. */
+  private static void warnOfBrokersBackoff(WebhookEntry entry, Broker broker) {
+    String group = entry.group().group().orElseThrow();
+    if (entry.followsBroker()
+        && broker.admin().groupSettings(entry.topic(), group).retryBackoffMax().isEmpty()) {
+      LOG.warn(
+          "event=webhook_backoff_limited webhook={} delivery.retry_backoff_max_ms replaces the"
+              + " webhook's longest delay of 12 hours, so its retries may end after minutes; set"
+              + " retry_backoff_max_ms on the webhook",
+          entry.name());
+    }
   }
 
   /** Deletes the state of removed bridges. Keys begin with a bridge's name and remote broker. */
