@@ -65,6 +65,14 @@ class CeleryTest(BrokerTest):
         worker.process.terminate()
         self.assertEqual(worker.process.wait(PATIENCE), 0)
 
+    def test_statistics_hide_the_key_of_every_node(self):
+        url = f"blipmq://:secret-key@{self.broker.address}"
+        self.program("-m", "celery", "-A", "celery_app", "-b", f"{url};{url}", "worker", "--pool", "solo")
+        self.assertEqual(self.tasks.add.apply_async([1, 2], queue=self.name).get(PATIENCE), 3)
+        (stats,) = self.tasks.app.control.inspect(timeout=PATIENCE, limit=1).stats().values()
+        self.assertNotIn("secret-key", str(stats))
+        self.assertEqual(stats["broker"]["hostname"], f"blipmq://:**@{self.broker.address}")
+
     def test_a_task_with_an_eta_waits_in_the_broker(self):
         result = self.tasks.add.apply_async([1, 2], countdown=3600, queue="later")
         self.assertEqual(

@@ -23,6 +23,7 @@ from queue import Empty
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
+from celery.signals import worker_init
 from kombu.transport import virtual
 from kombu.utils.json import dumps, loads
 
@@ -31,7 +32,10 @@ from .._errors import BlipError, Refused, Unavailable
 from .._leases import Leases, log
 from .._payload import JSON_TYPE, Json, Message, set_times
 from .._queue import create_group
+from ._stats import hide_key
 from ._urls import client_for
+
+worker_init.connect(hide_key)
 
 GROUP = "workers"
 POLL_SECONDS = 1.0
