@@ -20,6 +20,9 @@ import java.util.function.Consumer;
  * its first use creates then starts at the floor. An explicitly created one starts at 0, unless its
  * floor is so rare among the slots that it is hardly a coincidence.
  *
+ * <p>An earlier release stored no names. After its checkpoint, every topic starts at its floor
+ * until the ring is full, by when those names would have been forgotten anyway.
+ *
  * <p>Which slots and hash a name has is part of the journal's format.
  */
 public final class OffsetFloors {
@@ -58,9 +61,15 @@ public final class OffsetFloors {
     for (int i = 0; i < SLOTS_PER_NAME; i++) {
       floor = Math.min(floor, floors[slot(name, i)]);
     }
-    return floor == 0 || (forgotten && (!explicit || isRare(floor))) || knows(hash(name))
-        ? floor
-        : 0;
+    if (floor == 0 || hasUnnamedFloors()) {
+      return floor;
+    }
+    return (forgotten && (!explicit || isRare(floor))) || knows(hash(name)) ? floor : 0;
+  }
+
+  /** Names are missing although the ring has room only after a checkpoint without names. */
+  private boolean hasUnnamedFloors() {
+    return forgotten && nameCount < MAX_NAMES;
   }
 
   private boolean isRare(long floor) {

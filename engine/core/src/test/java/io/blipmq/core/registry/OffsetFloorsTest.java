@@ -61,6 +61,25 @@ class OffsetFloorsTest {
     }
   }
 
+  @Test
+  void commonFloorsOfACheckpointWithoutNamesApplyToDeclaredTopics() {
+    useOnce(300);
+    ByteBuffer slotsOnly = stored();
+    int end = slotsOnly.position();
+    while (slotsOnly.getLong(end + Short.BYTES) > 0) {
+      end += Short.BYTES + Long.BYTES;
+    }
+    restartFrom(slotsOnly.limit(end));
+    for (int start = 0; start < 2; start++) {
+      assertThat(IntStream.range(0, 300).mapToLong(i -> floors.of("replies/" + i * 7_919, true)))
+          .containsOnly(1L);
+      floors.raise("later", 1);
+      restartFrom(stored());
+    }
+    useOnce(17_001);
+    assertThat(newNamesAboveZero(true)).isZero();
+  }
+
   /** Release 0efa4385 raises a slot to each entry's offset, and writes only the slots. */
   @Test
   void anEarlierReleaseIgnoresTheNamesAndItsCheckpointKeepsTheFloors() {
