@@ -106,6 +106,22 @@ final class RedisStreamsIT {
   }
 
   @Test
+  void aTrimByTimeKeepsNewerEntriesWhoseIdsHaveNoTime() throws IOException {
+    try (var running = RunningGateway.start();
+        var client = new Client(running)) {
+      for (long millis : List.of(100L, 200L, 300L, 150L, 400L)) {
+        publish(running, Message.builder("x").createdMillis(millis).build());
+      }
+      assertThat(client.call("XTRIM s MINID 100")).isEqualTo("0");
+      assertThat(client.call("XTRIM s MINID 300")).isEqualTo("2");
+      assertThat(client.call("XTRIM s MINID 1-3")).isEqualTo("1");
+      String stamped = client.call("XADD s MINID 2 * n 1");
+      assertThat(client.call("XLEN s")).isEqualTo("3");
+      assertThat(client.call("XTRIM s MINID " + stamped)).isEqualTo("2");
+    }
+  }
+
+  @Test
   void findsEntriesByTimeAndTrimsApproximately() throws IOException {
     try (var running = RunningGateway.start();
         var client = new Client(running)) {

@@ -123,6 +123,27 @@ public final class EntryReader {
     return search(id, stamped, high);
   }
 
+  /**
+   * Shortens a range of entries with lower IDs than this one, so that it holds none that is newer
+   * than the ID's time. The IDs of unstamped messages have no time, so their creation times decide,
+   * unless a stamped entry proves that they are older.
+   */
+  long endOfOlder(StreamId id, long from, long to) {
+    if (from >= to || id.millis() == UNSTAMPED_MILLIS || to > log.stampedFrom() || has(id)) {
+      return to;
+    }
+    long[] end = {from};
+    log.scan(
+        from,
+        to,
+        (offset, message) -> {
+          boolean older = id.isAfter(new StreamId(message.createdMillis(), offset));
+          end[0] = older ? offset + 1 : offset;
+          return older;
+        });
+    return end[0];
+  }
+
   private long search(StreamId id, long from, long to) {
     long low = from;
     long high = to;

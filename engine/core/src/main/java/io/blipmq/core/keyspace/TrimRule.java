@@ -29,6 +29,7 @@ public record TrimRule(long maxLength, @Nullable StreamId minId, boolean approxi
         minId == null ? stream.offsetOfLast(maxLength, streamEnd) : reader.atOrAfter(minId);
     long first = reader.first();
     long count = Math.min(offset, streamEnd) - Math.min(first, offset);
-    return first + (limit > 0 ? Math.min(limit, count) : count);
+    long end = first + (limit > 0 ? Math.min(limit, count) : count);
+    return minId == null ? end : reader.endOfOlder(minId, first, end);
   }
 }
