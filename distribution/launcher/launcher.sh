@@ -36,6 +36,10 @@ find_java() {
   search_java
   # Later versions of Java may not have these flags.
   [ "${java_version%%[!0-9]*}" -eq 25 ] || return 0
+  # Java would put machine code for this processor into the start-up caches, and run it on any other.
+  cache_flags='-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching'
+  daemon_flags="$daemon_flags $cache_flags"
+  command_flags="$command_flags $cache_flags"
   # With Unsafe, Netty is ready a tenth of a second sooner.
   daemon_flags="--sun-misc-unsafe-memory-access=allow $daemon_flags"
   # The heap grows region by region, and does not double.
@@ -80,6 +84,7 @@ daemon_flags="$daemon_flags -Dsun.net.inetaddr.ttl=2 -Dsun.net.inetaddr.negative
 daemon_flags="$daemon_flags -Dio.netty.uninitializedArrayAllocationThreshold=4096"
 daemon_flags="$daemon_flags $quiet"
 command_flags="-XX:+UseSerialGC $quiet"
+cache_flags=''
 
 # G1 keeps pauses short however much state there is. With smaller regions, a message of a megabyte would
 # take two of them, twice what the broker counts. Only a collection gives heap back to the system, so an
@@ -152,7 +157,7 @@ read_collector() {
       *"-XX:+Use${name}GC"*) collector=$name ;;
     esac
   done
-  [ -z "$collector" ] || command_flags=$quiet
+  [ -z "$collector" ] || command_flags="$quiet $cache_flags"
   case $collector in
     '' | G1) ;;
     *) g1_flags='' ;;

@@ -71,20 +71,20 @@ is_ready() {
 }
 
 # start <name>: a broker on this script's journal, ready when this returns; its output is <name>.out
-# and <name>.err
+# and <name>.err. Waits for start_seconds, 60 by default.
 start() {
   BIND_ADDR=127.0.0.1 PORT=$port METRICS_ADDR=127.0.0.1 METRICS_PORT=$metrics_port \
     WAL_PATH=$work/wal "$blipmq" start >"$work/$1.out" 2>"$work/$1.err" &
   broker=$!
-  local tries
-  for ((tries = 0; tries < 600; tries++)); do
+  local tries seconds=${start_seconds:-60}
+  for ((tries = 0; tries < seconds * 10; tries++)); do
     kill -0 "$broker" 2>/dev/null || fail "the broker ended: $(tail -5 "$work/$1.out")"
     if is_ready 2>/dev/null; then
       return
     fi
     sleep 0.1
   done
-  fail "the broker was not ready after 60 s"
+  fail "the broker was not ready after $seconds s"
 }
 
 # stop <name>: ends it as an operator would; it goes with 0, and had nothing to complain about

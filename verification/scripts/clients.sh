@@ -30,6 +30,7 @@ PATH=$PATH:/usr/sbin package haproxy haproxy
 PATH=$PATH:/usr/sbin package nginx-light nginx
 compgen -G '/usr/lib/*/rsyslog/omhiredis.so' >/dev/null || packages+=(rsyslog rsyslog-hiredis)
 package paho.mqtt.c-examples paho_c_sub
+package qemu-user qemu-x86_64
 package shellcheck shellcheck
 package python3 /usr/bin/python3
 /usr/bin/python3 -c 'import paho.mqtt.client' 2>/dev/null || packages+=(python3-paho-mqtt)
