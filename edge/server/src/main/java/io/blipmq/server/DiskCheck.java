@@ -1,12 +1,11 @@
 package io.blipmq.server;
 
+import io.blipmq.api.internal.JournalFiles;
 import io.blipmq.core.explain.Amounts;
 import io.blipmq.core.explain.Check;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
 import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
@@ -32,9 +31,9 @@ record DiskCheck(Path journal, LongUnaryOperator enough) implements Check {
   @Override
   public void run(Consumer<Finding> found) {
     try {
-      FileStore disk = Files.getFileStore(journal);
-      long free = disk.getUsableSpace();
-      if (free < enough.applyAsLong(disk.getTotalSpace())) {
+      JournalFiles.Space disk = JournalFiles.space(journal);
+      long free = disk.freeBytes();
+      if (free < enough.applyAsLong(disk.totalBytes())) {
         found.accept(
             new Finding(
                 "disk-almost-full",

@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.FsyncPolicy;
+import io.blipmq.api.internal.JournalFiles;
 import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -83,7 +84,7 @@ public record JournalConfig(
       there = there.getParent();
     }
     try {
-      long bytes = Files.getFileStore(there).getTotalSpace();
+      long bytes = JournalFiles.space(there).totalBytes();
       return bytes > 0 ? bytes : Long.MAX_VALUE;
     } catch (IOException e) {
       return Long.MAX_VALUE;

@@ -220,6 +220,16 @@ final class OtherMachinesTest {
   }
 
   @Test
+  void measuresTheDiskWithoutAMountTable() throws IOException {
+    windows.hideMountTable();
+    try (FileDisk disk = FileDisk.open(windows.of(temp))) {
+      assertThat(disk.freeBytes()).isBetween(1L, temp.toFile().getTotalSpace());
+    }
+    assertThatThrownBy(() -> JournalFiles.space(windows.of(temp.resolve("missing"))))
+        .isInstanceOf(IOException.class);
+  }
+
+  @Test
   void anotherFailureIsNoFullDisk() throws IOException {
     try (Journal journal = written(windows.of(temp.resolve("wal")), "always", 3)) {
       windows.failWrites("Datenfehler (CRC-Prüfung)", 1L << 40);

@@ -60,6 +60,12 @@ final class WindowsFiles extends FileSystemProvider {
   private final List<Path> open = new CopyOnWriteArrayList<>();
   private volatile @Nullable String writeFailure;
   private volatile long freeBytes = 1L << 40;
+  private volatile boolean hasMountTable = true;
+
+  /** Makes looking up a file's disk fail, as it does in a chroot. */
+  void hideMountTable() {
+    hasMountTable = false;
+  }
 
   /** Writes fail with this text, unless it is null, and the disk reports so much space. */
   void failWrites(@Nullable String text, long free) {
@@ -160,7 +166,10 @@ final class WindowsFiles extends FileSystemProvider {
   }
 
   @Override
-  public FileStore getFileStore(Path path) {
+  public FileStore getFileStore(Path path) throws IOException {
+    if (!hasMountTable) {
+      throw new IOException("Mount point not found");
+    }
     return new Store();
   }
 

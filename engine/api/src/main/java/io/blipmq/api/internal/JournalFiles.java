@@ -1,8 +1,10 @@
 package io.blipmq.api.internal;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileStore;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,8 +48,64 @@ public final class JournalFiles {
 
   /** Makes the names in a folder durable, where the system has a way to do that. */
   public static void syncFolder(Path folder) throws IOException {
-    if (isPosix(folder)) {
+    syncFolder(folder, () -> {});
+  }
+
+  /**
+   * Makes the names in a folder durable.
+   *
+   * @param ifUnsupported runs if a Unix file system lacks the operation, as some shared folders do
+   */
+  public static void syncFolder(Path folder, Runnable ifUnsupported) throws IOException {
+    if (!isPosix(folder)) {
+      return;
+    }
+    try {
       sync(folder);
+    } catch (IOException e) {
+      if (!isUnsupported(e)) {
+        throw e;
+      }
+      ifUnsupported.run();
+    }
+  }
+
+  /**
+   * Returns whether a sync failed with EINVAL. Java offers only the system's message, which may be
+   * translated, so this also compares it with the message for a device that cannot be synced.
+   */
+  static boolean isUnsupported(IOException failure) {
+    String message = failure.getMessage();
+    if (failure.getClass() != IOException.class || message == null) {
+      return false;
+    }
+    if (message.startsWith("Invalid argument")) {
+      return true;
+    }
+    try {
+      sync(Path.of("/dev/null"));
+      return false;
+    } catch (IOException unsupported) {
+      return message.equals(unsupported.getMessage());
+    }
+  }
+
+  /** The size of a disk, and the part of it that this process can still use. */
+  public record Space(long totalBytes, long freeBytes) {}
+
+  /** Measures the disk that holds a folder, even if no mount table lists it, as in a chroot. */
+  public static Space space(Path folder) throws IOException {
+    try {
+      FileStore store = Files.getFileStore(folder);
+      return new Space(store.getTotalSpace(), store.getUsableSpace());
+    } catch (IOException e) {
+      // File needs no mount table, but reports a failure as 0.
+      File file = folder.toFile();
+      long totalBytes = file.getTotalSpace();
+      if (totalBytes == 0) {
+        throw e;
+      }
+      return new Space(totalBytes, file.getUsableSpace());
     }
   }
 

@@ -1,10 +1,10 @@
 package io.blipmq.journal.disk;
 
+import io.blipmq.api.internal.JournalFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
@@ -80,7 +80,7 @@ final class ChannelFile implements SegmentFile {
 
   private static boolean lacks(Path folder, long bytes) {
     try {
-      return Files.getFileStore(folder).getUsableSpace() < bytes + NEARLY_FULL_BYTES;
+      return JournalFiles.space(folder).freeBytes() < bytes + NEARLY_FULL_BYTES;
     } catch (IOException e) {
       return false;
     }

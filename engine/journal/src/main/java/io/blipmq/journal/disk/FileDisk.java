@@ -3,16 +3,21 @@ package io.blipmq.journal.disk;
 import io.blipmq.api.internal.FolderLock;
 import io.blipmq.api.internal.IncomingJournal;
 import io.blipmq.api.internal.JournalFiles;
+import io.blipmq.api.spi.Logger;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /** A folder of the real disk, locked against other processes while it is open. */
 public final class FileDisk implements Disk {
+  private static final Logger LOG = Logger.of(FileDisk.class);
+
+  private final AtomicBoolean warned = new AtomicBoolean();
   private final Path folder;
   private final FolderLock lock;
 
@@ -97,12 +102,21 @@ public final class FileDisk implements Disk {
 
   @Override
   public long freeBytes() throws IOException {
-    return Files.getFileStore(folder).getUsableSpace();
+    return JournalFiles.space(folder).freeBytes();
   }
 
   @Override
   public void syncFolder() throws IOException {
-    JournalFiles.syncFolder(folder);
+    JournalFiles.syncFolder(folder, this::warnOnce);
+  }
+
+  private void warnOnce() {
+    if (!warned.getAndSet(true)) {
+      LOG.warn(
+          "event=journal_folder_sync_unsupported folder={} advice=\"{}\"",
+          folder,
+          "a power cut may lose confirmed messages; move the journal to a local disk");
+    }
   }
 
   @Override
