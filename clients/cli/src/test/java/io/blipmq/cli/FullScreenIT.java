@@ -14,6 +14,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,6 +53,7 @@ final class FullScreenIT {
             Main.class.getName());
   }
 
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs GNU env and util-linux")
   @ParameterizedTest
   @ValueSource(strings = {"q", "\u0003"})
   void showsThePagesAndLeavesTheTerminalAsItWas(String end) throws Exception {

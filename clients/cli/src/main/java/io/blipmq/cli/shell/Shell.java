@@ -1,5 +1,6 @@
 package io.blipmq.cli.shell;
 
+import java.io.Console;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -11,6 +12,7 @@ import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -33,19 +35,20 @@ public record Shell(
     boolean interactive,
     UnaryOperator<@Nullable String> environment,
     Interruption interruption) {
+  private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
 
   /** The shell of this process; the calling thread becomes the one that signals interrupt. */
   public static Shell ofProcess() {
     var err =
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
-    boolean interactive = isTerminal(2);
+    boolean interactive = isTerminal(DESCRIPTORS, 2);
     return new Shell(
         // Use a channel, because a read through it ends when its thread is interrupted.
         Channels.newInputStream(new FileInputStream(FileDescriptor.in).getChannel()),
         Pipe.isStandardOutput()
             ? new Pipe.StandardOutput()
             : new FileOutputStream(FileDescriptor.out),
-        isTerminal(1),
+        isTerminal(DESCRIPTORS, 1),
         err,
         interactive,
         name -> name == null ? null : System.getenv(name),
@@ -65,15 +68,25 @@ public record Shell(
   }
 
   /**
-   * Returns whether a file descriptor is a terminal. Uses /proc, because the JDK's Console is slow
+   * Returns whether a file descriptor is a terminal. Prefers /proc, because the JDK's Console is slow
    * to load and reports only on standard input and output together.
    */
-  private static boolean isTerminal(int descriptor) {
+  static boolean isTerminal(Path descriptors, int descriptor) {
     try {
-      String device = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor)).toString();
+      String device = Files.readSymbolicLink(descriptors.resolve(Integer.toString(descriptor))).toString();
       return device.startsWith("/dev/pts/") || device.startsWith("/dev/tty");
     } catch (IOException | UnsupportedOperationException e) {
-      return false;
+      return isTerminalWithoutProc(descriptor);
+    }
+  }
+
+  /** Asks the system's shell, as on macOS, or the JDK if there is no shell. */
+  private static boolean isTerminalWithoutProc(int descriptor) {
+    try {
+      Process test = new ProcessBuilder("/bin/sh", "-c", "test -t " + descriptor).inheritIO().start();
+      return test.onExit().join().exitValue() == 0;
+    } catch (IOException e) {
+      return Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
     }
   }
 }
