@@ -22,6 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** A broker with several hosts: two brokers, or the nodes of a cluster. */
 final class FailoverIT {
@@ -56,6 +58,7 @@ final class FailoverIT {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "binds 127.0.0.2")
   void triesEveryAddressOfAName() throws InterruptedException {
     RunningBroker first = RunningBroker.on("127.0.0.1", 0);
     try (RunningBroker second = RunningBroker.on("127.0.0.2", first.port());

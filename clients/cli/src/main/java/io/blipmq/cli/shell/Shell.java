@@ -68,12 +68,13 @@ public record Shell(
   }
 
   /**
-   * Returns whether a file descriptor is a terminal. Prefers /proc, because the JDK's Console is slow
-   * to load and reports only on standard input and output together.
+   * Returns whether a file descriptor is a terminal. Prefers /proc, because the JDK's Console is
+   * slow to load and reports only on standard input and output together.
    */
   static boolean isTerminal(Path descriptors, int descriptor) {
     try {
-      String device = Files.readSymbolicLink(descriptors.resolve(Integer.toString(descriptor))).toString();
+      String device =
+          Files.readSymbolicLink(descriptors.resolve(Integer.toString(descriptor))).toString();
       return device.startsWith("/dev/pts/") || device.startsWith("/dev/tty");
     } catch (IOException | UnsupportedOperationException e) {
       return isTerminalWithoutProc(descriptor);
@@ -83,7 +84,8 @@ public record Shell(
   /** Asks the system's shell, as on macOS, or the JDK if there is no shell. */
   private static boolean isTerminalWithoutProc(int descriptor) {
     try {
-      Process test = new ProcessBuilder("/bin/sh", "-c", "test -t " + descriptor).inheritIO().start();
+      Process test =
+          new ProcessBuilder("/bin/sh", "-c", "test -t " + descriptor).inheritIO().start();
       return test.onExit().join().exitValue() == 0;
     } catch (IOException e) {
       return Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();

@@ -3,6 +3,7 @@ package io.blipmq.api.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -25,6 +26,9 @@ final class PemFilesTest {
 
   @BeforeAll
   static void makeFiles() throws Exception {
+    String version = openssl("version");
+    assumeFalse(
+        version.startsWith("LibreSSL") || version.startsWith("OpenSSL 1."), "needs OpenSSL 3");
     openssl("genrsa -traditional -out rsa.key 2048");
     openssl("ecparam -genkey -name prime256v1 -out ec.key");
     openssl("ecparam -genkey -name secp521r1 -noout -out ec521.key");
@@ -49,7 +53,7 @@ final class PemFilesTest {
     openssl("pkcs12 -nodes -in ec.p12 -passin pass: -out bag.pem");
   }
 
-  private static void openssl(String arguments) throws Exception {
+  private static String openssl(String arguments) throws Exception {
     List<String> command = new ArrayList<>(List.of("openssl"));
     command.addAll(Arrays.asList(arguments.split(" ", -1)));
     Process process;
@@ -61,6 +65,7 @@ final class PemFilesTest {
     }
     String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(said).isZero();
+    return said;
   }
 
   private static String text(String name) throws IOException {
