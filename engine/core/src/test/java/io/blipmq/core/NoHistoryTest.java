@@ -1,18 +1,22 @@
 package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.core.topic.Partition;
 import io.blipmq.testkit.Configs;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A broker that keeps no history in memory. */
@@ -69,5 +73,30 @@ final class NoHistoryTest {
     Engine engine = engine(0, false);
     publish(engine, Engine::qos0);
     assertThat(engine.reader("t", GROUP).texts()).isEqualTo(TEXTS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void messagesThatNoLongerCountLeaveTheHeap(boolean journaled, boolean purged) {
+    Engine engine = engine(purged ? 1_024 : BrokerConfig.NO_HISTORY, journaled);
+    var reader = engine.reader("t", GROUP);
+    for (int round = 0; round < 2; round++) {
+      engine.publish("t", Engine.qos0("a"));
+      engine.publish("t", Engine.qos0("b"));
+      Partition partition = engine.broker.topics().require("t").partitions().getFirst();
+      var chunk = new WeakReference<>(partition.resume(partition.visible() - 1).chunk());
+      engine.advance(Duration.ofSeconds(2));
+      assertThat(chunk.refersTo(null)).isFalse();
+      assertThat(reader.texts()).containsExactly("a", "b");
+      if (purged) {
+        engine.broker.admin().purge("t");
+      }
+      engine.advance(Duration.ofSeconds(2));
+      await()
+          .until(() -> {
+            System.gc();
+            return chunk.refersTo(null);
+          });
+    }
   }
 }

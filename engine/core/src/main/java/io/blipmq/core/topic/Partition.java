@@ -218,7 +218,8 @@ public final class Partition {
   void appended() {
     waitingReaders.wakeAll();
     if (chain.rolled()) {
-      tend(services.budget().pressure());
+      // Retiring a chunk that has just begun would keep the chunks of a busy topic small.
+      tend(services.budget().pressure(), false);
     }
   }
 
@@ -436,6 +437,10 @@ public final class Partition {
 
   /** Applies retention and overflow policies, and releases unused memory. */
   void tend(MemoryPressure pressure) {
+    tend(pressure, true);
+  }
+
+  private void tend(MemoryPressure pressure, boolean retireTail) {
     List<PartitionReader> all;
     lock.lock();
     try {
@@ -443,6 +448,9 @@ public final class Partition {
       history.trim(visible, chain.bytes(), topic);
       memory.leave(pressure, visible);
       eviction.countDroppedDeadLetters();
+      if (retireTail) {
+        memory.retireTail();
+      }
       all = List.copyOf(readers);
     } finally {
       lock.unlock();

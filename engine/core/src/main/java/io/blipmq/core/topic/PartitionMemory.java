@@ -61,6 +61,24 @@ final class PartitionMemory {
     }
   }
 
+  /**
+   * Ends the last chunk early if neither the history nor a reader needs its messages. A chunk holds
+   * all its messages, and counts against the budget, until it is cut off.
+   */
+  void retireTail() {
+    if (history.firstKept() < chain.next() || history.head().base >= chain.next()) {
+      return;
+    }
+    for (PartitionReader reader : followers) {
+      if (reader.chunk() != null && reader.position() < chain.next()) {
+        return;
+      }
+    }
+    chain.divide();
+    chain.tended();
+    history.moveTo(chain.next());
+  }
+
   private boolean anyBehind() {
     for (PartitionReader reader : followers) {
       if (reader.chunk() == null) {
@@ -100,9 +118,6 @@ final class PartitionMemory {
   /** Releases the memory of the messages that no reader needs. */
   void release() {
     long floor = history.head().bytesBefore;
-    if (history.firstKept() >= chain.next()) {
-      floor = chain.bytes();
-    }
     for (PartitionReader reader : followers) {
       Chunk chunk = reader.chunk();
       if (chunk != null && reader.position() < chain.next()) {
