@@ -31,13 +31,13 @@ record AccessRule(Kind kind, String pattern, boolean template, boolean accessLis
    *
    * <p>A client must not widen its permissions by its choice of names. So a grant does not apply to
    * a name with a further level or a leading {@code $}, whereas a denial does. A wildcard in either
-   * name voids all of an ACL file's {@code pattern} lines, as in mosquitto.
+   * name voids the grants of an ACL file's {@code pattern} lines, but not their denials.
    */
   Optional<String> resolve(String user, String clientId) {
     if (!template) {
       return Optional.of(pattern);
     }
-    if (accessList && (hasWildcard(user) || hasWildcard(clientId))) {
+    if (isVoidFor(user, clientId)) {
       return Optional.empty();
     }
     StringBuilder resolved = new StringBuilder();
@@ -60,6 +60,14 @@ record AccessRule(Kind kind, String pattern, boolean template, boolean accessLis
     return kind == Kind.DENY
         ? valid(text).or(() -> valid(text.replaceFirst("/#$", "")))
         : valid(text);
+  }
+
+  /** Whether this is a grant of an ACL file that a wildcard in one of the names voids. */
+  boolean isVoidFor(String user, String clientId) {
+    return template
+        && accessList
+        && kind != Kind.DENY
+        && (hasWildcard(user) || hasWildcard(clientId));
   }
 
   private static boolean hasWildcard(String name) {

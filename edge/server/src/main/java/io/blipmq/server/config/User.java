@@ -1,10 +1,12 @@
 package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** A user with a password. Immutable; equal to another one with the same hash and rules. */
 public record User(String name, PasswordHash hash, Rules rules) {
@@ -16,6 +18,9 @@ public record User(String name, PasswordHash hash, Rules rules) {
 
   /** The permissions of a user or of anonymous clients, before their names are filled in. */
   public static final class Rules {
+    private static final Logger LOG = Logger.of(User.class);
+
+    private final AtomicBoolean warned = new AtomicBoolean();
     private final List<AccessRule> rules;
     private final boolean accessList;
 
@@ -30,6 +35,14 @@ public record User(String name, PasswordHash hash, Rules rules) {
 
     /** The permissions of one client; an empty name matches nothing. */
     public Permissions resolve(String user, String clientId) {
+      if (rules.stream().anyMatch(rule -> rule.isVoidFor(user, clientId))
+          && !warned.getAndSet(true)) {
+        LOG.warn(
+            "event=acl_grants_ignored user=\"{}\" client=\"{}\" reason=\"pattern lines grant"
+                + " nothing if the user name or client ID contains + or #\"",
+            user,
+            clientId);
+      }
       Permissions granted =
           Permissions.of(
               patterns(AccessRule.Kind.WRITE, user, clientId),

@@ -138,4 +138,16 @@ final class UserListTest {
     Map<String, String> options = Map.of("auth.password_file", empty.toString());
     assertThat(ServerConfig.load(Optional.empty(), Map.of(), options).keys().required()).isTrue();
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"q83v+jRW", "+", "#", "a/#"})
+  void aWildcardInTheClientIdVoidsGrantsButNoDenial(String clientId) throws Exception {
+    String acl = ACL + "pattern deny home/vault\npattern deny home/%u/#\npattern deny home/%c\n";
+    Permissions anna = user(load(PASSWORDS, acl, "UTF-8"), "anna").principal(clientId).permissions();
+    assertThat(anna.mayPublish("home/vault")).isFalse();
+    assertThat(anna.mayRead("home/vault")).isFalse();
+    assertThat(anna.mayRead("home/anna/code")).isFalse();
+    assertThat(anna.mayPublish("by/user-anna/x")).isFalse();
+    assertThat(anna.mayPublish("home/door")).isTrue();
+  }
 }
