@@ -327,7 +327,7 @@ final class JobsTest {
   @Test
   void aPacedConsumerHoldsOneSlowMessageAndManyQuickOnes() {
     Engine.Reader reader = engine.reader("t", GROUP);
-    reader.consumer.pace();
+    reader.consumer.pace(false);
     engine.publish("t", Message.of("a"), Message.of("b"), Message.of("c"));
     for (int i = 0; i < 3; i++) {
       List<Engine.Got> got = reader.poll();

@@ -14,7 +14,7 @@ final class PaceTest {
   private final Engine.Reader reader = engine.reader("t", SubscribeOptions.group("g"));
 
   PaceTest() {
-    reader.consumer.pace();
+    reader.consumer.pace(false);
     reader.consumer.disableDeadline();
     for (int i = 0; i < 30; i++) {
       engine.publish("t", "job");
@@ -43,5 +43,14 @@ final class PaceTest {
     List<Engine.Got> held = receiveFor(9);
     reader.ackAll(held.subList(0, 1));
     assertThat(receiveFor(20)).isEmpty();
+  }
+
+  @Test
+  void aStrictWindowDoesNotGrowDuringSilence() {
+    reader.consumer.pace(true);
+    List<Engine.Got> held = receiveFor(9);
+    assertThat(held).hasSize(1);
+    reader.ackAll(held);
+    assertThat(reader.poll()).isNotEmpty();
   }
 }

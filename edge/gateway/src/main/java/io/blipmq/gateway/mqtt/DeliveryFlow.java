@@ -155,7 +155,7 @@ final class DeliveryFlow {
       if (peer.hub().config().paceShared()
           && peer.terms().receiveMaximum() == PacketDescriptor.MAX_FIELD) {
         // The client has set no receive maximum, so keep it from hoarding the group's work.
-        consumer.pace();
+        consumer.pace(peer.hub().config().strictPacing());
       }
       feed.start(consumer);
     } catch (BlipException e) {

@@ -133,6 +133,7 @@ final class ConfigLoader {
                     get(CLUSTER_NODE).isEmpty() ? Duration.ZERO : millis(CLUSTER_WILL_GRACE_MS))
                 .withQueueQos0(get(MQTT_QUEUE_QOS0_MESSAGES))
                 .withPaceShared(get(ConfigKeys.MQTT_PACE_SHARED))
+                .withStrictPacing(get(ConfigKeys.MQTT_STRICT_PACING))
                 .withMaxKeepAlive(millis(MQTT_MAX_KEEP_ALIVE_MS)),
             tls())
         .withTrustedProxies(get(ConfigKeys.TRUSTED_PROXIES))

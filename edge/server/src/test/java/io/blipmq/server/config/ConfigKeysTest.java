@@ -44,6 +44,7 @@ final class ConfigKeysTest {
           Map.entry("auth.acl_file", "\"src/test/resources/only-a-comment.txt\""),
           Map.entry("mqtt.queue_qos0_messages", "true"),
           Map.entry("mqtt.pace_shared_subscriptions", "false"),
+          Map.entry("mqtt.strict_pacing", "true"),
           Map.entry("delivery.new_groups_start", "\"latest\""),
           Map.entry("http.allowed_origins", "[\"https://app.example\"]"),
           Map.entry("http.allowed_hosts", "[\"broker.example\"]"),

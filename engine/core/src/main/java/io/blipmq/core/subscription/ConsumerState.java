@@ -201,8 +201,8 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   /** Limits the messages in flight by how quickly this consumer answers; see {@link Pace}. */
-  public void pace() {
-    subscription.lock.run(() -> pace = new Pace(this, subscription));
+  public void pace(boolean strict) {
+    subscription.lock.run(() -> pace = new Pace(this, subscription, strict));
   }
 
   /**

@@ -12,7 +12,7 @@ import io.blipmq.core.timer.Timeout;
  *
  * <p>A consumer that acknowledges in batches stays silent until it has a whole batch. So the window
  * also grows with each second of silence while messages wait, until the consumer has shown that it
- * works through its messages one by one.
+ * works through its messages one by one. A <i>strict</i> window never grows during silence.
  */
 final class Pace extends Timeout {
   private static final long QUICK_NANOS = 250_000_000;
@@ -28,6 +28,7 @@ final class Pace extends Timeout {
 
   private final ConsumerState consumer;
   private final Subscription subscription;
+  private final boolean strict;
   private int window = 1;
   private int inFlight;
   private boolean limiting;
@@ -42,7 +43,8 @@ final class Pace extends Timeout {
     IN_BATCHES
   }
 
-  Pace(ConsumerState consumer, Subscription subscription) {
+  Pace(ConsumerState consumer, Subscription subscription, boolean strict) {
+    this.strict = strict;
     this.consumer = consumer;
     this.subscription = subscription;
     this.answeredNanos = subscription.services().nanos();
@@ -87,7 +89,7 @@ final class Pace extends Timeout {
   }
 
   private void watch() {
-    if (!timed && habit != Habit.ONE_BY_ONE) {
+    if (!strict && !timed && habit != Habit.ONE_BY_ONE) {
       timed = true;
       subscription.services().timers().schedule(this, subscription.services().nanos() + IDLE_NANOS);
     }

@@ -14,6 +14,7 @@ import java.time.Duration;
  * @param queueQos0 whether messages wait for an offline client's QoS 0 subscriptions
  * @param maxKeepAlive the longest keep alive of an MQTT 5 client; zero for no limit
  * @param paceShared whether a slow member of a shared subscription gets few messages at a time
+ * @param strictPacing whether a paced member gets no further messages while it is silent
  */
 public record MqttConfig(
     int maxSessions,
@@ -22,11 +23,11 @@ public record MqttConfig(
     Duration willGrace,
     boolean queueQos0,
     Duration maxKeepAlive,
-    boolean paceShared) {
+    boolean paceShared, boolean strictPacing) {
   /** Creates a configuration with these limits, and the defaults for the rest. */
   public MqttConfig(
       int maxSessions, Duration maxSessionExpiry, long maxQueuedMessages, Duration willGrace) {
-    this(maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, false, Duration.ZERO, true);
+    this(maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, false, Duration.ZERO, true, false);
   }
 
   /** The documented defaults. */
@@ -42,16 +43,21 @@ public record MqttConfig(
         willGrace,
         queue,
         maxKeepAlive,
-        paceShared);
+        paceShared, strictPacing);
   }
 
   public MqttConfig withMaxKeepAlive(Duration max) {
     return new MqttConfig(
-        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queueQos0, max, paceShared);
+        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queueQos0, max, paceShared, strictPacing);
   }
 
   public MqttConfig withPaceShared(boolean pace) {
     return new MqttConfig(
-        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queueQos0, maxKeepAlive, pace);
+        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queueQos0, maxKeepAlive, pace, strictPacing);
+  }
+
+  public MqttConfig withStrictPacing(boolean strict) {
+    return new MqttConfig(
+        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queueQos0, maxKeepAlive, paceShared, strict);
   }
 }
