@@ -23,4 +23,18 @@ final class PushWorkersIT {
       assertThat(server.broker().hasTopic("$dlq/jobs/g")).isFalse();
     }
   }
+
+  @Test
+  void explainReportsOnlyAClientWithoutProgress() {
+    try (RunningGateway server = RunningGateway.start();
+        Peer worker = Peer.pushed(server.port())) {
+      server.broker().subscribe("jobs", SubscribeOptions.group("g"), () -> {});
+      assertThat(server.broker().explainer().group("jobs", "g").findings())
+          .noneMatch(finding -> finding.code().equals("consumer-without-progress"));
+      Push.subscribe(worker, "jobs", SubscribeOptions.group("g"), 1);
+      var finding = server.broker().explainer().group("jobs", "g").findings().getLast();
+      assertThat(finding.code()).isEqualTo("consumer-without-progress");
+      assertThat(finding.title()).endsWith("has 1 consumer without progress reports");
+    }
+  }
 }

@@ -119,6 +119,8 @@ final class PushSession implements FrameSession {
       // Only clients that report progress know to unsubscribe to avoid counting as lost workers.
       consumer.join(worker);
       consumer.expectReports();
+    } else {
+      consumer.lacksProgress();
     }
     if (frame.resumes()) {
       consumer.skipLaterPartitions();

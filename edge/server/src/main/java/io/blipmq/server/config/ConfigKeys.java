@@ -510,7 +510,12 @@ final class ConfigKeys {
           "Sends to each member of a shared subscription only as fast as it acknowledges. Disable"
               + " this for clients that acknowledge in large batches.");
   static final ConfigKey<Boolean> MQTT_STRICT_PACING =
-      key("mqtt.strict_pacing", truth(), false, "Sends a paced member of a shared subscription no further messages while it is silent." + " Enable this for long jobs. It stalls clients that acknowledge in batches.");
+      key(
+          "mqtt.strict_pacing",
+          truth(),
+          false,
+          "Sends a paced member of a shared subscription no further messages while it is silent."
+              + " Enable this for long jobs. It stalls clients that acknowledge in batches.");
   static final ConfigKey<Integer> MQTT_MAX_KEEP_ALIVE_MS =
       key(
           "mqtt.max_keep_alive_ms",

@@ -143,7 +143,8 @@ final class UserListTest {
   @ValueSource(strings = {"q83v+jRW", "+", "#", "a/#"})
   void aWildcardInTheClientIdVoidsGrantsButNoDenial(String clientId) throws Exception {
     String acl = ACL + "pattern deny home/vault\npattern deny home/%u/#\npattern deny home/%c\n";
-    Permissions anna = user(load(PASSWORDS, acl, "UTF-8"), "anna").principal(clientId).permissions();
+    Permissions anna =
+        user(load(PASSWORDS, acl, "UTF-8"), "anna").principal(clientId).permissions();
     assertThat(anna.mayPublish("home/vault")).isFalse();
     assertThat(anna.mayRead("home/vault")).isFalse();
     assertThat(anna.mayRead("home/anna/code")).isFalse();

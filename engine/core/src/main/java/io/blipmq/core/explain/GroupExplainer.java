@@ -38,7 +38,22 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
         .limit(MAX_CONSUMERS)
         .map(this::consumer)
         .forEach(found::add);
+    long uncounted = consumers.stream().filter(ConsumerState.Status::lossUncounted).count();
+    if (uncounted > 0) {
+      found.add(about(withoutProgress(uncounted)));
+    }
     return found;
+  }
+
+  private Finding withoutProgress(long consumers) {
+    return new Finding(
+        "consumer-without-progress",
+        Severity.INFO,
+        "%s has %s without progress reports"
+            .formatted(Names.of(subscription), Amounts.count(consumers, "consumer")),
+        "A native client that subscribes without the tag progress never counts as a lost worker,"
+            + " so a message that crashes it is redelivered without limit.",
+        "Upgrade the client, or subscribe with the tag progress.");
   }
 
   /** Returns the group's pending dead letters, for each of its topics that has some. */

@@ -108,6 +108,7 @@ public final class ConsumerState implements AutoCloseable {
   boolean wasOverdue;
 
   boolean oneRequest;
+  private boolean lacksProgress;
 
   long credit;
   long creditBytes;
@@ -210,6 +211,11 @@ public final class ConsumerState implements AutoCloseable {
    */
   public void expectReports() {
     subscription.lock.run(() -> inFlight.reported = true);
+  }
+
+  /** Notes, for reports, that this is a native client without the tag {@code progress}. */
+  public void lacksProgress() {
+    subscription.lock.run(() -> lacksProgress = true);
   }
 
   /** Notes a heartbeat from the client. */
@@ -470,7 +476,9 @@ public final class ConsumerState implements AutoCloseable {
                     .min()
                     .orElse(now));
     boolean more = byBytes && creditBytes <= 0;
-    return new Status(peer(), more ? 0 : credit, inFlight.size(), since);
+    boolean lossUncounted =
+        lacksProgress && qos == QoS.AT_LEAST_ONCE && subscription.countsLostWorkers();
+    return new Status(peer(), more ? 0 : credit, inFlight.size(), since, lossUncounted);
   }
 
   void signal() {
@@ -699,8 +707,10 @@ public final class ConsumerState implements AutoCloseable {
    * @param credit how many more messages it may take now
    * @param inFlight the number of its unsettled messages
    * @param oldest how long it has had the oldest of them; zero if it has none
+   * @param lossUncounted whether its group counts lost workers, but cannot count this native client
    */
-  public record Status(String peer, long credit, int inFlight, Duration oldest) {}
+  public record Status(
+      String peer, long credit, int inFlight, Duration oldest, boolean lossUncounted) {}
 
   /** An action on deliveries. */
   sealed interface Disposition {

@@ -23,11 +23,20 @@ public record MqttConfig(
     Duration willGrace,
     boolean queueQos0,
     Duration maxKeepAlive,
-    boolean paceShared, boolean strictPacing) {
+    boolean paceShared,
+    boolean strictPacing) {
   /** Creates a configuration with these limits, and the defaults for the rest. */
   public MqttConfig(
       int maxSessions, Duration maxSessionExpiry, long maxQueuedMessages, Duration willGrace) {
-    this(maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, false, Duration.ZERO, true, false);
+    this(
+        maxSessions,
+        maxSessionExpiry,
+        maxQueuedMessages,
+        willGrace,
+        false,
+        Duration.ZERO,
+        true,
+        false);
   }
 
   /** The documented defaults. */
@@ -43,21 +52,43 @@ public record MqttConfig(
         willGrace,
         queue,
         maxKeepAlive,
-        paceShared, strictPacing);
+        paceShared,
+        strictPacing);
   }
 
   public MqttConfig withMaxKeepAlive(Duration max) {
     return new MqttConfig(
-        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queueQos0, max, paceShared, strictPacing);
+        maxSessions,
+        maxSessionExpiry,
+        maxQueuedMessages,
+        willGrace,
+        queueQos0,
+        max,
+        paceShared,
+        strictPacing);
   }
 
   public MqttConfig withPaceShared(boolean pace) {
     return new MqttConfig(
-        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queueQos0, maxKeepAlive, pace, strictPacing);
+        maxSessions,
+        maxSessionExpiry,
+        maxQueuedMessages,
+        willGrace,
+        queueQos0,
+        maxKeepAlive,
+        pace,
+        strictPacing);
   }
 
   public MqttConfig withStrictPacing(boolean strict) {
     return new MqttConfig(
-        maxSessions, maxSessionExpiry, maxQueuedMessages, willGrace, queueQos0, maxKeepAlive, paceShared, strict);
+        maxSessions,
+        maxSessionExpiry,
+        maxQueuedMessages,
+        willGrace,
+        queueQos0,
+        maxKeepAlive,
+        paceShared,
+        strict);
   }
 }
