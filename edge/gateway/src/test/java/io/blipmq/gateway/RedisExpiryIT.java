@@ -2,9 +2,13 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Durability;
+import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.PublishListener;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -54,5 +58,77 @@ final class RedisExpiryIT extends RedisFixture {
     gateway.broker().table("redis/expirations").put("q", row, Table.NOBODY);
     kill();
     redis.is("TTL q", ":7");
+  }
+
+  @Test
+  void commandsSeeTheDueTimeBeforeTheTimerDoes() {
+    for (String key : List.of("push", "move", "pop", "persist", "retyped")) {
+      redis.is("RPUSH " + key + " running old", ":2").is("EXPIRE " + key + " 1", ":1");
+    }
+    redis.is("LMOVE push held LEFT LEFT", "running").call("XADD s * f old");
+    redis.is("EXPIRE s 1", ":1").is("RPUSH source new", ":1");
+    gateway.advanceWithoutTimers(Duration.ofSeconds(2));
+    redis.is("RPUSH push new", ":1").is("LMOVE source move LEFT LEFT", "new");
+    redis.is("LPOP pop", "nil").is("PERSIST persist", ":0").call("XADD s * f new");
+    redis.call("XADD retyped * f new");
+    gateway.advance(Duration.ofSeconds(1));
+    redis.is("LRANGE move 0 -1", "[new]");
+    kill();
+    redis.is("LRANGE push 0 -1", "[new]").is("TTL push", ":-1").is("LPOP held", "running");
+    redis.is("XLEN s", ":1").is("XLEN retyped", ":1");
+  }
+
+  @Test
+  void aLateMessageOfAnotherProtocolSurvives() {
+    redis.is("RPUSH q old", ":1").is("EXPIRE q 1", ":1");
+    gateway.advanceWithoutTimers(Duration.ofSeconds(2));
+    publish("q", "new");
+    gateway.advance(Duration.ofSeconds(1));
+    redis.is("LRANGE q 0 -1", "[new]").is("TTL q", ":-1");
+    kill();
+    redis.is("LRANGE q 0 -1", "[new]");
+  }
+
+  @Test
+  void theTimeEndsWithTheLastValue() {
+    for (String removal : List.of("LPOP q", "LREM q 0 a", "LTRIM q 1 0")) {
+      redis.is("RPUSH q a", ":1").is("EXPIRE q 1", ":1").call(removal);
+      publish("q", "new");
+      gateway.advance(Duration.ofSeconds(2));
+      redis.is("LPOP q", "new");
+    }
+    redis.is("RPUSH q a", ":1").is("EXPIRE q 1", ":1");
+    redis.is("LMOVE q held LEFT LEFT", "a").is("LMOVE held q LEFT LEFT", "a");
+    gateway.advance(Duration.ofSeconds(2));
+    redis.is("LPOP q", "a");
+  }
+
+  @Test
+  void retriesResumeAfterAListIsDeletedDuringAJob() {
+    String take = "LMOVE q held LEFT RIGHT";
+    for (String removal : List.of("DEL q", "EXPIRE q 1")) {
+      redis.is("RPUSH q a unwanted", ":2").is(take, "a").is(removal, ":1");
+      gateway.advance(Duration.ofSeconds(2));
+      redis.is("RPUSH q b c crashes", ":3").is(take, "b").is("LRANGE held 0 -1", "[a, b]");
+      redis.is("LREM held 1 a", ":1").is("LREM held 1 b", ":1");
+      redis.is(take, "c").is("LREM held 1 c", ":1").is(take, "crashes");
+      gateway.advance(Duration.ofMinutes(61));
+      gateway.advance(Duration.ofMinutes(1));
+      redis.is("LLEN held", ":0").is("LPOP q", "crashes");
+    }
+  }
+
+  private void publish(String topic, String text) {
+    var listener =
+        new PublishListener() {
+          @Override
+          public void confirmed(int partition, long offset, int count, Durability durability) {}
+
+          @Override
+          public void refused(ErrorCode code, String message) {
+            throw new AssertionError(message);
+          }
+        };
+    gateway.broker().topic(topic).publish(Publication.of(List.of(Message.of(text))), listener);
   }
 }

@@ -141,6 +141,11 @@ final class RunningGateway implements AutoCloseable {
     return broker;
   }
 
+  /** Moves the clocks as if the timers' thread were late. */
+  void advanceWithoutTimers(Duration time) {
+    nanos.addAndGet(time.toNanos());
+  }
+
   void advance(Duration time) {
     nanos.addAndGet(time.toNanos());
     broker.runTimers();

@@ -3,17 +3,21 @@ package io.blipmq.core.keyspace;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.Completion;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.ScheduledDeletion;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Deletes keys when their time is up. Any thread.
+ * Deletes keys when their time is up: at their next use, or else by a timer. Any thread.
  *
  * <p>The table has a row for each such topic, with three words: the topic's ID, the time in
  * milliseconds since 1970, and whether the client that set it may manage.
@@ -53,9 +57,36 @@ final class Expirations {
     return expiry == null || !expiry.isCurrent() ? KeyAccess.NEVER : expiry.dueMillis;
   }
 
-  /** Returns whether the key may have a time. Cheap enough for each push. */
-  boolean has(String key) {
-    return byTopic.containsKey(key);
+  /**
+   * Deletes a key if its time is up. Cheap enough for each command, and never waits.
+   *
+   * @throws Postponed until the values that were moved from the key are stored
+   */
+  void expireIfDue(String key) {
+    Expiry expiry = byTopic.get(key);
+    if (expiry != null && expiry.millisLeft() <= 0) {
+      expiry.expire();
+    }
+  }
+
+  /** Like {@link #expireIfDue}, for callers that cannot be postponed. */
+  void tryExpire(String key) {
+    try {
+      expireIfDue(key);
+    } catch (Postponed later) {
+      // The timer tries again.
+    }
+  }
+
+  /** Removes the time of an empty list, which does not exist in Redis. */
+  void clearIfEmpty(String key) {
+    if (byTopic.containsKey(key) && !keys.hasType(key)) {
+      synchronized (this) {
+        if (!keys.hasType(key)) {
+          clear(key, Table.NOBODY);
+        }
+      }
+    }
   }
 
   /**
@@ -74,6 +105,7 @@ final class Expirations {
     if (before != null) {
       broker.cancel(before);
     }
+    expiry.current().ifPresent(topic -> topic.expectDeletion(expiry.deletion));
     expiry.schedule();
   }
 
@@ -81,19 +113,20 @@ final class Expirations {
   synchronized void clear(String key, MessageLog.AppendListener stored) {
     Expiry before = byTopic.remove(key);
     if (before != null) {
-      broker.cancel(before);
+      before.cancel();
     }
     table.remove(key, stored);
   }
 
   void close() {
-    byTopic.values().forEach(broker::cancel);
+    byTopic.values().forEach(Expiry::cancel);
     byTopic.clear();
   }
 
   private final class Expiry extends Timeout {
     final String topic;
     final long dueMillis;
+    final ScheduledDeletion deletion;
     private final int topicId;
     private final boolean byManager;
 
@@ -101,11 +134,21 @@ final class Expirations {
       this.topic = topic;
       this.topicId = topicId;
       this.dueMillis = dueMillis;
+      this.deletion = new ScheduledDeletion(dueMillis);
       this.byManager = byManager;
     }
 
     boolean isCurrent() {
-      return broker.findTopic(topic).filter(found -> found.id() == topicId).isPresent();
+      return current().isPresent();
+    }
+
+    Optional<BrokerTopic> current() {
+      return broker.findTopic(topic).filter(found -> found.id() == topicId);
+    }
+
+    void cancel() {
+      broker.cancel(this);
+      current().ifPresent(found -> found.expectDeletion(null));
     }
 
     private long millisLeft() {
@@ -122,18 +165,32 @@ final class Expirations {
         if (!equals(byTopic.get(topic))) {
           return;
         }
-        boolean exists = isCurrent() && keys.hasType(topic);
-        if (exists && millisLeft() > 0) {
+        if (!isCurrent() || !keys.hasType(topic)) {
+          clear(topic, Table.NOBODY);
+        } else if (millisLeft() > 0) {
           schedule();
+        } else {
+          tryExpire(topic);
+          if (equals(byTopic.get(topic))) {
+            broker.schedule(this, RETRY);
+          }
+        }
+      }
+    }
+
+    void expire() {
+      synchronized (Expirations.this) {
+        if (!equals(byTopic.get(topic))) {
           return;
         }
         try {
-          if (exists && (byManager || hasOnlyOwnGroups())) {
-            delete();
+          if (keys.hasType(topic) && (byManager || hasOnlyOwnGroups())) {
+            current().ifPresent(this::delete);
           }
           clear(topic, Table.NOBODY);
-        } catch (Postponed | BlipException later) {
-          broker.schedule(this, RETRY);
+        } catch (BlipException later) {
+          // The timer tries again.
+          deletion.abort();
         }
       }
     }
@@ -144,10 +201,15 @@ final class Expirations {
           .allMatch(one -> one.pattern().equals(topic) && keys.ownGroups(topic).test(one.name()));
     }
 
-    private void delete() {
+    private void delete(BrokerTopic found) {
       keys.lists().beforeDeleting(topic);
-      broker.admin().delete(topic);
-      keys.deleted(topic);
+      OptionalLong firstLate = deletion.begin();
+      if (firstLate.isEmpty()) {
+        keys.engine.deleteTopic(topic, keys.ownGroups(topic), Completion.of(failure -> {}));
+        keys.deleted(topic);
+      } else if (found.partitions().size() == 1) {
+        broker.trim(found, firstLate.getAsLong());
+      }
     }
   }
 }

@@ -75,9 +75,11 @@ public final class Keyspace {
    * Returns a key of any type, which need not exist.
    *
    * @throws io.blipmq.api.BlipException.NotPermitted unless the caller may publish to it or read it
+   * @throws Postponed if the key has expired, and its deletion has to wait
    */
   public KeyAccess key(Caller caller, String key) {
     checkVisible(caller, key);
+    expirations.expireIfDue(key);
     return new KeyAccess(this, caller, key);
   }
 
@@ -86,6 +88,7 @@ public final class Keyspace {
     Set<String> names = new LinkedHashSet<>();
     broker.awakeTopics().forEach(topic -> names.add(topic.name()));
     names.addAll(lists.views.names());
+    names.forEach(expirations::tryExpire);
     return names.stream()
         .filter(name -> caller.mayRead(name) || caller.mayPublish(name))
         .map(name -> new KeyAccess(this, caller, name))
@@ -144,9 +147,7 @@ public final class Keyspace {
   /** Prepares a key to become a list. The caller has checked the permission to publish. */
   void claimForList(String key) {
     lists.checkType(key);
-    if (expirations.has(key) && !lists.holds(key)) {
-      expirations.clear(key, Table.NOBODY);
-    }
+    expirations.clearIfEmpty(key);
   }
 
   /**
@@ -158,9 +159,7 @@ public final class Keyspace {
   void claimForStream(String key) {
     streams.checkType(key);
     lists.vacate(key);
-    if (expirations.has(key) && !streams.holds(key)) {
-      expirations.clear(key, Table.NOBODY);
-    }
+    expirations.clearIfEmpty(key);
     // Every stream counts as declared, so a table lists those that were declared beforehand.
     BrokerTopic topic = find(key);
     if (topic != null && engine.isDeclared(topic)) {

@@ -52,7 +52,7 @@ public final class ListAccess {
    */
   public boolean mayDeleteByEmptying() {
     Keyspace keys = lists.keys;
-    return (lists.isList(key) || !keys.broker.hasTopic(key))
+    return (lists.isList(key) || lists.views.has(key) || !keys.broker.hasTopic(key))
         && keys.broker.access(caller).mayDestroy(key, keys.ownGroups(key));
   }
 
@@ -61,7 +61,9 @@ public final class ListAccess {
    * For threads that may wait.
    */
   public <T> T exclusively(Function<Values, T> work) {
-    return locked(lists.views.draining, queue -> queue.draining, work);
+    T result = locked(lists.views.draining, queue -> queue.draining, work);
+    lists.keys.expirations.clearIfEmpty(key);
+    return result;
   }
 
   /** Runs work under the lock of the key's list, or under another lock if the key has no list. */
@@ -89,6 +91,7 @@ public final class ListAccess {
               all.trim(start, stop, recorded);
               return all;
             });
+    lists.keys.expirations.clearIfEmpty(key);
   }
 
   /**
@@ -119,6 +122,7 @@ public final class ListAccess {
                 }
                 return removed[0] < max;
               });
+          lists.keys.expirations.clearIfEmpty(key);
           group.afterRecorded(recorded.get());
           return removed[0];
         });
@@ -131,7 +135,7 @@ public final class ListAccess {
    */
   public ListMove moveTo(Publisher publisher, String target, boolean fromLeft, boolean toLeft) {
     publisher.checkPublish(target);
-    lists.awaitStored(target);
+    lists.prepare(target);
     return new ListMove(this, fromLeft, publisher, target, toLeft);
   }
 }

@@ -55,19 +55,43 @@ public final class ListMove {
    * thread, with the error if there is one, when the client may learn of the move.
    */
   public CompletableFuture<Optional<BlipException>> place(Element element) {
-    boolean isNew = !lists.keys.broker.hasTopic(target);
+    ListQueue queue = lists.queues.known(target);
+    if (queue == null || !queue.replacesView) {
+      route(element);
+    } else {
+      // A view would hide a value that another move is about to push.
+      synchronized (queue) {
+        if (!fromView && mayBecomeView(queue)) {
+          lists.queues.remove(queue);
+        }
+        route(element);
+      }
+    }
+    return done;
+  }
+
+  private boolean mayBecomeView(ListQueue queue) {
+    return queue.replacesView
+        && queue.group.exists()
+        && queue.arriving.get() == 0
+        && queue.group.lag() == 0
+        && lists.keys.broker.readers(target).size() == 1;
+  }
+
+  private void route(Element element) {
+    boolean isNew = lists.isVacant(target);
     if (lists.views.has(target)
         || (isNew && !lists.exact && (!fromView || target.equals(source.key)))) {
       show(element);
     } else if (fromView
         && element.lease.needsSettling()
         && element.queue.topic.name().equals(target)) {
+      lists.keys.expirations.clearIfEmpty(target);
       element.queue.leases.retry(element.lease, 0, "moved back to its list");
       finish(null);
     } else {
       pushOrShow(element);
     }
-    return done;
   }
 
   private void finish(@Nullable BlipException failure) {

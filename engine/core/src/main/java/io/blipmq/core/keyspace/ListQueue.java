@@ -4,6 +4,7 @@ import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.access.TopicList;
 import io.blipmq.core.subscription.Leases;
 import io.blipmq.core.topic.BrokerTopic;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** A topic and the group that makes it a list. Its public methods serve pushes. Any thread. */
 public final class ListQueue {
@@ -23,6 +24,12 @@ public final class ListQueue {
 
   /** Whether the views with its values could not be stored, so that DEL does not try again. */
   volatile boolean viewsUnstorable;
+
+  /** Whether it was a view until the list of its values was deleted, and has had no push since. */
+  volatile boolean replacesView;
+
+  /** The number of transfers to it that are not stored yet. */
+  final AtomicInteger arriving = new AtomicInteger();
 
   /** The number of sweeps since it was last used. Only the sweep accesses it. */
   int idleSweeps;

@@ -118,6 +118,7 @@ public final class ListTake<R> {
         return null;
       }
       if (!taken.isEmpty()) {
+        lists.keys.expirations.clearIfEmpty(keys.get(i).key);
         R reply = taker.took(i, List.copyOf(taken));
         taken.clear();
         return reply;

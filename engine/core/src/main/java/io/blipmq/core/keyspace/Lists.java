@@ -3,9 +3,9 @@ package io.blipmq.core.keyspace;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.ListSlice;
 import io.blipmq.core.admin.Caller;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Lease;
-import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +55,7 @@ public final class Lists {
     for (Lease lease : queue.leases.list(null, 0, Integer.MAX_VALUE)) {
       Element element = new Element(queue, lease);
       String owner = lease.owner();
-      if (exact || owner.isEmpty() || keys.broker.hasTopic(owner.substring(1))) {
+      if (exact || owner.isEmpty() || !isVacant(owner.substring(1))) {
         element.giveBack();
       } else {
         views.add(owner.substring(1), element, owner.startsWith(ListMove.LEFT));
@@ -70,7 +70,7 @@ public final class Lists {
    */
   public ListAccess readable(Caller caller, String key) {
     caller.checkSubscribe(key);
-    awaitStored(key);
+    prepare(key);
     return new ListAccess(this, caller, key);
   }
 
@@ -79,14 +79,14 @@ public final class Lists {
    */
   public long length(Caller caller, String key) {
     Keyspace.checkVisible(caller, key);
-    awaitStored(key);
+    prepare(key);
     return length(key);
   }
 
   /** Returns whether a key has values, for a client that wants to push only then. */
   public boolean hasValues(Publisher publisher, String key) {
     publisher.checkPublish(key);
-    awaitStored(key);
+    prepare(key);
     return length(key) > 0;
   }
 
@@ -96,10 +96,17 @@ public final class Lists {
    * @throws Postponed until a view has become a list
    */
   public ListQueue toPush(Publisher publisher, String key, boolean left) {
-    awaitStored(key);
+    prepare(key);
     if (views.has(key)) {
       publisher.checkPublish(key);
       throw new Postponed(store(key));
+    }
+    ListQueue queue = queues.known(key);
+    if (queue != null && queue.replacesView) {
+      publisher.checkPublish(key);
+      synchronized (queue) {
+        queue.replacesView = false;
+      }
     }
     return queueToPush(publisher, key, left);
   }
@@ -116,6 +123,16 @@ public final class Lists {
   /** Returns whether the key's topic serves as a list, even if that is empty. */
   boolean isList(String key) {
     return keys.broker.hasGroup(key, ListQueues.GROUP);
+  }
+
+  /** Returns whether a key has no topic, or only the purged topic that a removed list leaves. */
+  boolean isVacant(String key) {
+    BrokerTopic topic = keys.find(key);
+    return topic == null
+        || (topic.origin() == TopicOrigin.IMPLICIT
+            && !topic.isSubscribed()
+            && topic.endOffset(0) > 0
+            && topic.endOffset(0) == topic.partitions().getFirst().purged());
   }
 
   /** Removes what is left of an empty list, before its key becomes a stream. */
@@ -147,6 +164,10 @@ public final class Lists {
             store(view)
                 .thenApply(failure -> {
                   queue.viewsUnstorable = failure.isPresent();
+                  ListQueue stored = queues.known(view);
+                  if (stored != null) {
+                    stored.replacesView = true;
+                  }
                   return Optional.empty();
                 }));
       }
@@ -222,6 +243,12 @@ public final class Lists {
     return stored;
   }
 
+  /** Brings a key up to date at the start of a command, which it may postpone. */
+  void prepare(String key) {
+    awaitStored(key);
+    keys.expirations.expireIfDue(key);
+  }
+
   /** Postpones a command while views are being restored, or its key is becoming a list. */
   void awaitStored(String key) {
     if (!restored.isDone()) {
@@ -244,10 +271,7 @@ public final class Lists {
     queue = used(queue == null || !queue.topic.equals(topic) ? queues.open(topic) : queue);
     queue.list.checkPush();
     queues.pushing(queue, left);
-    // An empty list does not exist in Redis, so its time to live has ended with it.
-    if (keys.expirations.has(key) && queue.group.waiting() == 0) {
-      keys.expirations.clear(key, Table.NOBODY);
-    }
+    keys.expirations.clearIfEmpty(key);
     return queue;
   }
 

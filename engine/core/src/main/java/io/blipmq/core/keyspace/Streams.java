@@ -137,6 +137,7 @@ public final class Streams {
   }
 
   private @Nullable Stream find(String key) {
+    keys.expirations.tryExpire(key);
     BrokerTopic topic = keys.find(key);
     if (topic == null || !isStream(topic)) {
       checkType(key);
@@ -182,6 +183,7 @@ public final class Streams {
    */
   public @Nullable BrokerTopic toAppend(
       Publisher publisher, String key, boolean creates, Runnable beforeCreating) {
+    keys.expirations.expireIfDue(key);
     if (!holds(key)) {
       publisher.checkPublish(key);
       if (!creates && find(key) == null) {
@@ -260,6 +262,7 @@ public final class Streams {
    */
   public Stream openForGroup(Caller caller, String key) {
     caller.checkSubscribe(key);
+    keys.expirations.expireIfDue(key);
     if (holds(key) || caller.mayPublish(key) || caller.mayManage()) {
       return of(create(key));
     }

@@ -20,10 +20,11 @@ record Transfer(
     implements PublishListener {
   void start() {
     var copies = Publication.of(elements.stream().map(Element::copy).toList());
+    target.arriving.incrementAndGet();
     try {
       target.topic.publish(target.topic.partitions().getFirst(), copies, this);
     } catch (BlipException e) {
-      done.accept(Optional.of(e));
+      finish(Optional.of(e));
     }
   }
 
@@ -35,11 +36,16 @@ record Transfer(
   @Override
   public void confirmed(int partition, long firstOffset, int count, Durability durability) {
     Element.acknowledge(elements);
-    done.accept(Optional.empty());
+    finish(Optional.empty());
   }
 
   @Override
   public void refused(ErrorCode code, String message) {
-    done.accept(Optional.of(BlipException.of(code, message)));
+    finish(Optional.of(BlipException.of(code, message)));
+  }
+
+  private void finish(Optional<BlipException> failure) {
+    target.arriving.decrementAndGet();
+    done.accept(failure);
   }
 }

@@ -2,6 +2,7 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.DropStats;
+import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Rates;
 import io.blipmq.api.Retention;
@@ -45,6 +46,7 @@ public final class BrokerTopic implements TopicEntry {
   private volatile TopicSettings settings = TopicSettings.unchanged();
   private volatile long defaultTtlMillis;
   private volatile boolean deleted;
+  private volatile @Nullable ScheduledDeletion deletion;
 
   private volatile TopicOrigin origin;
 
@@ -134,6 +136,16 @@ public final class BrokerTopic implements TopicEntry {
 
   public boolean deleted() {
     return deleted;
+  }
+
+  /** Sets the deletion that publishes have to check; null for none. */
+  public void expectDeletion(@Nullable ScheduledDeletion scheduled) {
+    deletion = scheduled;
+  }
+
+  private @Nullable ScheduledDeletion dueDeletion() {
+    ScheduledDeletion next = deletion;
+    return next != null && services.environment().wall().millis() >= next.dueMillis ? next : null;
   }
 
   /**
@@ -234,6 +246,7 @@ public final class BrokerTopic implements TopicEntry {
   /** Whether a message passes admission, and needs nothing but to be appended. */
   private boolean isPlain(Message message) {
     return !message.isDelayed()
+        && dueDeletion() == null
         && message.headers().getOrNull(Message.DEDUP_ID) == null
         && !Publication.isRestricted(message)
         && !Publication.asksToRetain(message)
@@ -313,7 +326,10 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   void store(Partition partition, Publication publication, PublishListener listener) {
-    if (!publication.messages().get(0).isDelayed()) {
+    ScheduledDeletion due = dueDeletion();
+    if (due != null && !due.admitLate(partition.visible())) {
+      listener.refused(ErrorCode.TOPIC_NOT_FOUND, "topic " + name + " has expired; publish again");
+    } else if (!publication.messages().get(0).isDelayed()) {
       partition.appender().publish(publication, listener);
     } else if (partition.unlessClosed(delayed::begin)) {
       rules.delayed().publish(partition, publication, delayed.ending(listener));
