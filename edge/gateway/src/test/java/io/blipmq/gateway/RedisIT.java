@@ -219,7 +219,7 @@ final class RedisIT extends RedisFixture {
   @Test
   void refusalsSayWhyAndKeepTheConnection() {
     assertThat(redis.call("EVALSHA abc 0")).contains("unknown command", "no Lua", "BullMQ");
-    assertThat(redis.call("ZADD k 1 v")).contains("not a cache", "Celery");
+    assertThat(redis.call("ZADD k 1 v")).contains("not a cache", "Celery", "transport", "huey");
     redis.fails("RPUSH q " + "x".repeat(2_000_000), "ERR an argument of 2000000 bytes");
     redis.is("SENTINEL GET-MASTER-ADDR-BY-NAME any", "[127.0.0.1, " + gateway.port() + "]");
   }
@@ -238,5 +238,14 @@ final class RedisIT extends RedisFixture {
     assertThat(redis.next()).startsWith("-ERR Protocol error");
     redis.closed();
     connect().is("LPOP q", "a");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"PING\r\n", "PING\n", "ping\r\n"})
+  void answersAnInlinePingAndNoOtherInlineCommand(String line) throws IOException {
+    RedisPeer check = connect().raw(line).expect("+PONG").is("ECHO a", "a");
+    assertThat(check.raw("RPUSH q a\r\n").next()).startsWith("-ERR Protocol error");
+    check.closed();
+    redis.is("LLEN q", ":0");
   }
 }

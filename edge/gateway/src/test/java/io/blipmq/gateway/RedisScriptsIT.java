@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.SubscribeOptions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -42,6 +43,16 @@ final class RedisScriptsIT {
       redis.fails(KEDA + "events", "NOAUTH").is("AUTH writer", "+OK").is("RPUSH events a", ":1");
       redis.fails(LOGSTASH + "events 1", "NOPERM").fails(KEDA + "other", "NOPERM");
       redis.is(KEDA + "events", ":1");
+    }
+  }
+
+  @Test
+  void kedaIsRefusedForATopicThatOnlyOtherGroupsRead() {
+    try (var running = RunningGateway.start();
+        var redis = new RedisPeer(running.port())) {
+      running.broker().subscribe("jobs", SubscribeOptions.group("java"), () -> {}).close();
+      redis.fails(KEDA + "jobs", "WRONGTYPE this topic is not a list");
+      redis.is("RPUSH jobs a", ":1").is(KEDA + "jobs", ":1");
     }
   }
 }

@@ -52,6 +52,17 @@ final class SentinelIT {
   }
 
   @Test
+  void announcesANewLeaderOnTheChannelsOfGoRedis() throws IOException {
+    try (NodeGateway node = follower(false);
+        RedisPeer redis = connect(node)) {
+      redis.is("SUBSCRIBE +switch-master +replica-reconf-done", "[subscribe, +switch-master, :1]");
+      redis.expect("[subscribe, +replica-reconf-done, :2]");
+      leader = Optional.of("two:1");
+      redis.expect("[message, +switch-master, mymaster one 7878 two 1]");
+    }
+  }
+
+  @Test
   void aFollowerThatDoesNotRelayAnnouncesEachNewLeader() throws IOException {
     try (NodeGateway node = follower(false);
         RedisPeer redis = connect(node)) {

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.redis;
 
+import io.blipmq.core.keyspace.Lists;
 import io.blipmq.gateway.redis.channel.Channels;
 import io.blipmq.gateway.redis.command.Command;
 import io.blipmq.gateway.redis.resp.Arguments;
@@ -7,6 +8,7 @@ import io.blipmq.gateway.redis.resp.RedisError;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +36,6 @@ final class CommandTable {
     } else {
       missing = new MissingCommands(channels.broker().environment().nanos());
       channels.broker().explainer().add(missing);
-      add(new KnownScripts(this, missing).commands());
     }
     add(ConnectionCommands.all());
     add(ServerCommands.all());
@@ -49,6 +50,11 @@ final class CommandTable {
 
   void add(List<Command> more) {
     more.forEach(command -> commands.put(command.name(), command));
+  }
+
+  /** Adds the known scripts to a leader's table. */
+  void addScripts(Lists lists) {
+    add(new KnownScripts(this, Objects.requireNonNull(missing), lists).commands());
   }
 
   boolean leads() {

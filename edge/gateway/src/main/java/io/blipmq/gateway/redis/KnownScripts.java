@@ -2,6 +2,7 @@ package io.blipmq.gateway.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.blipmq.core.keyspace.Lists;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Command;
 import io.blipmq.gateway.redis.command.PendingReply;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * script is recognized by its SHA-1 digest, as in EVALSHA. The list command checks the permissions.
  * On event loops.
  */
-record KnownScripts(CommandTable table, MissingCommands missing) {
+record KnownScripts(CommandTable table, MissingCommands missing, Lists lists) {
   private static final Set<String> NAMES = Set.of("eval", "evalsha", "script");
 
   /** No known script is longer, so longer ones are not hashed. */
@@ -94,6 +95,11 @@ record KnownScripts(CommandTable table, MissingCommands missing) {
       throw new RedisError("ERR this script takes one key" + (pops ? " and one argument" : ""));
     }
     if (!pops) {
+      if (lists.hasOnlyOtherGroups(client.caller(), client.key(args.bytes(3)).topic())) {
+        throw new RedisError(
+            "WRONGTYPE this topic is not a list, so its length would include finished jobs; scale"
+                + " by its group's lag instead");
+      }
       return call(client, ascii("llen"), args.bytes(3));
     }
     long last = args.atLeast(4, 0, "ERR the batch size must be positive");

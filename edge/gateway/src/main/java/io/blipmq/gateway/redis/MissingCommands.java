@@ -21,8 +21,9 @@ import java.util.regex.Pattern;
 final class MissingCommands implements Check {
   private static final long FINDING_NANOS = Duration.ofHours(1).toNanos();
   private static final String FRAMEWORKS =
-      " Celery, Sidekiq, RQ, BullMQ, Laravel's queues and Redisson's queues need such commands, and"
-          + " do not run on it";
+      " Sidekiq, RQ, BullMQ, huey, arq, node-resque, Symfony Messenger, Laravel's queues and"
+          + " Redisson's queues need such commands, and do not run on it. For Celery, use the"
+          + " transport in the Python package blipmq";
 
   /** A family of commands, and whether programs lose work without it. */
   private record Family(Pattern names, boolean essential, String reason) {

@@ -9,7 +9,9 @@ import io.blipmq.gateway.redis.list.ListCommands;
 import io.blipmq.gateway.redis.stream.StreamCommands;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -50,13 +52,16 @@ public final class RedisProtocol implements Protocol {
     return "redis";
   }
 
-  /** Matches an asterisk, digits and CR LF. No web page can make a browser start with these. */
+  /**
+   * Matches an asterisk, digits and CR LF, or the line PING. No web page can make a browser start
+   * with these.
+   */
   @Override
   public Match match(ByteBuf first) {
     int start = first.readerIndex();
     int length = Math.min(first.readableBytes(), MAX_FIRST_BYTES);
     if (first.getByte(start) != '*') {
-      return Match.NO;
+      return matchPing(first.toString(start, length, StandardCharsets.US_ASCII));
     }
     int end = 1;
     while (end < length && Character.isDigit(first.getByte(start + end))) {
@@ -72,6 +77,14 @@ public final class RedisProtocol implements Protocol {
     return end + 1 < length ? Match.of(first.getByte(start + end + 1) == '\n') : Match.MORE;
   }
 
+  private static Match matchPing(String first) {
+    String text = first.toUpperCase(Locale.ROOT);
+    if (text.startsWith("PING\r\n") || text.startsWith("PING\n")) {
+      return Match.YES;
+    }
+    return "PING\r".startsWith(text) ? Match.MORE : Match.NO;
+  }
+
   @Override
   public void open(GatewayServices services) {
     if (table != null) {
@@ -83,6 +96,7 @@ public final class RedisProtocol implements Protocol {
     CommandTable commands = new CommandTable(channels, sentinel);
     commands.add(new ListCommands(context).all());
     commands.add(new StreamCommands(context).all());
+    commands.addScripts(keys.lists());
     commands.add(channels.commands());
     commands.add(new KeyCommands(context).all());
     commands.add(new ExpiryCommands(context).all());

@@ -6,6 +6,7 @@ import io.blipmq.core.admin.Caller;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +82,14 @@ public final class Lists {
     Keyspace.checkVisible(caller, key);
     prepare(key);
     return length(key);
+  }
+
+  /** Returns whether groups read a key's topic, but none of them makes it a list. */
+  public boolean hasOnlyOtherGroups(Caller caller, String key) {
+    Keyspace.checkVisible(caller, key);
+    return !isList(key)
+        && keys.broker.hasTopic(key)
+        && keys.broker.readers(key).stream().anyMatch(Subscription::named);
   }
 
   /** Returns whether a key has values, for a client that wants to push only then. */

@@ -33,7 +33,7 @@ public final class Subscriber {
   /** Sentinel's event channels. Every node accepts subscriptions to them without a permission. */
   private static final Pattern SENTINEL =
       Pattern.compile(
-          "(\\[-\\+]|[+-])?(switch-master|[so]down|slave|slave-reconf-done|sentinel"
+          "(\\[-\\+]|[+-])?(switch-master|[so]down|(slave|replica)(-reconf-done)?|sentinel"
               + "|elected-leader|reset-master|fix-slave-config|convert-to-slave|role-change"
               + "|failover-end(-for-timeout)?)");
 

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes requests, however their bytes are split. A request is a flat array of bulk strings, so
- * nothing nests. Inline commands are refused, because a web page could send them. One thread.
+ * nothing nests. Inline commands are refused, because a web page could send them. The exception is
+ * PING as the first line, which health checks send. One thread.
  *
  * <p>Memory grows with the bytes that have arrived, never with a length that was only announced.
  */
@@ -20,10 +21,12 @@ public final class RequestDecoder {
 
   private static final int MAX_DIGITS = 10;
   private static final int FIRST_ARGUMENTS = 16;
+  private static final byte[] PING = {'P', 'I', 'N', 'G'};
   private static final byte[] EMPTY = {};
   private static final byte[][] NONE = {};
 
   private enum State {
+    FIRST_LINE,
     BETWEEN,
     BULK,
     DIGITS,
@@ -36,7 +39,11 @@ public final class RequestDecoder {
   private int maxValueBytes;
   private long maxRequestBytes;
 
-  private State state = State.BETWEEN;
+  private State state = State.FIRST_LINE;
+
+  /** How many letters of an inline PING have arrived. */
+  private int pingLetters;
+
   private long number;
   private int digits;
 
@@ -76,6 +83,11 @@ public final class RequestDecoder {
   public @Nullable Arguments next(ByteBuf in) throws ProtocolViolation {
     while (in.isReadable()) {
       switch (state) {
+        case FIRST_LINE -> {
+          if (endsInlinePing(in.readByte())) {
+            return Arguments.of(PING.clone());
+          }
+        }
         case BETWEEN -> between(in.readByte());
         case BULK -> beginNumber('$', in.readByte());
         case DIGITS -> digit(in.readByte());
@@ -95,6 +107,21 @@ public final class RequestDecoder {
       }
     }
     return null;
+  }
+
+  private boolean endsInlinePing(byte next) throws ProtocolViolation {
+    if (pingLetters < PING.length && Character.toUpperCase(next & 0xFF) == PING[pingLetters]) {
+      pingLetters++;
+    } else if (pingLetters == 0) {
+      state = State.BETWEEN;
+      between(next);
+    } else if (pingLetters < PING.length || (next != '\r' && next != '\n')) {
+      throw new ProtocolViolation("the only inline command is PING");
+    } else {
+      state = State.BETWEEN;
+      return true;
+    }
+    return false;
   }
 
   /** Handles a byte between requests. {@code redis-cli --pipe} sends an empty line there. */

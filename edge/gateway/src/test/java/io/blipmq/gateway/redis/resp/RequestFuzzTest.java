@@ -83,4 +83,12 @@ final class RequestFuzzTest {
     }
     return seen;
   }
+
+  @Test
+  void decodesAnInlinePingOnlyAsTheFirstLine() {
+    assertThat(decode("PING\r\nPING\r\n", () -> 1))
+        .containsExactly("[PING]", "expected '*', got 'P'");
+    assertThat(decode("PING / HTTP/1.1\r\n", () -> 1))
+        .containsExactly("the only inline command is PING");
+  }
 }
