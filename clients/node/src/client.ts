@@ -5,8 +5,8 @@ import http from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SecureContextOptions } from 'node:tls';
-import { BlipError, Refused, Unavailable } from './errors.js';
-import type { Fields, Line } from './payload.js';
+import { BlipError, ProxyRefused, Refused, Unavailable } from './errors.js';
+import { type Fields, GENERATED_ID_PREFIX, type Line } from './payload.js';
 
 export interface ClientOptions {
   /** `host:port` or a URL; separate a cluster's nodes with commas. Default: `BLIPMQ_ADDR`. */
@@ -52,7 +52,7 @@ export function path(names: string[], query: Record<string, string | number | un
 function parseNode(address: string, tls: boolean): URL {
   const [, scheme = '', rest = ''] = /^(?:(\w+):(?=\/\/))?(?:\/\/)?(.*)$/.exec(address.trim()) ?? [];
   const port = scheme.startsWith('http') || /:\d+(\/|$)/.test(rest) ? '' : ':7878';
-  const text = `${tls || scheme.endsWith('s') ? 'https' : 'http'}://${rest}${port}`;
+  const text = `${tls || scheme.endsWith('s') ? 'https' : 'http'}://${rest.replace(/(?=\/)|$/, port)}`;
   if (!['', 'http', 'https', 'blip', 'blips'].includes(scheme) || !URL.canParse(text)) {
     throw new TypeError(`"${address}" is not a broker's address; use host:port or https://host:port`);
   }
@@ -116,7 +116,7 @@ export class Client {
    * @internal
    */
   publish(topic: string, line: Line): Promise<string> {
-    line.headers['blip-dedup-id'] ??= randomUUID();
+    line.headers['blip-dedup-id'] ??= GENERATED_ID_PREFIX + randomUUID();
     return new Promise((resolve, reject) => {
       let waiting = this.#pending.get(topic);
       if (!waiting) {
@@ -221,10 +221,10 @@ export class Client {
       this.#current = parseNode(response.headers.location?.split('/api/v1')[0] ?? '', node.protocol === 'https:');
       throw new Refused(503, `the leader is ${this.#current.host}`);
     }
-    const detail = response.headers['content-type']?.includes('problem+json')
-      ? (JSON.parse(text) as { detail: string }).detail
-      : `HTTP status ${status} from ${node.host}`;
-    throw new Refused(status, status === 401 ? `${detail}; set BLIPMQ_API_KEY, or pass apiKey` : detail);
+    const fromBroker = response.headers['content-type']?.includes('problem+json');
+    const detail = fromBroker ? (JSON.parse(text) as { detail: string }).detail : `HTTP status ${status} from ${node.host}`;
+    const Refusal = fromBroker ? Refused : ProxyRefused;
+    throw new Refusal(status, status === 401 ? `${detail}; set BLIPMQ_API_KEY, or pass apiKey` : detail);
   }
 
   /** Throws an error that repeating cannot fix. Otherwise moves on to the next node, and returns the error. */

@@ -14,6 +14,11 @@ export class Refused extends BlipError {
   }
 }
 
+/** A refusal that was not in the broker's format. Programs see it as a Refused. */
+export class ProxyRefused extends Refused {
+  override name = 'Refused';
+}
+
 /** No broker answered in time. A message that was being published may have been stored. */
 export class Unavailable extends BlipError {}
 

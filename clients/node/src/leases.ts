@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { type Client, path } from './client.js';
-import { Unavailable } from './errors.js';
+import { ProxyRefused, Unavailable } from './errors.js';
 import type { Fields, Line } from './payload.js';
 
 /** The broker keeps this much of a failure's text. */
@@ -11,6 +11,7 @@ export const MAX_REASON_LENGTH = 512;
 
 const MAX_RECEIPTS = 1_000;
 const SETTINGS_MILLIS = 30_000;
+const PROXY_PAUSE_MILLIS = 250;
 
 /** A group, and the topics that it reads by priority. */
 export interface Source {
@@ -67,7 +68,9 @@ export class Leases {
   }
 
   fail(receipt: string, reason: string, final: boolean): void {
-    this.#add({ receipt, nack: JSON.stringify({ reason: reason.slice(0, MAX_REASON_LENGTH), dead_letter: final }) });
+    // The round trip replaces unpaired surrogates, which the broker refuses.
+    const text = Buffer.from(reason.slice(0, MAX_REASON_LENGTH)).toString();
+    this.#add({ receipt, nack: JSON.stringify({ reason: text, dead_letter: final }) });
   }
 
   /** Returns a message that has not been started. That uses up no attempt. */
@@ -110,11 +113,17 @@ export class Leases {
 
   /** Repeats a call until the broker answers. */
   async #insist(call: () => Promise<unknown>): Promise<void> {
+    const deadline = performance.now() + this.#source.client.timeout;
     while (!this.#abandoned) {
       try {
         await call();
         return;
       } catch (error) {
+        // A proxy may never accept this request, so later ones wait only for a limited time.
+        if (error instanceof ProxyRefused && (error.code === 404 || error.code >= 500) && performance.now() < deadline) {
+          await sleep(PROXY_PAUSE_MILLIS);
+          continue;
+        }
         this.#onError(error as Error);
         if (!(error instanceof Unavailable)) return;
         this.#abandoned = this.#closed;

@@ -1,7 +1,9 @@
 // Converts between JavaScript values and the JSON form of messages in the HTTP API.
 
+import { types } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { Reject } from './errors.js';
+import { warn } from './options.js';
 
 /** A message to publish. */
 export interface Line {
@@ -38,19 +40,48 @@ export interface PublishOptions {
 }
 
 const JSON_TYPE = 'application/json';
+const BYTES_TYPE = 'application/octet-stream';
+
+/** Marks the deduplication ids that the packages generate. Each is valid for one message only. */
+export const GENERATED_ID_PREFIX = 'blip-auto-';
+
+function asBytes(data: unknown): Buffer | undefined {
+  if (types.isAnyArrayBuffer(data)) return Buffer.from(data);
+  if (data instanceof Uint8Array || data instanceof DataView) return Buffer.from(data.buffer, data.byteOffset, data.byteLength);
+  return undefined;
+}
+
+/** Removes a received message's generated id, and its generated content type if that does not fit. */
+function withoutGenerated(headers: PublishOptions['headers'], bytes: Buffer | undefined): Record<string, string> {
+  const kept = { ...headers };
+  if (!String(kept['blip-dedup-id']).startsWith(GENERATED_ID_PREFIX)) return kept;
+  delete kept['blip-dedup-id'];
+  if (!bytes) {
+    if (kept['content-type'] === BYTES_TYPE) delete kept['content-type'];
+  } else if (kept['content-type'] === JSON_TYPE && !('content-encoding' in kept)) {
+    try {
+      JSON.parse(bytes.toString());
+    } catch {
+      delete kept['content-type'];
+    }
+  }
+  return kept;
+}
 
 /** Returns a batch line with bytes as they are, and any other value as JSON. */
 export function encode(data: unknown, { key, delay, ttl, dedupId, headers }: PublishOptions = {}): Line {
-  const binary = data instanceof Uint8Array;
+  const bytes = asBytes(data);
   const line: Line = {
-    payload: binary ? Buffer.from(data).toString('base64') : (JSON.stringify(data) ?? 'null'),
+    payload: bytes ? bytes.toString('base64') : (JSON.stringify(data) ?? 'null'),
     key,
-    headers: { 'content-type': binary ? 'application/octet-stream' : JSON_TYPE, ...headers },
+    headers: { 'content-type': bytes ? BYTES_TYPE : JSON_TYPE, ...withoutGenerated(headers, bytes) },
   };
-  if (binary) line.encoding = 'base64';
+  if (bytes) line.encoding = 'base64';
   if (delay instanceof Date) line.headers['blip-deliver-at'] = delay.toISOString();
   else if (delay !== undefined) line.delay_ms = Math.max(0, Math.ceil(delay));
   if (ttl !== undefined) line.ttl_ms = Math.max(1, Math.ceil(ttl));
+  if (!Number.isFinite(line.delay_ms ?? 0)) throw new TypeError(`delay is ${String(delay)}; use milliseconds or a Date`);
+  if (Number.isNaN(line.ttl_ms)) warn(`a ttl of ${ttl} is ignored; use milliseconds`);
   if (dedupId !== undefined) line.headers['blip-dedup-id'] = dedupId;
   return line;
 }

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Client, type ClientOptions, path } from './client.js';
 import { JobFailed, Refused, Timeout } from './errors.js';
 import type { Source } from './leases.js';
+import { warnOfUnknown } from './options.js';
 import { encode, type Fields, Message, type PublishOptions } from './payload.js';
 import { type Handler, Worker, type WorkOptions } from './worker.js';
 
@@ -38,7 +39,9 @@ const ENDED: readonly Status[] = ['done', 'dead', 'dropped', 'unknown'];
 const MAX_POLL_MILLIS = 500;
 const NO_GROUP = 410;
 const NO_RESULT = 'it lacked keepResult, the result has expired or was evicted, or the worker could not publish it';
-const ENQUEUE_OPTIONS = ['key', 'delay', 'ttl', 'dedupId', 'headers', 'keepResult', 'priority'];
+const TOPIC_OPTIONS = ['client', 'address', 'apiKey', 'tls', 'timeout'];
+const PUBLISH_OPTIONS = ['key', 'delay', 'ttl', 'dedupId', 'headers'];
+const ENQUEUE_OPTIONS = [...PUBLISH_OPTIONS, 'keepResult', 'priority'];
 
 /** A published job. Store its `id` to ask for it later with `Queue.job`. */
 export class JobHandle<Result = unknown> {
@@ -97,6 +100,7 @@ export class Queue<Data = unknown, Result = unknown> {
   #group: Promise<void> | undefined;
 
   constructor(name: string, options: QueueOptions = {}) {
+    warnOfUnknown('Queue', options, [...TOPIC_OPTIONS, 'group', 'priorities']);
     const { client = new Client(options), group = 'workers', priorities = [] } = options;
     const priority = priorities.map((each) => `${name}/${each}`);
     this.name = name;
@@ -121,6 +125,7 @@ export class Queue<Data = unknown, Result = unknown> {
 
   /** Declares a recurring job. Declaring it again changes nothing, so call this at every start. */
   async schedule(name: string, cron: string, data: Data, options: { zone?: string; priority?: string } = {}): Promise<void> {
+    warnOfUnknown('schedule', options, ['zone', 'priority']);
     const body = { cron, zone: options.zone, topic: this.#topic(options.priority), message: encode(data) };
     await this.#ensureGroup();
     await this.#source.client.request('PUT', path(['schedules', name]), body);
@@ -128,6 +133,7 @@ export class Queue<Data = unknown, Result = unknown> {
 
   /** Starts a worker. Returning from the handler finishes the job, and throwing retries it. */
   work(handler: Handler<Data, Result>, options: WorkOptions = {}): Worker {
+    warnOfUnknown('work', options, ['concurrency', 'timeout', 'signals', 'onError']);
     return new Worker(this.#source, handler as Handler<unknown, unknown>, options);
   }
 
@@ -166,12 +172,14 @@ export class Topic<Data = unknown> {
   readonly #client: Client;
 
   constructor(name: string, options: TopicOptions = {}) {
+    warnOfUnknown('Topic', options, TOPIC_OPTIONS);
     this.name = name;
     this.#client = options.client ?? new Client(options);
   }
 
   /** Publishes bytes or a JSON value, and resolves once the broker has stored it. */
   async publish(data: Data, options: PublishOptions = {}): Promise<void> {
+    warnOfUnknown('publish', options, PUBLISH_OPTIONS);
     await this.#client.publish(this.name, encode(data, options));
   }
 

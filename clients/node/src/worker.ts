@@ -1,5 +1,6 @@
 // Runs a handler for the jobs of a queue.
 
+import { types } from 'node:util';
 import { BlipError, Refused, Reject, Unavailable } from './errors.js';
 import { Leases, type Source } from './leases.js';
 import { encode, type Fields, type Line, Message } from './payload.js';
@@ -15,6 +16,10 @@ const MAX_WAIT_MILLIS = 1_000;
 const RESULT_TTL_MILLIS = 24 * 3_600_000;
 const REPLY_TTL_MILLIS = 60_000;
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
+const MAX_CAUSES = 3;
+
+/** No broker accepts more. It would cut the upload short, which looks like an outage. */
+const MAX_RESULT_BYTES = 16 << 20;
 
 export interface WorkOptions {
   /** How many jobs run at a time. Default: 1. */
@@ -86,7 +91,7 @@ export class Worker {
     }
     this.#handler = handler;
     this.#concurrency = concurrency;
-    this.#timeout = timeout;
+    this.#timeout = timeout ?? Infinity;
     this.#onError = onError;
     this.#jobMillis = 2 * PREFETCH_MILLIS * concurrency;
     this.#leases = new Leases(source, (receipt) => this.#lost(receipt), onError);
@@ -129,6 +134,7 @@ export class Worker {
 
   async #fetchUntilStopped(): Promise<void> {
     let failing = false;
+    let hasReceived = false;
     while (!this.#stopping) {
       const ahead = Math.min(MAX_PREFETCH, Math.floor((PREFETCH_MILLIS * this.#concurrency) / this.#jobMillis));
       const room = this.#concurrency + ahead - this.#running.size - this.#waiting.length;
@@ -139,8 +145,11 @@ export class Worker {
       try {
         this.#accept(await this.#leases.receive(room, POLL_MILLIS));
         failing = false;
+        hasReceived = true;
       } catch (error) {
-        if (!(error instanceof Unavailable || (error instanceof Refused && error.code > 404))) throw error;
+        // At first, 404 means a wrong address or name. Later, a topic or a proxy's route can return.
+        const temporary = error instanceof Refused && (error.code > 404 || (error.code === 404 && hasReceived));
+        if (!(temporary || error instanceof Unavailable)) throw error;
         if (!failing) this.#onError(error);
         failing = true;
         await new Promise((resolve) => setTimeout(resolve, POLL_MILLIS / 2));
@@ -178,8 +187,11 @@ export class Worker {
     try {
       // Awaiting first keeps a series of handlers that throw at once from growing the stack.
       const result = await Promise.resolve(job).then(this.#handler);
+      if (types.isGeneratorFunction(this.#handler)) {
+        throw new Reject('the handler did not run, because it is a generator; use a plain or async function');
+      }
       // A handler that has seen the abort may have returned without doing its work.
-      if (!held.lost) this.#leases.ack(receipt, reply(job, result));
+      if (!held.lost) this.#leases.ack(receipt, this.#storableReply(job, result));
       done = !held.lost;
     } catch (error) {
       if (!held.lost) this.#leases.fail(receipt, describe(error), error instanceof Reject);
@@ -194,6 +206,14 @@ export class Worker {
     this.#running.delete(held);
     this.#startJobs();
     this.#wake();
+  }
+
+  #storableReply(job: Job, result: unknown): [string, Line] | undefined {
+    const answer = reply(job, result);
+    const size = answer ? Buffer.byteLength(answer[1].payload, answer[1].encoding ? 'base64' : 'utf8') : 0;
+    if (size <= MAX_RESULT_BYTES) return answer;
+    this.#onError(new Refused(413, `the result of job ${job.id} in ${job.topic} has ${size} bytes, which is too large to store`));
+    return undefined;
   }
 
   /** Returns jobs that have waited too long, and fails those that have run too long. */
@@ -243,13 +263,27 @@ function reply(job: Job, result: unknown): [string, Line] | undefined {
   try {
     return [topic, encode(result, { ttl, headers: correlation ? { 'correlation-data': correlation } : {} })];
   } catch (cause) {
-    throw new Reject(`the job ran, but its result cannot be sent: ${String(cause)}`, { cause });
+    throw new Reject(`the job ran, but its result cannot be sent: ${textOf(cause)}`, { cause });
   }
 }
 
-/** Returns an error's text and the innermost frames of its stack. */
+function textOf(error: unknown): string {
+  try {
+    return String(error);
+  } catch {
+    return '(no printable text)';
+  }
+}
+
+/** Returns an error's text, its causes and the innermost frames of its stack. */
 function describe(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  const frames = (error.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line) && !line.includes(import.meta.url));
-  return [String(error).slice(0, 340), ...frames.map((line) => line.replace(/^\s+/, '  '))].join('\n');
+  if (!(error instanceof Error)) return textOf(error);
+  let text = textOf(error);
+  let { cause } = error;
+  for (let depth = 0; cause !== undefined && depth < MAX_CAUSES; depth++) {
+    if (!text.includes(textOf(cause))) text += `\ncaused by ${textOf(cause)}`;
+    cause = cause instanceof Error ? cause.cause : undefined;
+  }
+  const frames = textOf(error.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line) && !line.includes(import.meta.url));
+  return [text.slice(0, 340), ...frames.map((line) => line.replace(/^\s+/, '  '))].join('\n');
 }

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import http from 'node:http';
 import { createServer } from 'node:net';
 import { after, before, test } from 'node:test';
 import { Client, Queue, Reject, Topic } from 'blipmq';
@@ -187,4 +188,81 @@ queueTest('a node that is down is skipped, and errors say what to do', async ({ 
   const keyless = new Queue(name, { address: broker.address });
   await assert.rejects(keyless.enqueue(1), /set BLIPMQ_API_KEY/);
   await assert.rejects(keyless.work(() => {}).closed, /set BLIPMQ_API_KEY/);
+});
+
+const resultOf = async (queue, value, options) => (await queue.enqueue(value, { keepResult: true, ...options })).result();
+
+queueTest('forwarded headers make separate jobs', async ({ queue, work }) => {
+  work((job) => (job.key ? job.headers : job.data));
+  const values = [1, { n: 2 }, Buffer.from([255])];
+  let headers;
+  for (const parent of [Buffer.from('bytes'), 'JSON']) {
+    headers = await resultOf(queue, parent, { key: 'k', headers: { trace: '7' } });
+    for (const value of values) assert.deepEqual(await resultOf(queue, value, { headers }), value);
+  }
+  assert.deepEqual(await resultOf(queue, Buffer.from('[3]'), { headers }), [3]);
+  assert.equal((await resultOf(queue, 0, { key: 'k', headers })).trace, '7');
+  for (const n of [4, 5]) assert.equal(await resultOf(queue, n, { headers: { 'blip-dedup-id': 'own' } }), 4);
+});
+
+queueTest('a generator does not finish its job', async ({ queue, work }) => {
+  work(async function* progress() {
+    yield 100;
+  });
+  await assert.rejects(resultOf(queue, 1), /it is a generator/);
+});
+
+queueTest('awkward errors and results end their jobs', async ({ queue, work, configure }) => {
+  await configure({ max_retries: 0 });
+  const errors = {
+    'no printable text': Object.create(null),
+    'Reject: x😀': new Reject(`x${'😀'.repeat(400)}`),
+    'fetch failed\ncaused by Error: refused': new Error('fetch failed', { cause: new Error('refused') }),
+  };
+  const reported = [];
+  work((job) => (job.data ? Promise.reject(errors[job.data]) : Buffer.alloc(17 << 20)), {
+    onError: (error) => reported.push(error),
+  });
+  for (const text of Object.keys(errors)) await assert.rejects(resultOf(queue, text), new RegExp(text));
+  await assert.rejects(resultOf(queue, null), /done, but has no result/);
+  assert.match(reported.at(-1).message, /too large to store/);
+});
+
+queueTest('unusual values and options are honored or reported', async ({ queue, work }) => {
+  const warning = once(process, 'warning');
+  work((job) => job.data, { concurency: 2 });
+  assert.match((await warning)[0].message, /work ignores the option concurency/);
+  const { buffer } = new Uint8Array([1, 2, 3]);
+  assert.deepEqual(await resultOf(queue, buffer), Buffer.from([1, 2, 3]));
+  assert.deepEqual(await resultOf(queue, new DataView(buffer, 1, 1)), Buffer.from([2]));
+  for (const delay of ['5m', NaN, Infinity]) await assert.rejects(queue.enqueue(1, { delay }), /use milliseconds or a Date/);
+  assert.equal(await (await queue.enqueue(1, { delay: '3600000', ttl: Infinity })).status(), 'scheduled');
+});
+
+test('an address with a path has the default port', async (context) => {
+  const { mock } = context.mock.method(http, 'request', () => assert.fail('not sent'));
+  for (const path of ['/', '/broker']) {
+    await assert.rejects(new Client({ address: `blip://127.0.0.1${path}`, timeout: 0 }).request('GET', '/topics'));
+    assert(mock.calls.some((call) => call.arguments[0].href === `http://127.0.0.1:7878${path}`));
+  }
+});
+
+queueTest('a worker outlasts the errors of a proxy', async ({ queue }) => {
+  const errors = { receive: [undefined, 404], messages: [500], ack: [500, 404] };
+  const proxy = http.createServer((request, response) => {
+    const { url, method, headers } = request;
+    const status = errors[url.split('?')[0].split('/').at(-1)]?.shift();
+    const relay = (answer) => answer.pipe(response.writeHead(answer.statusCode, answer.headers));
+    if (status) response.writeHead(status).end();
+    else request.pipe(http.request(`http://${broker.address}${url}`, { method, headers }, relay));
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  const proxied = new Queue(queue.name, { address: `127.0.0.1:${proxy.address().port}`, apiKey: 'secret' });
+  const worker = proxied.work((job) => job.attempt, { signals: false, onError() {} });
+  try {
+    assert.deepEqual([await resultOf(queue, 1), await resultOf(queue, 2)], [1, 1]);
+    assert.deepEqual(errors, { receive: [], messages: [], ack: [] });
+  } finally {
+    await worker.close().finally(() => proxy.close());
+  }
 });

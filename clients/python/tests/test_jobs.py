@@ -1,12 +1,13 @@
 """Queues, workers and topics against a real broker."""
 
 import asyncio
+import http.client
 import logging
 import signal
 import socket
 import threading
 from datetime import datetime, timedelta, timezone
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
 
 from blipmq import Client, JobFailed, Queue, Refused, Reject, Topic, Unavailable
 from blipmq._client import path
@@ -177,6 +178,102 @@ class JobsTest(BrokerTest):
         until(ended)
         letters = self.client.request("GET", path("topics", f"$dlq/{self.name}/workers", "messages", after=""))
         self.assertEqual([each["headers"]["blip-dead-reason"] for each in letters["messages"]], ["worker-lost"])
+
+    def test_forwarded_headers_make_separate_jobs(self):
+        self.work(lambda job: job.headers if job.key else job.data)
+        values = [1, {"n": 2}, b"\xff"]
+        for parent in (b"bytes", "JSON"):
+            headers = self.queue.enqueue(parent, key="k", headers={"trace": "7"}, keep_result=True).result(PATIENCE)
+            jobs = [self.queue.enqueue(value, headers=headers) for value in values]
+            self.assertEqual([job.result(PATIENCE) for job in jobs], values)
+        self.assertEqual(self.queue.enqueue(b"[3]", headers=headers).result(PATIENCE), [3])
+        self.assertEqual(self.queue.enqueue(0, key="k", headers=headers).result(PATIENCE)["trace"], "7")
+        own = {**headers, "blip-dedup-id": "own"}
+        self.assertEqual([self.queue.enqueue(n, headers=own).result(PATIENCE) for n in (4, 5)], [4, 4])
+
+    def test_a_generator_does_not_finish_its_job(self):
+        def plain(job):
+            yield
+
+        async def asynchronous(job):
+            yield
+
+        for handler in (plain, asynchronous):
+            self.queue = Queue(self.name + handler.__name__, self.client)
+            self.work(handler)
+            with self.assertRaisesRegex(JobFailed, "it is a generator"):
+                self.queue.enqueue(1).wait(PATIENCE)
+
+    def test_awkward_errors_and_results_end_their_jobs(self):
+        class Unprintable(Reject):
+            __str__ = None
+
+        class Unreadable(dict):
+            def items(self):
+                raise OSError("closed")
+
+        outcomes = {
+            "no printable text": Unprintable(),
+            r"caf\\udce9": Reject("caf\udce9"),
+            "cannot be sent: closed": Unreadable(a=1),
+            "done, but has no result": bytes(17 << 20),
+        }
+
+        def handle(job):
+            if isinstance(outcomes[job.data], Exception):
+                raise outcomes[job.data]
+            return outcomes[job.data]
+
+        self.work(handle)
+        with self.assertLogs("blipmq") as logs:
+            for text in outcomes:
+                with self.assertRaisesRegex(JobFailed, text):
+                    self.queue.enqueue(text, keep_result=True).result(PATIENCE)
+        self.assertIn("too large to store", "".join(logs.output))
+
+    def test_a_forked_child_can_be_terminated(self):
+        self.program("-m", "blipmq", "worker", "process_app", BLIPMQ_API_KEY="secret")
+        self.assertEqual(self.queue.enqueue(1, keep_result=True).result(PATIENCE), -signal.SIGTERM)
+
+    def test_queues_can_share_an_event_loop(self):
+        worker = self.program("-m", "blipmq", "worker", "--shared-loop", "process_app", BLIPMQ_API_KEY="secret")
+        first, second = (Queue(self.name + each, self.client).enqueue(1, keep_result=True) for each in "ab")
+        self.assertEqual(first.result(PATIENCE), second.result(PATIENCE))
+        worker.process.send_signal(signal.SIGTERM)
+        self.assertEqual(worker.process.wait(PATIENCE), 0)
+
+    def test_a_worker_outlasts_the_errors_of_a_proxy(self):
+        address = self.broker.address
+        errors = {"receive": [None, 404], "messages": [500], "ack": [500, 404]}
+
+        class Proxy(BaseHTTPRequestHandler):
+            def do_POST(self):
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                planned = errors.get(self.path.partition("?")[0].rpartition("/")[2])
+                status, answer = planned and planned.pop(0), b""
+                if not status:
+                    broker = http.client.HTTPConnection(address)
+                    broker.request(self.command, self.path, body, dict(self.headers))
+                    response = broker.getresponse()
+                    status, answer = response.status, response.read()
+                    broker.close()
+                self.send_response_only(status)
+                self.end_headers()
+                self.wfile.write(answer)
+
+            def do_GET(self):
+                self.do_POST()
+
+        with ThreadingHTTPServer(("127.0.0.1", 0), Proxy) as proxy:
+            threading.Thread(target=proxy.serve_forever, daemon=True).start()
+            client = Client(f"127.0.0.1:{proxy.server_port}", api_key="secret")
+            try:
+                with Queue(self.name, client).work(lambda job: job.attempt):
+                    attempts = [self.queue.enqueue(n, keep_result=True).result(PATIENCE) for n in range(2)]
+            finally:
+                proxy.shutdown()
+        self.assertEqual(attempts, [1, 1])
+        self.assertEqual(errors, {"receive": [], "messages": [], "ack": []})
 
     def test_topics_and_schedules(self):
         topic = Topic(self.name, self.client)

@@ -16,7 +16,9 @@ def main() -> None:
     commands = parser.add_subparsers(dest="command", required=True)
     worker = commands.add_parser("worker", help="run the functions marked with @queue.worker")
     worker.add_argument("modules", nargs="+", metavar="MODULE", help="a module to import, such as app or app.py")
-    for module in parser.parse_args().modules:
+    worker.add_argument("--shared-loop", action="store_true", help="run all async handlers in one event loop")
+    arguments = parser.parse_args()
+    for module in arguments.modules:
         name = os.path.normpath(module).removesuffix(".py").replace(os.sep, ".")
         try:
             importlib.import_module(name)
@@ -29,7 +31,7 @@ def main() -> None:
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
     log.info("working on %s", ", ".join(each.pattern for each in declared))
     try:
-        run()
+        run(shared_loop=arguments.shared_loop)
     except BlipError as error:
         sys.exit(f"blipmq: {error}")
 

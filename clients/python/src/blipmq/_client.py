@@ -15,7 +15,7 @@ from typing import NamedTuple
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._errors import BlipError, Refused, Unavailable
-from ._payload import Json
+from ._payload import GENERATED_ID_PREFIX, Json
 
 DEFAULT_PORT = 7878
 
@@ -127,7 +127,7 @@ class Client:
         batch: list[bytes] = []
         size = 0
         for line in lines:
-            line["headers"].setdefault("blip-dedup-id", uuid.uuid4().hex)
+            line["headers"].setdefault("blip-dedup-id", GENERATED_ID_PREFIX + uuid.uuid4().hex)
             text = json.dumps(line, separators=(",", ":")).encode()
             if batch and (len(batch) == MAX_BATCH_LINES or size + len(text) > MAX_BATCH_BYTES):
                 ids += self._publish_batch(topic, batch)
@@ -229,7 +229,9 @@ class Client:
             detail = f"HTTP status {response.status} from {node}"
         if response.status == 401:
             detail += "; set BLIPMQ_API_KEY, or pass api_key"
-        return Refused(response.status, detail)
+        refusal = Refused(response.status, detail)
+        refusal._from_proxy = "problem+json" not in response.getheader("Content-Type", "")
+        return refusal
 
     def _unavailable(self, node: Node, error: Exception) -> Unavailable:
         """Moves on to the next node, and returns the error to raise if none answers."""

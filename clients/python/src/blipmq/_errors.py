@@ -12,6 +12,8 @@ class Refused(BlipError):
         super().__init__(code, detail)
         self.code = code
         self.detail = detail
+        # True if the response was not in the broker's format.
+        self._from_proxy = False
 
     def __str__(self) -> str:
         return self.detail

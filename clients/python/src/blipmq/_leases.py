@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from ._client import Client, path
-from ._errors import BlipError, Unavailable
+from ._errors import BlipError, Refused, Unavailable
 from ._payload import Json
 
 log = logging.getLogger("blipmq")
@@ -21,6 +21,7 @@ MAX_REASON_LENGTH = 512
 
 MAX_RECEIPTS = 1_000
 SETTINGS_SECONDS = 30.0
+PROXY_PAUSE_SECONDS = 0.25
 
 
 class Outcome(NamedTuple):
@@ -29,6 +30,10 @@ class Outcome(NamedTuple):
     nack: Json | None = None
     # A topic and a message to publish first.
     reply: tuple[str, Json] | None = None
+
+
+def _is_proxy_failure(error: BlipError) -> bool:
+    return isinstance(error, Refused) and error._from_proxy and (error.code == 404 or error.code >= 500)
 
 
 class Leases:
@@ -58,6 +63,8 @@ class Leases:
         self._closed = threading.Event()
         self._extend_seconds = 10.0
         self._settings_read = -SETTINGS_SECONDS
+        self._has_received = False
+        self._batch_deadline = 0.0
         self._threads = [
             threading.Thread(target=loop, name="blipmq-leases", daemon=True)
             for loop in (self._settle_loop, self._extend_loop)
@@ -78,7 +85,14 @@ class Leases:
             max=min(count, MAX_RECEIPTS),
             wait=f"{int(wait_seconds * 1000)}ms",
         )
-        messages: list[Json] = self._client.request("POST", target, timeout=0)["messages"]
+        try:
+            messages: list[Json] = self._client.request("POST", target, timeout=0)["messages"]
+        except Refused as refusal:
+            # At first, 404 means a wrong address or name. Later, a topic or a proxy's route can return.
+            if refusal.code == 404 and self._has_received:
+                raise Unavailable(str(refusal)) from refusal
+            raise
+        self._has_received = True
         with self._changed:
             self._held.update(message["receipt"] for message in messages if "receipt" in message)
         return messages
@@ -87,6 +101,8 @@ class Leases:
         self._add(Outcome(receipt, None, reply))
 
     def fail(self, receipt: str, reason: str, *, final: bool = False) -> None:
+        # The broker refuses text with an unpaired surrogate.
+        reason = reason.encode(errors="backslashreplace").decode()
         self._add(Outcome(receipt, {"reason": reason[:MAX_REASON_LENGTH], "dead_letter": final}))
 
     def release(self, receipt: str) -> None:
@@ -122,6 +138,7 @@ class Leases:
                 self._held.difference_update(outcome.receipt for outcome in batch)
 
     def _settle(self, batch: list[Outcome]) -> None:
+        self._batch_deadline = time.monotonic() + self._client.timeout
         replies = defaultdict(list)
         receipts = defaultdict(list)
         for receipt, nack, reply in batch:
@@ -148,6 +165,10 @@ class Leases:
             except Unavailable as error:
                 log.warning("cannot %s yet: %s", what, error)
             except BlipError as error:
+                # A proxy may never accept this request, so later batches wait only for a limited time.
+                if _is_proxy_failure(error) and time.monotonic() < self._batch_deadline:
+                    time.sleep(PROXY_PAUSE_SECONDS)
+                    continue
                 log.error("cannot %s of %s: %s", what, self._pattern, error)
                 return False
 

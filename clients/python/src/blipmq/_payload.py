@@ -17,6 +17,10 @@ Json = dict[str, Any]
 Duration = float | timedelta
 
 JSON_TYPE = "application/json"
+BYTES_TYPE = "application/octet-stream"
+
+# Marks the deduplication ids that the packages generate. Each is valid for one message only.
+GENERATED_ID_PREFIX = "blip-auto-"
 
 
 def millis(duration: Duration) -> int:
@@ -30,7 +34,7 @@ def encode(data: object, headers: Mapping[str, str] | None = None, key: str | No
     line: Json
     if isinstance(data, (bytes, bytearray, memoryview)):
         line = {"payload": base64.b64encode(data).decode(), "encoding": "base64"}
-        content_type = "application/octet-stream"
+        content_type = BYTES_TYPE
     else:
         try:
             line = {"payload": json.dumps(data, separators=(",", ":"), ensure_ascii=False, allow_nan=False)}
@@ -39,10 +43,32 @@ def encode(data: object, headers: Mapping[str, str] | None = None, key: str | No
         except (TypeError, ValueError) as error:
             raise TypeError(f"{error}; use bytes, or values that json.dumps accepts") from None
         content_type = JSON_TYPE
-    line["headers"] = {"content-type": content_type, **(headers or {})}
+    line["headers"] = {"content-type": content_type, **_without_generated(headers or {}, data)}
     if key is not None:
         line["key"] = key
     return line
+
+
+def _without_generated(headers: Mapping[str, str], data: object) -> Mapping[str, str]:
+    """Removes a received message's generated id, and its generated content type if that does not fit."""
+    kept = dict(headers)
+    if not str(kept.get("blip-dedup-id")).startswith(GENERATED_ID_PREFIX):
+        return kept
+    del kept["blip-dedup-id"]
+    if not isinstance(data, (bytes, bytearray, memoryview)):
+        if kept.get("content-type") == BYTES_TYPE:
+            del kept["content-type"]
+    elif kept.get("content-type") == JSON_TYPE and "content-encoding" not in kept:
+        try:
+            json.loads(bytes(data))
+        except ValueError:
+            del kept["content-type"]
+    return kept
+
+
+def payload_bytes(line: Json) -> int:
+    """Returns the size of a batch line's payload, to within two bytes."""
+    return len(line["payload"]) * 3 // 4 if "encoding" in line else len(line["payload"].encode())
 
 
 def set_times(line: Json, delay: Duration | datetime | None, ttl: Duration | None) -> None:

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import nullcontext
 from datetime import datetime, timedelta
 from typing import Any, Literal, TypeVar, overload
 
 from ._client import NO_GROUP, Client, path
 from ._errors import JobFailed, Refused
 from ._payload import Duration, Json, Message, encode, set_times
-from ._worker import Handler, Worker, run_until_signal
+from ._worker import Handler, Worker, run_until_signal, sharing_loop
 
 Status = Literal["scheduled", "waiting", "running", "retrying", "done", "dead", "dropped", "unknown"]
 H = TypeVar("H", bound=Handler)
@@ -23,11 +24,15 @@ NO_RESULT = "it lacked keep_result=True, the result has expired or was evicted, 
 declared: list[Worker] = []
 
 
-def run() -> None:
-    """Runs every worker declared with `@queue.worker` until SIGTERM or Ctrl+C. Call it in the main thread."""
+def run(*, shared_loop: bool = False) -> None:
+    """Runs every worker declared with `@queue.worker` until SIGTERM or Ctrl+C. Call it in the main thread.
+
+    With `shared_loop`, the async handlers of all queues run in one event loop.
+    """
     if not declared:
         raise ValueError("no worker is declared; put @queue.worker above a function")
-    run_until_signal(declared)
+    with sharing_loop(declared) if shared_loop else nullcontext():
+        run_until_signal(declared)
 
 
 class JobHandle:

@@ -11,14 +11,16 @@ import threading
 import time
 import traceback
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager, nullcontext
 from types import TracebackType
 
 from ._client import Client
 from ._errors import BlipError, Refused, Reject, Unavailable
+from ._forks import restore_sigterm_in_children
 from ._leases import MAX_REASON_LENGTH, Leases, log
-from ._payload import Json, Message, encode
+from ._payload import Json, Message, encode, payload_bytes
 
 # Also bounds how long an idle worker takes to stop.
 POLL_SECONDS = 1.0
@@ -30,6 +32,9 @@ MAX_WAIT_SECONDS = 1.0
 
 RESULT_TTL_MILLIS = 24 * 3600 * 1000
 REPLY_TTL_MILLIS = 60 * 1000
+
+# No broker accepts more. It would cut the upload short, which looks like an outage.
+MAX_RESULT_BYTES = 16 << 20
 
 
 class Job(Message):
@@ -81,6 +86,7 @@ class Worker:
         self._stopping = False
         self._thread: threading.Thread | None = None
         self._error: BaseException | None = None
+        self._shared_loop: asyncio.AbstractEventLoop | None = None
 
     def start(self) -> Worker:
         """Starts working in the background."""
@@ -113,11 +119,13 @@ class Worker:
             self._changed.notify_all()
 
     def _work(self) -> None:
+        with nullcontext(self._shared_loop) if self._shared_loop else _event_loop() as loop:
+            self._work_on(loop)
+
+    def _work_on(self, loop: asyncio.AbstractEventLoop) -> None:
         self._leases = self._new_leases()
         self._pool = ThreadPoolExecutor(self._concurrency, "blipmq-job")
-        self._loop = asyncio.new_event_loop()
-        loop_thread = threading.Thread(target=self._loop.run_forever, name="blipmq-async", daemon=True)
-        loop_thread.start()
+        self._loop = loop
         try:
             self._fetch_until_stopped()
         except Exception as error:  # noqa: BLE001 - stop raises it
@@ -131,9 +139,6 @@ class Worker:
                 self._check_times()
         self._leases.close()
         self._pool.shutdown()
-        self._loop.call_soon_threadsafe(self._loop.stop)
-        loop_thread.join()
-        self._loop.close()
 
     def _fetch_until_stopped(self) -> None:
         failing = False
@@ -198,6 +203,7 @@ class Worker:
         for job, future in list(self._running.items()):
             if self._timeout is not None and now - job._since > self._timeout and not job._timed_out:
                 job.lost = job._timed_out = True
+                log.error("job %s in %s has exceeded its timeout of %s s", job.id, job.topic, self._timeout)
                 self._leases.fail(job._receipt, f"the job ran for longer than its timeout of {self._timeout} s")
                 self._release_successors(job)
                 if inspect.iscoroutinefunction(self._handler):
@@ -213,11 +219,13 @@ class Worker:
 
     def _finished(self, job: Job, result: object, error: BaseException | None) -> None:
         reply = None
+        if _never_ran(self._handler, result):
+            error = Reject("the handler did not run, because it is a generator; remove its yield")
         if error is None:
             try:
                 reply = _reply(job, result)
-            except TypeError as unfit:
-                error = Reject(f"the job ran, but its result cannot be sent: {unfit}")
+            except Exception as unfit:  # noqa: BLE001 - encoding can run the result's own code
+                error = Reject(f"the job ran, but its result cannot be sent: {_text(unfit)}")
         if error is not None and not job._timed_out:
             log.error("attempt %d of job %s in %s failed", job.attempt, job.id, job.topic, exc_info=error)
         with self._changed:
@@ -269,19 +277,63 @@ class Worker:
                         log.warning("job %s in %s is no longer leased to this worker", job.id, job.topic)
 
 
+@contextmanager
+def _event_loop() -> Iterator[asyncio.AbstractEventLoop]:
+    """Runs a new event loop in its own thread."""
+    loop = asyncio.new_event_loop()
+    thread = threading.Thread(target=loop.run_forever, name="blipmq-async", daemon=True)
+    thread.start()
+    try:
+        yield loop
+    finally:
+        loop.call_soon_threadsafe(loop.stop)
+        thread.join()
+        loop.close()
+
+
+@contextmanager
+def sharing_loop(workers: Sequence[Worker]) -> Iterator[None]:
+    """Gives one event loop to workers that start and stop within the block."""
+    with _event_loop() as loop:
+        for worker in workers:
+            worker._shared_loop = loop
+        try:
+            yield
+        finally:
+            for worker in workers:
+                worker._shared_loop = None
+
+
+def _never_ran(handler: Handler, result: object) -> bool:
+    """Tells a handler with `yield` from one that has run and happens to return a generator."""
+    if inspect.isgenerator(result):
+        return inspect.isgeneratorfunction(inspect.unwrap(handler))
+    return inspect.isasyncgen(result) and inspect.isasyncgenfunction(inspect.unwrap(handler))
+
+
+def _text(error: BaseException) -> str:
+    try:
+        return str(error)
+    except Exception:  # noqa: BLE001 - the job must fail even if its error has a broken __str__
+        return "(no printable text)"
+
+
 def _reply(job: Job, result: object) -> tuple[str, Json] | None:
     topic = job.headers.get("response-topic")
     if topic is None:
         return None
     correlation = job.headers.get("correlation-data")
     line = encode(result, {"correlation-data": correlation} if correlation else {})
+    if (size := payload_bytes(line)) > MAX_RESULT_BYTES:
+        log.error("the result of job %s in %s has %d bytes, which is too large to store", job.id, job.topic, size)
+        return None
     line["ttl_ms"] = RESULT_TTL_MILLIS if "blip-keep-result" in job.headers else REPLY_TTL_MILLIS
     return topic, line
 
 
 def describe(error: BaseException) -> str:
     """Returns an error's text and the end of its traceback, short enough for a dead letter."""
-    text = f"{type(error).__name__}: {error}"[: MAX_REASON_LENGTH * 2 // 3]
+    text = f"{type(error).__name__}: {_text(error)}"[: MAX_REASON_LENGTH * 2 // 3]
     own = os.path.dirname(__file__)
     for frame in reversed(traceback.extract_tb(error.__traceback__)):
         place = f"\n  in {frame.name} ({os.path.basename(frame.filename)}:{frame.lineno})"
@@ -302,6 +354,7 @@ def run_until_signal(workers: Sequence[Worker]) -> None:
             worker._stopping = True
 
     previous = [signal.signal(each, stop) for each in signals]
+    restore_sigterm_in_children(stop, previous[0])
     try:
         for worker in workers:
             worker.start()
