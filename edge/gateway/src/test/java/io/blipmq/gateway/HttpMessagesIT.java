@@ -210,6 +210,19 @@ final class HttpMessagesIT {
   }
 
   @Test
+  void aStrictReceiveNeedsTheFilterOfTheLatestPut() {
+    String receive = T + "/receive?group=strict&wait=0&strict_filter=true";
+    http.send("PUT", T + "/groups/strict", "{\"filter\":\"key=='eu'\"}").expect(204);
+    http.post(receive + "&filter=key%3D%3D'us'", "").problem(409, 409);
+    http.send("PUT", T + "/groups/strict", "{\"filter\":\"key=='us'\"}").expect(204);
+    http.send("PUT", T + "/groups/strict", "").expect(204);
+    http.post(receive + "&filter=key%3D%3D'us'", "").expect(200);
+    http.post(receive, "").problem(409, 409);
+    http.send("PUT", T + "/groups/strict", "{\"filter\":\"\"}").expect(204);
+    http.post(receive, "").expect(200);
+  }
+
+  @Test
   void aFullDiskIsSaidSo() {
     try (RunningGateway full = RunningGateway.withLog(new FullLog());
         HttpPeer peer = new HttpPeer(full.port())) {

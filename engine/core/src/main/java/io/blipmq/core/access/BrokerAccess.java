@@ -110,40 +110,58 @@ public final class BrokerAccess {
   }
 
   /**
-   * Creates a group if it is missing, and changes its settings. A request that only changes the
-   * settings of an existing group leaves its filter alone.
+   * Creates a group if it is missing, and changes its settings. An empty filter removes an existing
+   * group's filter only if the request has no settings.
    *
-   * @param options the group's name, its filter, and where a new group begins
+   * @param options the group's name, and where a new group begins
+   * @param filter the group's new filter; absent to keep the stored one
    * @param recorded told when the journal has the changes
    */
   public void putGroup(
-      String pattern, SubscribeOptions options, GroupSettings changes, RecordedListener recorded) {
+      String pattern,
+      SubscribeOptions options,
+      Optional<String> filter,
+      GroupSettings changes,
+      RecordedListener recorded) {
     caller.checkSubscribe(pattern);
     String name = options.group().orElseThrow();
-    GroupSettings before =
-        registry.subscriptions().named(pattern, name).map(Subscription::ownSettings).orElse(null);
+    Optional<Subscription> existing = registry.subscriptions().named(pattern, name);
+    GroupSettings before = existing.map(Subscription::ownSettings).orElse(null);
     boolean hasSettings = !changes.toMap().isEmpty();
     Map<String, ?> detail =
         hasSettings
             ? Map.of("group", name, "settings", changes.toMap().toString())
             : Map.of("group", name);
     var event = new AuditEvent(before == null ? "group.created" : "group.altered", pattern, detail);
-    boolean changed = before == null || !before.with(changes).equals(before);
+    String stored = existing.map(group -> group.identity().filter()).orElse("");
+    Optional<String> declared = filter.filter(text -> !text.isEmpty() || !hasSettings);
+    SubscribeOptions wanted = options.withFilter(declared.orElse(stored));
+    boolean changed =
+        before == null || !wanted.filter().equals(stored) || !before.with(changes).equals(before);
     RecordedListener listener = changed ? new Audited(caller, event, recorded) : recorded;
-    if (before != null && hasSettings && options.filter().isEmpty()) {
+    if (before != null && hasSettings && declared.isEmpty()) {
       admin.alterGroup(pattern, name, changes);
       registry.afterRecorded(pattern, name, listener);
       return;
     }
     // A group's first consumer creates it and sets its filter.
     ConsumerState consumer =
-        registry.subscribe(TopicName.checkPattern(pattern), options.group(), options, () -> {});
+        registry.subscribe(TopicName.checkPattern(pattern), options.group(), wanted, () -> {});
     try {
+      declared.ifPresent(text -> declareFilter(pattern, name, text));
       admin.alterGroup(pattern, name, changes);
       registry.afterRecorded(consumer, listener);
     } finally {
       registry.unsubscribe(consumer);
     }
+  }
+
+  private void declareFilter(String pattern, String name, String filter) {
+    registry.locked(() -> {
+      var groups = registry.subscriptions();
+      groups.named(pattern, name).ifPresent(group -> groups.declareFilter(group, filter));
+      return filter;
+    });
   }
 
   /**
@@ -173,13 +191,37 @@ public final class BrokerAccess {
    */
   public Fetch fetch(
       Receipts receipts, String pattern, SubscribeOptions options, String worker, Runnable ready) {
+    return fetch(receipts, pattern, options, false, worker, ready);
+  }
+
+  /**
+   * Begins a request that may insist on its filter.
+   *
+   * @throws BlipException.Conflict if {@code strictFilter} is set and the group has another filter
+   */
+  public Fetch fetch(
+      Receipts receipts,
+      String pattern,
+      SubscribeOptions options,
+      boolean strictFilter,
+      String worker,
+      Runnable ready) {
     caller.checkSubscribe(pattern);
     if (options.group().isPresent()) {
       receipts.refuseIfFull();
       receipts.open(registry);
     }
     ConsumerState consumer =
-        registry.subscribe(TopicName.checkPattern(pattern), options.group(), options, () -> {});
+        registry.locked(() -> {
+          if (strictFilter) {
+            options
+                .group()
+                .flatMap(name -> registry.subscriptions().named(pattern, name))
+                .ifPresent(group -> group.requireFilter(options.filter()));
+          }
+          return registry.subscribe(
+              TopicName.checkPattern(pattern), options.group(), options, () -> {});
+        });
     return new Fetch(registry, receipts, consumer, options, worker, ready);
   }
 

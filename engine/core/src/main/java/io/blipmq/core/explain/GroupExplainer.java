@@ -3,6 +3,7 @@ package io.blipmq.core.explain;
 import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.MessageFilter;
 import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Subscription;
 import java.time.Duration;
@@ -15,11 +16,13 @@ import java.util.stream.Stream;
 record GroupExplainer(EngineView engine, Subscription subscription) {
   private static final int MAX_CONSUMERS = 10;
   private static final int MAX_LETTER_TOPICS = 10;
+  private static final Duration MISMATCH_SHOWN = Duration.ofHours(1);
 
   /** Returns the findings: the main cause, then the dead letters, then each consumer's activity. */
   List<Finding> explain() {
     List<Finding> found = new ArrayList<>();
     found.add(about(withoutLinkToThisReport(cause())));
+    subscription.filterMismatch(MISMATCH_SHOWN).map(this::filterConflict).ifPresent(found::add);
     letters()
         .limit(MAX_LETTER_TOPICS)
         .map(new DeadLetterCheck(engine)::finding)
@@ -65,6 +68,22 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
         .map(topic ->
             new PendingDeadLetters.Count(topic, group, engine.deadLetters().count(topic, group)))
         .filter(count -> count.letters() > 0);
+  }
+
+  private Finding filterConflict(MessageFilter.Mismatch mismatch) {
+    return about(
+        new Finding(
+            "group-filter-conflict",
+            Severity.WARNING,
+            Names.of(subscription) + " is used with different filters",
+            "The group had %s when a consumer asked for %s. %s"
+                .formatted(
+                    mismatch.present(),
+                    mismatch.requested(),
+                    mismatch.replaced()
+                        ? "The group was idle, so the request took effect."
+                        : "The group had other consumers, so the request was ignored."),
+            "Use one group for each filter: a group skips the messages that do not match."));
   }
 
   private Finding upToDate() {

@@ -220,6 +220,32 @@ public final class SubscriptionRegistry {
     alter(subscription, preset.with(subscription.ownSettings()).with(GroupSettings.of(options)));
   }
 
+  /**
+   * Replaces a group's message filter, and records it in the journal if it differs.
+   *
+   * @throws BlipException.QueueFull if there is no memory for it
+   */
+  public void declareFilter(Subscription group, String filter) {
+    String before = group.identity().filter();
+    if (filter.equals(before)) {
+      group.declareFilter(filter);
+      return;
+    }
+    log.ifPresent(RetryingLog::refuseIfOwed);
+    long more = FILTER_COPIES * (MemoryBudget.textBytes(filter) - MemoryBudget.textBytes(before));
+    if (more > 0) {
+      services.budget().checkState(more, "the filter of group " + group.name());
+    }
+    replaceFilter(group, filter);
+    record(group, opened(group));
+  }
+
+  private void replaceFilter(Subscription group, String filter) {
+    long before = bytes(group.identity());
+    group.declareFilter(filter);
+    services.budget().takeState(bytes(group.identity()) - before);
+  }
+
   private static LogRecord altered(Subscription subscription) {
     return new LogRecord.SubscriptionAltered(subscription.id(), subscription.ownSettings().toMap());
   }
@@ -295,7 +321,9 @@ public final class SubscriptionRegistry {
   // ---- recovery
 
   public void recover(LogRecord.SubscriptionOpened opened, SubscriptionSettings defaults) {
-    if (byId.containsKey(opened.subscription())) {
+    Subscription known = byId.get(opened.subscription());
+    if (known != null) {
+      replaceFilter(known, opened.filter());
       return;
     }
     Subscription subscription =

@@ -244,21 +244,27 @@ public final class Leases {
     if (!owners.containsKey(name) && subscription.hasConsumers()) {
       subscription.services().budget().checkConsumer(Subscription.CONSUMER_BYTES);
     }
-    return returningOwner(name);
+    return findOrAttach(name, false);
   }
 
   /** Like {@link #owner}, but never refuses: for an owner that held leases before the restart. */
   LeaseOwner returningOwner(String name) {
+    return findOrAttach(name, true);
+  }
+
+  private LeaseOwner findOrAttach(String name, boolean restored) {
     LeaseOwner owner = owners.get(name);
     if (owner != null) {
+      if (!restored) {
+        subscription.claimFilter();
+      }
       return owner;
     }
     if (owners.size() >= crowded) {
       detachIdle();
       crowded = Math.max(MAX_IDLE_OWNERS, 2 * owners.size());
     }
-    var options = SubscribeOptions.unnamed().withFilter(subscription.identity().filter());
-    ConsumerState consumer = subscription.attach(options, defaults.get(), () -> {});
+    ConsumerState consumer = subscription.attachOwner(defaults.get(), restored);
     consumer.peer(terms::peer);
     return add(name, consumer);
   }

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -21,7 +22,19 @@ public final class MessageFilter implements Predicate<Message> {
           "\\s*+(?:(key|header\\.[^\\s=!^]+)\\s*+"
               + "(?:(==|!=|\\^=)\\s*+(?:'((?:[^']++|'')*+)'\\s*+(&&|$)?)?)?)?");
 
+  private static final int MAX_SHOWN = 100;
+
   private final List<Condition> conditions;
+
+  /**
+   * A consumer's request for a filter that its group did not have.
+   *
+   * @param present describes the filter that the group had
+   * @param requested describes the consumer's filter
+   * @param replaced whether the group was idle, and so took the consumer's filter
+   * @param nanos when the consumer attached
+   */
+  public record Mismatch(String present, String requested, boolean replaced, long nanos) {}
 
   private MessageFilter(List<Condition> conditions) {
     this.conditions = conditions;
@@ -73,7 +86,27 @@ public final class MessageFilter implements Predicate<Message> {
     return conditions.isEmpty();
   }
 
+  /** Returns whether both filters have the same conditions, in any order. */
+  boolean isSameAs(MessageFilter other) {
+    return conditions.equals(other.conditions)
+        || Set.copyOf(conditions).equals(Set.copyOf(other.conditions));
+  }
+
+  /** Returns a short phrase that names this filter in a sentence. */
+  String describe() {
+    if (isEmpty()) {
+      return "no filter";
+    }
+    String text = String.join(" && ", conditions.stream().map(Condition::text).toList());
+    return "the filter " + (text.length() > MAX_SHOWN ? text.substring(0, MAX_SHOWN) + "…" : text);
+  }
+
   private record Condition(@Nullable String header, String operator, String value) {
+    String text() {
+      String subject = header == null ? "key" : "header." + header;
+      return subject + " " + operator + " '" + value.replace("'", "''") + "'";
+    }
+
     boolean test(Message message) {
       String actual = header == null ? message.keyOrNull() : message.headers().getOrNull(header);
       return switch (operator) {

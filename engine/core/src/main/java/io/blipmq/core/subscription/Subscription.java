@@ -17,6 +17,7 @@ import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -44,7 +45,7 @@ public final class Subscription {
   /** {@link ConsumerState#pollAndLinger} takes effect only with at most this many cursors. */
   private static final int MAX_LINGERING = 4;
 
-  private final Identity identity;
+  private volatile Identity identity;
   private final EngineServices services;
   private final DeadLetterPublisher deadLetters;
   final DeferringLock lock = new DeferringLock(this::flush);
@@ -71,6 +72,11 @@ public final class Subscription {
   private int deliveredAgain;
 
   private MessageFilter filter;
+  private MessageFilter.@Nullable Mismatch mismatch;
+
+  /** Whether the only consumers are restored lease owners, whose filters were not stored. */
+  private boolean filterUnclaimed;
+
   private List<Integer> partitions = List.of();
   private @Nullable BlipException ended;
 
@@ -217,6 +223,11 @@ public final class Subscription {
    */
   public ConsumerState attach(
       SubscribeOptions options, SubscriptionSettings wanted, Runnable signal) {
+    return attach(options, wanted, signal, false);
+  }
+
+  private ConsumerState attach(
+      SubscribeOptions options, SubscriptionSettings wanted, Runnable signal, boolean restored) {
     MessageFilter parsed = MessageFilter.parse(options.filter());
     ConsumerState consumer = new ConsumerState(this, options, signal);
     lock.run(() -> {
@@ -227,13 +238,70 @@ public final class Subscription {
       if (consumers.isEmpty()) {
         defaults = wanted;
         settings = wanted.with(own);
-        filter = parsed;
         cursors.all().forEach(Cursor::limitChanged);
+      }
+      if (restored) {
+        filterUnclaimed |= consumers.isEmpty();
+      } else {
+        requestFilter(parsed);
       }
       consumers.add(consumer);
       backlogs.attached();
     });
     return consumer;
+  }
+
+  /** Attaches the consumer of a lease owner, which asks for the stored filter unless restored. */
+  ConsumerState attachOwner(SubscriptionSettings wanted, boolean restored) {
+    var options = SubscribeOptions.unnamed().withFilter(identity.filter());
+    return attach(options, wanted, () -> {}, restored);
+  }
+
+  private void requestFilter(MessageFilter requested) {
+    boolean applies = consumers.isEmpty() || (filterUnclaimed && !requested.isEmpty());
+    filterUnclaimed = false;
+    if (!requested.isSameAs(filter)) {
+      mismatch =
+          new MessageFilter.Mismatch(
+              filter.describe(), requested.describe(), applies, services.nanos());
+      if (applies) {
+        filter = requested;
+      }
+    }
+  }
+
+  /** Notes that a lease owner takes new messages, and so relies on the filter. The lock is held. */
+  void claimFilter() {
+    filterUnclaimed = false;
+  }
+
+  /** Replaces the stored filter; it applies at once to the messages that have not been read. */
+  public void declareFilter(String text) {
+    MessageFilter parsed = MessageFilter.parse(text);
+    lock.run(() -> {
+      identity = new Identity(id(), pattern(), identity.group(), text);
+      filter = parsed;
+      mismatch = null;
+    });
+  }
+
+  /** Throws {@link BlipException.Conflict} unless the group stores and would apply this filter. */
+  public void requireFilter(String text) {
+    MessageFilter requested = MessageFilter.parse(text);
+    MessageFilter stored = MessageFilter.parse(identity.filter());
+    MessageFilter present =
+        lock.call(() -> consumers.isEmpty() || !requested.isSameAs(stored) ? stored : filter);
+    if (!requested.isSameAs(present)) {
+      throw new BlipException.Conflict(
+          "group %s has %s, but the request has %s; use one group for each filter"
+              .formatted(name(), present.describe(), requested.describe()));
+    }
+  }
+
+  /** Returns the latest request for a different filter, unless it is older than {@code within}. */
+  public Optional<MessageFilter.Mismatch> filterMismatch(Duration within) {
+    return lock.call(() -> Optional.ofNullable(mismatch))
+        .filter(found -> services.nanos() - found.nanos() < within.toNanos());
   }
 
   /**
@@ -864,7 +932,7 @@ public final class Subscription {
    * @param id its number in the journal
    * @param pattern the topic or pattern
    * @param group the name, if it has one
-   * @param filter the filter that it was created with
+   * @param filter the stored filter: the one that it was created with, or last declared
    */
   public record Identity(int id, String pattern, Optional<String> group, String filter) {}
 

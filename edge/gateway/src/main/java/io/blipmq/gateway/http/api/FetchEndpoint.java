@@ -42,8 +42,10 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     this.max = max;
     String pattern = exchange.request().path("topic");
     String worker = FetchParameters.worker(exchange.request().query());
+    boolean strict = exchange.request().query().flag("strict_filter");
     this.fetch =
-        Api.broker(exchange).fetch(receipts, pattern, options, worker, () -> exchange.post(this));
+        Api.broker(exchange)
+            .fetch(receipts, pattern, options, strict, worker, () -> exchange.post(this));
   }
 
   static void begin(Exchange exchange, Receipts receipts, Duration maxWait) {

@@ -25,6 +25,7 @@ final class FetchParameters {
           "group",
           "from",
           "filter",
+          "strict_filter",
           "priority",
           "preset",
           "worker",

@@ -129,10 +129,11 @@ final class SubscriptionRequests {
       body.readGroup(request.body());
     }
     GroupSettings changes = body.changes();
-    SubscribeOptions group = SubscribeOptions.group(request.path("group")).withFilter(body.filter);
+    SubscribeOptions group = SubscribeOptions.group(request.path("group"));
     SubscribeOptions options = body.from == null ? group : group.from(body.from);
     Api.broker(exchange)
-        .putGroup(request.path("topic"), options, changes, exchange.doneWhenRecorded());
+        .putGroup(
+            request.path("topic"), options, body.filter, changes, exchange.doneWhenRecorded());
   }
 
   /** Moves a group for all its consumers. A dry run reports the target and the effect instead. */
@@ -190,7 +191,7 @@ final class SubscriptionRequests {
   private static final class GroupBody {
     private @Nullable StartPosition from;
     private List<Long> positions = List.of();
-    private String filter = "";
+    private Optional<String> filter = Optional.empty();
     private GroupSettings preset = GroupSettings.unchanged();
 
     /** The settings, in the format of {@link GroupSettings#toMap}. */
@@ -244,7 +245,7 @@ final class SubscriptionRequests {
         case "from" -> from = Values.position(Json.string(name, json));
         case "positions" -> positions = Json.numbers(name, json, MAX_POSITIONS);
         case "preset" -> preset = FetchParameters.preset(Json.string(name, json));
-        case "filter" -> filter = Json.string(name, json);
+        case "filter" -> filter = Optional.of(Json.string(name, json));
         default -> {
           return false;
         }
