@@ -6,8 +6,10 @@ import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -63,7 +65,7 @@ final class ApplicationJsonCodec implements Codec<Object> {
       return own.get().value();
     }
     Optional<MappingProbe.Result> usual = standardProbe.read(array, start, length);
-    if (usual.isPresent() && fitsBetter(usual.get(), own)) {
+    if (usual.isPresent() && fitsBetter(usual.get(), own, array, start, length)) {
       warnOfLoss(applicationProbe.known(usual.get().skipped()));
       return standard.decode(array, start, length);
     }
@@ -79,10 +81,45 @@ final class ApplicationJsonCodec implements Codec<Object> {
    * Whether the standard mapping fits better. A broken payload that is meant for the application's
    * mapper must keep that mapper's error.
    */
-  private boolean fitsBetter(MappingProbe.Result usual, Optional<MappingProbe.Result> own) {
-    return own.isPresent()
-        ? usual.skipped().size() < own.get().skipped().size()
-        : applicationProbe.known(usual.skipped()).isEmpty();
+  private boolean fitsBetter(MappingProbe.Result usual, Optional<MappingProbe.Result> own, byte[] array, int start, int length) {
+    if (own.isPresent()) {
+      return usual.skipped().size() < own.get().skipped().size();
+    }
+    if (!applicationProbe.known(usual.skipped()).isEmpty()) {
+      return false;
+    }
+    List<String> names = standardProbe.known(standardProbe.members(array, start, length));
+    return applicationProbe.known(names).size() < names.size()
+        || differsOnlyInFormat(usual.value(), array, start, length);
+  }
+
+  /**
+   * Whether the payload is the standard form of a value that the application's mapper accepts in a
+   * form of its own, such as a date with another pattern.
+   */
+  private boolean differsOnlyInFormat(Object value, byte[] array, int start, int length) {
+    JsonMapper trees = JsonMapper.shared();
+    try {
+      byte[] own = application.encode(value);
+      JsonNode usual = trees.readTree(standard.encode(value));
+      return !usual.equals(trees.readTree(own))
+          && contains(trees.readTree(array, start, length), usual)
+          && applicationProbe.read(own, 0, own.length).isPresent();
+    } catch (RuntimeException notWritable) {
+      return false;
+    }
+  }
+
+  /** Whether two documents are equal, apart from additional members in the first. */
+  private static boolean contains(JsonNode whole, JsonNode part) {
+    if (whole.isObject() && part.isObject()) {
+      return part.properties().stream()
+          .allMatch(member -> contains(whole.path(member.getKey()), member.getValue()));
+    }
+    if (whole.isArray() && part.isArray() && whole.size() == part.size()) {
+      return IntStream.range(0, part.size()).allMatch(i -> contains(whole.path(i), part.path(i)));
+    }
+    return whole.equals(part);
   }
 
   private boolean usesOnlyStandardNames(byte[] array, int start, int length) {

@@ -37,6 +37,9 @@ final class ListenerHandler {
   /** Applications configure the level of this logger by its name. */
   private static final Log LOG = LogFactory.getLog(ListenerMethod.class);
 
+  /** The failure that this thread has logged, until the consumer reports it on the same thread. */
+  private static final ThreadLocal<Throwable> LOGGED = new ThreadLocal<>();
+
   private final ListenerMethod method;
   private final Function<Method, Object> receiver;
   private final BlipMQ broker;
@@ -99,7 +102,18 @@ final class ListenerHandler {
     if (stopping) {
       throw new LeftUnsettledException();
     }
-    observations.process(method, delivery, () -> call(delivery, argument));
+    observations.process(method, delivery, () -> callAndLog(delivery, argument));
+  }
+
+  /** Logs a failure while the observation is open, so that the line has the trace's id. */
+  private void callAndLog(Delivery delivery, Object argument) throws Exception {
+    try {
+      call(delivery, argument);
+    } catch (Exception | Error e) {
+      logFailure(delivery, e);
+      LOGGED.set(e);
+      throw e;
+    }
   }
 
   /** Throws the application's own exception, because a dead letter shows it as the reason. */
@@ -150,6 +164,14 @@ final class ListenerHandler {
   }
 
   private void failed(Delivery delivery, Throwable thrown) {
+    boolean logged = thrown.equals(LOGGED.get());
+    LOGGED.remove();
+    if (!logged) {
+      logFailure(delivery, thrown);
+    }
+  }
+
+  private void logFailure(Delivery delivery, Throwable thrown) {
     LOG.warn("event=listener_failed " + place(delivery) + " attempt=" + delivery.attempt(), thrown);
   }
 

@@ -13,6 +13,7 @@ import java.time.LocalDate;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -79,6 +80,33 @@ final class ApplicationJsonCodecTest {
       assertThat(decode(Order.class, "{\"customer_name\":\"ann\",\"totalCents\":1}"))
           .isEqualTo(new Order("ann", null));
       assertThat(log.lines()).singleElement().asString().contains("members=[totalCents]");
+    }
+  }
+
+  record Bill(String customer, Integer total, LocalDate day) {}
+
+  @Test
+  void aStrictMappersRefusalStands() {
+    for (JsonMapper base : List.of(JsonMapper.shared(), SNAKE)) {
+      JsonMapper strict =
+          base.rebuild()
+              .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+              .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+              .build();
+      Codec<Object> codec = ApplicationJsonCodec.of(strict, Bill.class);
+      for (String json :
+          List.of(
+              "{'customer':'ann','total':49.9,'day':'2024-02-29'}",
+              "{'customer':'ann','total':null,'day':'2024-02-29'}",
+              "{'customer':'bob'}",
+              "{'refund':7}")) {
+        byte[] bytes = json.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+        assertThatThrownBy(() -> codec.decode(bytes, 0, bytes.length), "%s", json)
+            .isInstanceOf(MalformedPayloadException.class);
+      }
+      Bill good = new Bill("ann", 49, LocalDate.of(2024, 2, 29));
+      byte[] standard = Codec.json(Bill.class).encode(good);
+      assertThat(codec.decode(standard, 0, standard.length)).isEqualTo(good);
     }
   }
 }

@@ -2,6 +2,7 @@ package io.blipmq.spring;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
@@ -10,8 +11,15 @@ import java.util.logging.Logger;
 final class CapturedLog extends Handler implements AutoCloseable {
   private final Logger logger = Logger.getLogger("io.blipmq.spring");
   private final List<String> lines = new CopyOnWriteArrayList<>();
+  private final Supplier<String> prefix;
 
   CapturedLog() {
+    this(() -> "");
+  }
+
+  /** Starts each line with a text that is computed on the logging thread. */
+  CapturedLog(Supplier<String> prefix) {
+    this.prefix = prefix;
     logger.addHandler(this);
     logger.setUseParentHandlers(false);
   }
@@ -22,7 +30,7 @@ final class CapturedLog extends Handler implements AutoCloseable {
 
   @Override
   public void publish(LogRecord line) {
-    lines.add(line.getMessage() + (line.getThrown() == null ? "" : " " + line.getThrown()));
+    lines.add(prefix.get() + line.getMessage() + (line.getThrown() == null ? "" : " " + line.getThrown()));
   }
 
   @Override

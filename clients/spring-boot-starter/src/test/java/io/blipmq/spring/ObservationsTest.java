@@ -138,6 +138,21 @@ final class ObservationsTest {
   }
 
   @Test
+  void aFailureIsLoggedOnceInsideItsTrace() {
+    withRegistry()
+        .withPropertyValues("blipmq.observation.enabled=true")
+        .run(context -> {
+          ObservationRegistry registry = context.getBean(ObservationRegistry.class);
+          try (CapturedLog log =
+              new CapturedLog(() -> registry.getCurrentObservation() == null ? "" : "traced ")) {
+            context.getBean(BlipMQ.class).topic("orders/eu").publish(Billing.FAILS);
+            request(context);
+            assertThat(log.lines()).singleElement().asString().startsWith("traced event=listener_failed");
+          }
+        });
+  }
+
+  @Test
   void nothingIsObservedByDefault() {
     withRegistry()
         .run(context -> {
