@@ -35,17 +35,38 @@ export function payload(message, as) {
   if (message.payload === undefined) {
     return html`<p class="notice">Payloads are hidden in this console (console.payloads).</p>`;
   }
-  if (as === 'json') {
-    const value = parsed(message);
-    if (value !== undefined) {
-      return html`<pre class="payload" tabindex="0">${colored(JSON.stringify(value, null, 2).slice(0, MOST))}</pre>`;
-    }
+  if (as === 'json' && parsed(message) !== undefined) {
+    return html`<pre class="payload" tabindex="0">${colored(indented(message.payload))}</pre>`;
   }
   if (as === 'hex') {
     return html`<pre class="payload hex" tabindex="0">${hex(payloadBytes(message).subarray(0, MOST / 10))}</pre>`;
   }
   const text = message.encoding === 'base64' ? new TextDecoder().decode(payloadBytes(message)) : message.payload;
   return html`<pre class="payload" tabindex="0">${text.slice(0, MOST)}</pre>`;
+}
+
+/** Indents valid JSON. Numbers keep their digits, which parsing would round. @param {string} json */
+function indented(json) {
+  let text = '';
+  let depth = 0;
+  const newline = () => `\n${'  '.repeat(depth)}`;
+  for (const [token] of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[\w.+-]+|\S/g)) {
+    if (token === '{' || token === '[') {
+      depth++;
+      text += token + newline();
+    } else if (token === '}' || token === ']') {
+      depth--;
+      text += newline() + token;
+    } else if (token === ',' || token === ':') {
+      text += token + (token === ',' ? newline() : ' ');
+    } else {
+      text += token.startsWith('"') ? JSON.stringify(JSON.parse(token)) : token.replace(/\s+/, '');
+    }
+    if (text.length >= MOST) {
+      break;
+    }
+  }
+  return text.slice(0, MOST);
 }
 
 /** Names, texts and figures in colours. @param {string} json */
