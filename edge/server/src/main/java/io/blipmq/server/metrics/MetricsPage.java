@@ -7,11 +7,14 @@ import io.blipmq.api.TopicStats;
 import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.registry.PendingDeadLetters;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.connection.Incidents;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 
@@ -202,7 +205,11 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
         incidents,
         Exposition.Type.COUNTER,
         "Disconnects, refused requests and dropped messages, by reason.");
+    Set<Cause> withoutDrops = EnumSet.allOf(Cause.class);
     for (Incidents.Count count : stats.incidents().counts()) {
+      if (count.action() == Incidents.Action.DROPPED) {
+        withoutDrops.remove(count.cause());
+      }
       out.sample(
           incidents,
           count.total(),
@@ -210,6 +217,10 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
           count.action().code(),
           "reason",
           count.cause().code());
+    }
+    // Prometheus' increase() ignores a series' first sample, so an alert needs it to start at 0.
+    for (Cause cause : withoutDrops) {
+      out.sample(incidents, 0, "action", Incidents.Action.DROPPED.code(), "reason", cause.code());
     }
   }
 

@@ -39,6 +39,12 @@ final class StatusPagesTest {
   private final MetricsPage page = new MetricsPage(2, 2);
 
   @Test
+  void countersOfDroppedMessagesStartAtZero() {
+    assertThat(samples())
+        .containsEntry("blipmq_client_incidents_total{action=\"dropped\",reason=\"timeout\"}", 0.0);
+  }
+
+  @Test
   void countsAllDeadLettersAndNamesTheGroupsWithMost() {
     String group = "blipmq_subscription_dead_letters{topic=\"%s\",subscription=\"%s\"}";
 
