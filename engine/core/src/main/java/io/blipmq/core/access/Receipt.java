@@ -36,7 +36,7 @@ public record Receipt(
     Matcher matcher = FORM.matcher(text);
     if (!matcher.matches()) {
       throw new BlipException.InvalidRequest(
-          "\"" + text + "\" is not a receipt; send the receipts that came with the messages");
+          "\"%.100s\" is not a receipt; send the receipts that came with the messages".formatted(text));
     }
     BigInteger number = new BigInteger(matcher.group(2));
     return new Receipt(
