@@ -81,7 +81,12 @@ final class ApplicationJsonCodec implements Codec<Object> {
    * Whether the standard mapping fits better. A broken payload that is meant for the application's
    * mapper must keep that mapper's error.
    */
-  private boolean fitsBetter(MappingProbe.Result usual, Optional<MappingProbe.Result> own, byte[] array, int start, int length) {
+  private boolean fitsBetter(
+      MappingProbe.Result usual,
+      Optional<MappingProbe.Result> own,
+      byte[] array,
+      int start,
+      int length) {
     if (own.isPresent()) {
       return usual.skipped().size() < own.get().skipped().size();
     }

@@ -30,7 +30,10 @@ final class CapturedLog extends Handler implements AutoCloseable {
 
   @Override
   public void publish(LogRecord line) {
-    lines.add(prefix.get() + line.getMessage() + (line.getThrown() == null ? "" : " " + line.getThrown()));
+    lines.add(
+        prefix.get()
+            + line.getMessage()
+            + (line.getThrown() == null ? "" : " " + line.getThrown()));
   }
 
   @Override

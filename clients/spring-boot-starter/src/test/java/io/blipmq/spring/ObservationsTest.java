@@ -147,7 +147,10 @@ final class ObservationsTest {
               new CapturedLog(() -> registry.getCurrentObservation() == null ? "" : "traced ")) {
             context.getBean(BlipMQ.class).topic("orders/eu").publish(Billing.FAILS);
             request(context);
-            assertThat(log.lines()).singleElement().asString().startsWith("traced event=listener_failed");
+            assertThat(log.lines())
+                .singleElement()
+                .asString()
+                .startsWith("traced event=listener_failed");
           }
         });
   }

@@ -30,6 +30,9 @@ public final class Message {
   /** The header that {@link Builder#keepResult} sets to {@code true}. */
   public static final String KEEP_RESULT = "blip-keep-result";
 
+  /** Marks the deduplication ids that the Python and Node packages generate for one publish. */
+  private static final String GENERATED_ID_PREFIX = "blip-auto-";
+
   /** The memory overhead of a message without its payload, key and headers, in bytes. */
   private static final int OVERHEAD_BYTES = 96;
 
@@ -186,6 +189,13 @@ public final class Message {
   /** Returns whether this message has a delay or a delivery time. */
   public boolean isDelayed() {
     return delayMillis > 0 || headers.getOrNull(DELIVER_AT) != null;
+  }
+
+  /** Returns this message without a deduplication id that was generated for an earlier publish. */
+  Message withoutGeneratedId() {
+    return headers.get(DEDUP_ID).orElse("").startsWith(GENERATED_ID_PREFIX)
+        ? toBuilder().headers(headers.without(DEDUP_ID)).build()
+        : this;
   }
 
   /**

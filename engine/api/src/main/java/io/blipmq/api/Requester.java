@@ -117,7 +117,9 @@ public final class Requester implements AutoCloseable {
       return answer;
     }
     Message.Builder request =
-        message.toBuilder().header(RESPONSE_TOPIC, inbox).header(CORRELATION_DATA, correlation);
+        message.withoutGeneratedId().toBuilder()
+            .header(RESPONSE_TOPIC, inbox)
+            .header(CORRELATION_DATA, correlation);
     if (message.ttlMillis() == 0) {
       request.ttlMillis(Math.max(1, timeout.toMillis()));
     }
@@ -190,7 +192,7 @@ public final class Requester implements AutoCloseable {
 
   /** Builds the reply to a request; see {@link BlipMQ#reply}. */
   static Message answer(Message request, Message answer) {
-    Message.Builder message = answer.toBuilder();
+    Message.Builder message = answer.withoutGeneratedId().toBuilder();
     String correlation = request.headers().getOrNull(CORRELATION_DATA);
     if (correlation != null) {
       message.header(CORRELATION_DATA, correlation);

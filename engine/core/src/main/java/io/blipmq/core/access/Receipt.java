@@ -36,7 +36,8 @@ public record Receipt(
     Matcher matcher = FORM.matcher(text);
     if (!matcher.matches()) {
       throw new BlipException.InvalidRequest(
-          "\"%.100s\" is not a receipt; send the receipts that came with the messages".formatted(text));
+          "\"%.100s\" is not a receipt; send the receipts that came with the messages"
+              .formatted(text));
     }
     BigInteger number = new BigInteger(matcher.group(2));
     return new Receipt(

@@ -19,6 +19,7 @@ import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayedMessages;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.ResultTokens;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -62,7 +63,7 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
     LogThread.checkMayWait();
     BrokerTopic jobs = registry.topics().find(topic);
     if (jobs == null) {
-      return withResult(unknown("there is no topic " + topic), id.fingerprint());
+      return withResult(unknown("there is no topic " + topic), null);
     }
     return id.hasPosition() ? atPosition(jobs, group) : searched(jobs, group);
   }
@@ -106,8 +107,7 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
     }
     return newest(jobs, earliest, Kind.JOB, id.fingerprint(), isOriginal)
         .map(found -> stored(found.partition(), found.offset(), found.message(), group))
-        .orElseGet(() ->
-            withResult(unknown("it was cancelled, or is no longer stored"), id.fingerprint()));
+        .orElseGet(() -> withResult(unknown("it was cancelled, or is no longer stored"), null));
   }
 
   private JobStatus stored(
@@ -126,9 +126,7 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
                     ? unknown("no group has received it, and it is no longer stored")
                     : JobStatus.of(State.WAITING).withDetail("no group reads it yet"));
     boolean wanted = message == null ? id.fingerprint() != 0 : KeptResults.isWanted(message);
-    return wanted
-        ? withResult(status, message == null ? id.fingerprint() : JobId.fingerprint(message))
-        : status;
+    return wanted ? withResult(status, message) : status;
   }
 
   /** Returns nothing if the message is not meant for the group. */
@@ -258,7 +256,8 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
   }
 
   /** A worker replies before it acknowledges, so a result also proves that a job is done. */
-  private JobStatus withResult(JobStatus status, long fingerprint) {
+  private JobStatus withResult(JobStatus status, @Nullable Message job) {
+    long fingerprint = job == null ? id.fingerprint() : JobId.fingerprint(job);
     if (fingerprint == 0 || (status.state() != State.DONE && status.state() != State.UNKNOWN)) {
       return status;
     }
@@ -268,7 +267,12 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
     }
     long since = id.createdMillis() - CLOCK_SKEW_MILLIS;
     Optional<Found> result =
-        newest(results, since, Kind.RESULT, fingerprint, reply -> !results.isExpired(reply));
+        newest(
+            results,
+            since,
+            Kind.RESULT,
+            fingerprint,
+            reply -> !results.isExpired(reply) && ResultTokens.answers(reply, job));
     if (result.isEmpty()) {
       return status;
     }

@@ -85,6 +85,7 @@ public final class Registry {
                 config.sizeLimit(),
                 tables.retained(),
                 this::isShuttingDown,
+                name -> topics().entry(name) != null,
                 name -> locked(() -> firstUse(name, mayCreate(name)))));
     this.subscriptions =
         new SubscriptionRegistry(

@@ -249,6 +249,7 @@ public final class BrokerTopic implements TopicEntry {
         && dueDeletion() == null
         && message.headers().getOrNull(Message.DEDUP_ID) == null
         && !Publication.isRestricted(message)
+        && !ResultTokens.isForeign(message, name, rules.exists())
         && !Publication.asksToRetain(message)
         && rules.sizeLimit().allows(message)
         && !rules.shuttingDown().getAsBoolean();
@@ -264,7 +265,10 @@ public final class BrokerTopic implements TopicEntry {
     publishChecked(partition, open, listener);
   }
 
-  private void publishChecked(Partition partition, Publication open, PublishListener listener) {
+  private void publishChecked(Partition partition, Publication sent, PublishListener listener) {
+    // A dead letter keeps its token, so that the job gets its result when it is resent.
+    Publication open =
+        hasDeadLetters() ? sent : ResultTokens.withoutForeign(sent, name, rules.exists());
     PublishListener admitted = Admission.admit(rules, open, listener);
     if (admitted != null && open.asksToRetain()) {
       Admission.retain(rules, partition, open, admitted);

@@ -135,6 +135,11 @@ public record Publication(
         : message;
   }
 
+  Publication withMessages(List<Message> others) {
+    return new Publication(
+        others, atLeast, deadlineNanos, producer, sequence, routing, dedupMillis);
+  }
+
   Publication withDedupMillis(long millis) {
     return new Publication(messages, atLeast, deadlineNanos, producer, sequence, routing, millis);
   }

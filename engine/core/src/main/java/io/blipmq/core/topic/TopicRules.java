@@ -6,6 +6,7 @@ import io.blipmq.core.port.LogNeeds;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The rules and services that all topics of a broker share.
@@ -15,6 +16,7 @@ import java.util.function.Function;
  * @param defaultTtlMillis the TTL if neither the message nor its topic has one; 0 for none
  * @param sizeLimit how large a published message may be
  * @param shuttingDown whether publishes are refused
+ * @param exists whether a topic has that name; takes no lock
  * @param successor returns the topic that replaces a closed one of that name
  */
 public record TopicRules(
@@ -29,6 +31,7 @@ public record TopicRules(
     SizeLimit sizeLimit,
     Retainer retainer,
     BooleanSupplier shuttingDown,
+    Predicate<String> exists,
     Function<String, BrokerTopic> successor) {
 
   /**
