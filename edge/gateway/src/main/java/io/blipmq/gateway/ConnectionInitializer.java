@@ -55,7 +55,8 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
           }
           if (tls != null && listener.encryption() == Listener.Encryption.TLS) {
             pipeline.addLast(
-                tls.handler(pipeline.channel().alloc()), new TlsFailures(services.stats()));
+                tls.handler(pipeline.channel(), services.buffers()),
+                new TlsFailures(services.stats()));
           }
           boolean told = listener.encryption() == Listener.Encryption.TOLD;
           pipeline.addLast(

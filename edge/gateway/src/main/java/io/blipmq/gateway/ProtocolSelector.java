@@ -48,7 +48,7 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
     if (encryption != null && bytes.getByte(bytes.readerIndex()) == TLS_HANDSHAKE) {
       tls = null;
       ctx.pipeline()
-          .addBefore(ctx.name(), null, encryption.handler(ctx.alloc()))
+          .addBefore(ctx.name(), null, encryption.handler(ctx.channel(), services.buffers()))
           .addBefore(ctx.name(), null, new TlsFailures(services.stats()))
           .fireChannelRead(bytes);
       return;

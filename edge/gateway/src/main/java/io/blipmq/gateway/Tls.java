@@ -2,7 +2,9 @@ package io.blipmq.gateway;
 
 import io.blipmq.api.internal.PemFiles;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.gateway.connection.BufferMemory;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
@@ -92,10 +94,20 @@ final class Tls {
     return loaded.context();
   }
 
-  /** Creates the TLS handler for an incoming connection. */
+  /** Creates the TLS handler for an incoming connection from another node. */
   SslHandler handler(ByteBufAllocator allocator) {
     lookForChanges();
-    SslHandler handler = context().newHandler(allocator);
+    return withHandshakeLimit(context().newHandler(allocator));
+  }
+
+  /** Creates the TLS handler for a client's connection. */
+  SslHandler handler(Channel channel, BufferMemory memory) {
+    lookForChanges();
+    return withHandshakeLimit(
+        new CountedTlsHandler(context().newEngine(channel.alloc()), memory, channel));
+  }
+
+  private SslHandler withHandshakeLimit(SslHandler handler) {
     handler.setHandshakeTimeoutMillis(handshakeLimit.toMillis());
     return handler;
   }

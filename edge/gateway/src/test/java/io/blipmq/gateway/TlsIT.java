@@ -2,8 +2,10 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.internal.PemFiles;
+import io.blipmq.testkit.Configs;
 import io.blipmq.testkit.tls.CertificateFiles;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.Unpooled;
@@ -32,6 +34,8 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -110,6 +114,29 @@ final class TlsIT {
       String large = Lines.sendAll("t", "x".repeat(200_000));
       plain.done(large).expect(Lines.delivered(large, 0));
       exchange(lines, "", Lines.delivered(large, 0));
+    }
+  }
+
+  @Test
+  void incompleteRecordsCountAgainstTheBufferLimit() throws Exception {
+    TlsConfig tls = tls("a.example", "EC");
+    byte[] incomplete = Arrays.copyOf(new byte[] {0x16, 3, 3, 0x40, 0}, 8_000);
+    List<Peer> stopped = new ArrayList<>();
+    try (RunningGateway server =
+            RunningGateway.start(config ->
+                config
+                    .withTls(tls)
+                    .withLimits(Configs.with(config.limits(), "bufferBytes", 100_000L)));
+        SSLSocket witness = connect(server.port(), tls, "a.example")) {
+      exchange(witness, SUBSCRIBE, SUCCESS);
+      for (int i = 0; i < 40; i++) {
+        stopped.add(Peer.connect(server.port()));
+        stopped.getLast().sendBytes(incomplete);
+      }
+      await().until(() -> server.gateway().stats().evicted() > 0);
+      exchange(witness, SUBSCRIBE.replace("\"t\"", "\"u\""), SUCCESS);
+    } finally {
+      stopped.forEach(Peer::close);
     }
   }
 

@@ -215,6 +215,14 @@ public final class BufferMemory {
       }
     }
 
+    /** Recounts the buffer after some of it was consumed, which ends a stall at any size. */
+    public void advanced() {
+      long now = now();
+      if (now != 0 || last != 0) {
+        count(now, true);
+      }
+    }
+
     final long now() {
       long now = channel.isOpen() ? bytes.getAsLong() : 0;
       return now <= UNCOUNTED_BYTES ? 0 : now;

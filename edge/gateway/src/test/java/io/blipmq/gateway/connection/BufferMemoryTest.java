@@ -35,6 +35,16 @@ final class BufferMemoryTest {
   }
 
   @Test
+  void aBufferThatAdvancesAtTheSameSizeIsNotStalled() {
+    Peer active = new Peer().holds(7_000);
+    Peer stalled = new Peer().holds(7_000);
+    active.buffer.advanced();
+    new Peer().holds(7_000);
+    assertThat(active.isOpen()).isTrue();
+    assertThat(stalled.isOpen()).isFalse();
+  }
+
+  @Test
   void whoStoppedFirstIsClosedFirst() {
     Peer first = new Peer().holds(7_000);
     Peer second = new Peer().holds(7_000);
