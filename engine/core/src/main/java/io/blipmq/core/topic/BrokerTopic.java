@@ -14,6 +14,7 @@ import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.timer.ScheduledDeletion;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -145,7 +146,7 @@ public final class BrokerTopic implements TopicEntry {
 
   private @Nullable ScheduledDeletion dueDeletion() {
     ScheduledDeletion next = deletion;
-    return next != null && services.environment().wall().millis() >= next.dueMillis ? next : null;
+    return next != null && services.environment().wall().millis() >= next.dueMillis() ? next : null;
   }
 
   /**

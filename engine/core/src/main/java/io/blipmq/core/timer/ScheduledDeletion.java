@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.timer;
 
 import java.util.OptionalLong;
 
@@ -8,9 +8,7 @@ import java.util.OptionalLong;
  * Any thread.
  */
 public final class ScheduledDeletion {
-  /** In milliseconds since 1970. */
-  final long dueMillis;
-
+  private final long dueMillis;
   private OptionalLong firstLate = OptionalLong.empty();
   private boolean begun;
 
@@ -18,8 +16,13 @@ public final class ScheduledDeletion {
     this.dueMillis = dueMillis;
   }
 
+  /** Returns the due time, in milliseconds since 1970. */
+  public long dueMillis() {
+    return dueMillis;
+  }
+
   /** Notes a publish after the due time; returns false if the topic is already being deleted. */
-  synchronized boolean admitLate(long endOffset) {
+  public synchronized boolean admitLate(long endOffset) {
     if (!begun && firstLate.isEmpty()) {
       firstLate = OptionalLong.of(endOffset);
     }
