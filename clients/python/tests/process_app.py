@@ -19,6 +19,15 @@ def terminate_a_child(job):
     return child.exitcode
 
 
+@Queue(NAME + "c").worker
+def signal_a_child(job):
+    child = os.fork()
+    if child == 0:
+        signal.raise_signal(signal.SIGTERM)
+        os._exit(0)
+    return os.waitpid(child, 0)[1]
+
+
 @Queue(NAME + "a").worker
 @Queue(NAME + "b").worker
 async def identify_the_loop(job):

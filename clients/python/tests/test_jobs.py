@@ -232,8 +232,12 @@ class JobsTest(BrokerTest):
         self.assertIn("too large to store", "".join(logs.output))
 
     def test_a_forked_child_can_be_terminated(self):
-        self.program("-m", "blipmq", "worker", "process_app", BLIPMQ_API_KEY="secret")
+        self.program("-m", "blipmq", "worker", "--child-sigterm", "process_app", BLIPMQ_API_KEY="secret")
         self.assertEqual(self.queue.enqueue(1, keep_result=True).result(PATIENCE), -signal.SIGTERM)
+
+    def test_a_forked_child_survives_a_stop_signal_by_default(self):
+        self.program("-m", "blipmq", "worker", "process_app", BLIPMQ_API_KEY="secret")
+        self.assertEqual(Queue(self.name + "c", self.client).enqueue(1, keep_result=True).result(PATIENCE), 0)
 
     def test_queues_can_share_an_event_loop(self):
         worker = self.program("-m", "blipmq", "worker", "--shared-loop", "process_app", BLIPMQ_API_KEY="secret")

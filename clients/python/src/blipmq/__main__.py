@@ -17,6 +17,7 @@ def main() -> None:
     worker = commands.add_parser("worker", help="run the functions marked with @queue.worker")
     worker.add_argument("modules", nargs="+", metavar="MODULE", help="a module to import, such as app or app.py")
     worker.add_argument("--shared-loop", action="store_true", help="run all async handlers in one event loop")
+    worker.add_argument("--child-sigterm", action="store_true", help="let SIGTERM end processes that handlers fork")
     arguments = parser.parse_args()
     for module in arguments.modules:
         name = os.path.normpath(module).removesuffix(".py").replace(os.sep, ".")
@@ -31,7 +32,7 @@ def main() -> None:
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
     log.info("working on %s", ", ".join(each.pattern for each in declared))
     try:
-        run(shared_loop=arguments.shared_loop)
+        run(shared_loop=arguments.shared_loop, child_sigterm=arguments.child_sigterm)
     except BlipError as error:
         sys.exit(f"blipmq: {error}")
 

@@ -24,15 +24,16 @@ NO_RESULT = "it lacked keep_result=True, the result has expired or was evicted, 
 declared: list[Worker] = []
 
 
-def run(*, shared_loop: bool = False) -> None:
+def run(*, shared_loop: bool = False, child_sigterm: bool = False) -> None:
     """Runs every worker declared with `@queue.worker` until SIGTERM or Ctrl+C. Call it in the main thread.
 
-    With `shared_loop`, the async handlers of all queues run in one event loop.
+    With `shared_loop`, the async handlers of all queues run in one event loop. With `child_sigterm`,
+    SIGTERM and `terminate()` end the processes that handlers fork.
     """
     if not declared:
         raise ValueError("no worker is declared; put @queue.worker above a function")
     with sharing_loop(declared) if shared_loop else nullcontext():
-        run_until_signal(declared)
+        run_until_signal(declared, child_sigterm)
 
 
 class JobHandle:

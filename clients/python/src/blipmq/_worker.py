@@ -342,7 +342,7 @@ def describe(error: BaseException) -> str:
     return text
 
 
-def run_until_signal(workers: Sequence[Worker]) -> None:
+def run_until_signal(workers: Sequence[Worker], child_sigterm: bool = False) -> None:
     """Runs workers until SIGTERM or Ctrl+C, and lets their jobs finish. A second signal ends the process."""
     signals = (signal.SIGTERM, signal.SIGINT)
 
@@ -354,7 +354,8 @@ def run_until_signal(workers: Sequence[Worker]) -> None:
             worker._stopping = True
 
     previous = [signal.signal(each, stop) for each in signals]
-    restore_sigterm_in_children(stop, previous[0])
+    if child_sigterm:
+        restore_sigterm_in_children(stop, previous[0])
     try:
         for worker in workers:
             worker.start()
