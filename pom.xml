@@ -110,7 +110,6 @@
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <junit.version>6.1.3</junit.version>
     <lettuce.version>7.8.0.RELEASE</lettuce.version>
-    <lincheck.version>3.7</lincheck.version>
     <paho.version>1.2.5</paho.version>
     <reactive-streams.version>1.0.4</reactive-streams.version>
     <redisson.version>4.8.0</redisson.version>
@@ -349,11 +348,6 @@
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
         <version>${json-schema-validator.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.jetbrains.lincheck</groupId>
-        <artifactId>lincheck</artifactId>
-        <version>${lincheck.version}</version>
       </dependency>
       <dependency>
         <groupId>org.reactivestreams</groupId>
