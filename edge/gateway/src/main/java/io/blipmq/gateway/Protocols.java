@@ -56,7 +56,12 @@ final class Protocols {
 
   /** Creates all protocols for a cluster's leader, whose Sentinel answers Redis clients. */
   static Protocols all(GatewayConfig config, List<Route> more, Sentinel sentinel) {
-    var redis = new RedisProtocol(config.redis().ackDeadline(), config.redis().exact(), sentinel);
+    var redis =
+        new RedisProtocol(
+            config.redis().ackDeadline(),
+            config.redis().exact(),
+            config.redis().trimDeclared(),
+            sentinel);
     return all(config.http(), config.mqtt(), redis, more);
   }
 

@@ -7,11 +7,14 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.connection.Audit;
+import io.blipmq.gateway.connection.config.RedisConfig;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -169,6 +172,32 @@ final class RedisStreamsIT {
         assertThat(client.call(refused)).startsWith("NOPERM");
       }
       assertThat(payloads(running, "s")).containsExactly("1", "2");
+    }
+  }
+
+  @Test
+  void anAddTrimsADeclaredTopicOnlyIfTheOperatorAllowsIt() throws IOException {
+    var keys =
+        new KeyRing()
+            .with("writer", List.of("s"), List.of())
+            .with("app", List.of("s"), List.of("s"));
+    for (boolean allowed : List.of(false, true)) {
+      var redis = new RedisConfig(Duration.ofHours(1), false, "mymaster", allowed);
+      try (var running = RunningGateway.with(keys, config -> config.withRedis(redis));
+          var writer = new Client(running);
+          var app = new Client(running)) {
+        running.broker().admin().create("s", TopicOptions.defaults());
+        writer.call("AUTH writer");
+        app.call("AUTH app");
+        writer.call("XADD s * n 1");
+        writer.call("XADD s MAXLEN 1 * n 2");
+        assertThat(app.call("XLEN s")).isEqualTo("2");
+        app.call("XADD s MAXLEN 1 * n 3");
+        assertThat(app.call("XLEN s")).isEqualTo(allowed ? "1" : "3");
+        var _ = running.broker().subscribe("s", SubscribeOptions.group("native"), () -> {});
+        app.call("XADD s MAXLEN 1 * n 4");
+        assertThat(app.call("XLEN s")).isEqualTo(allowed ? "2" : "4");
+      }
     }
   }
 

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class RedisProtocol implements Protocol {
   private final Duration ackDeadline;
   private final boolean exact;
+  private final boolean trimDeclared;
   private final Sentinel sentinel;
   private volatile @Nullable PendingPushes pendingPushes;
   private volatile @Nullable CommandTable table;
@@ -29,8 +30,11 @@ public final class RedisProtocol implements Protocol {
    *
    * @param ackDeadline for the groups that Redis clients create
    * @param exact whether every move stores its value in a list, so that none is retried
+   * @param trimDeclared whether XADD trims a declared topic without the permission to manage
    */
-  public RedisProtocol(Duration ackDeadline, boolean exact, Sentinel sentinel) {
+  public RedisProtocol(
+      Duration ackDeadline, boolean exact, boolean trimDeclared, Sentinel sentinel) {
+    this.trimDeclared = trimDeclared;
     this.exact = exact;
     this.sentinel = sentinel;
     this.ackDeadline = ackDeadline;
@@ -38,7 +42,7 @@ public final class RedisProtocol implements Protocol {
 
   /** Creates the protocol with retries for moved values. */
   public RedisProtocol(Duration ackDeadline, Sentinel sentinel) {
-    this(ackDeadline, false, sentinel);
+    this(ackDeadline, false, false, sentinel);
   }
 
   /** Creates the protocol for a follower, which answers as a replica and as a Sentinel. */
@@ -95,7 +99,7 @@ public final class RedisProtocol implements Protocol {
     Channels channels = new Channels(services.broker());
     CommandTable commands = new CommandTable(channels, sentinel);
     commands.add(new ListCommands(context).all());
-    commands.add(new StreamCommands(context).all());
+    commands.add(new StreamCommands(context, trimDeclared).all());
     commands.addScripts(keys.lists());
     commands.add(channels.commands());
     commands.add(new KeyCommands(context).all());

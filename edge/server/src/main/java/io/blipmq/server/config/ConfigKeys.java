@@ -537,6 +537,13 @@ final class ConfigKeys {
           false,
           "Makes `LMOVE` and its variants behave exactly as in Redis: every destination is a stored"
               + " list, and moved values are never retried.");
+  static final ConfigKey<Boolean> REDIS_TRIM_DECLARED =
+      key(
+          "redis.trim_declared",
+          truth(),
+          false,
+          "Lets `XADD` trim a declared topic that has no groups, if the client may publish to it"
+              + " and read it. Otherwise, that takes the permission to manage.");
   static final ConfigKey<String> REDIS_MASTER_NAME =
       key(
           "redis.master_name",

@@ -142,7 +142,8 @@ final class ConfigLoader {
             new RedisConfig(
                 millis(ConfigKeys.REDIS_ACK_DEADLINE_MS),
                 get(ConfigKeys.REDIS_EXACT),
-                get(ConfigKeys.REDIS_MASTER_NAME)));
+                get(ConfigKeys.REDIS_MASTER_NAME),
+                get(ConfigKeys.REDIS_TRIM_DECLARED)));
   }
 
   /** Returns the configured connection limit, or a lower one if the heap is too small for it. */

@@ -37,6 +37,7 @@ public final class Stream {
   private final EntryReader reader;
   private final Map<String, Group> groups = new ConcurrentHashMap<>();
   private long nextTrimNanos;
+  private boolean skippedTrim;
 
   Stream(Streams streams, BrokerTopic topic) {
     this.streams = streams;
@@ -99,6 +100,13 @@ public final class Stream {
     long end = hidden == null ? before : hidden.to();
     broker.trim(topic(), end);
     deleted.forgetBefore(end);
+  }
+
+  /** Notes that an append was not permitted to trim; returns true the first time. */
+  synchronized boolean noteSkippedTrim() {
+    boolean first = !skippedTrim;
+    skippedTrim = true;
+    return first;
   }
 
   /** Returns true at most once a second. */

@@ -3,6 +3,7 @@ package io.blipmq.core.keyspace;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.TopicLog;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds and creates streams. Methods that take a caller check its permissions. Any thread. */
 public final class Streams {
+  private static final Logger LOG = Logger.of(Streams.class);
   private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
   private static final GroupSettings DEFAULT_DEADLINE =
       GroupSettings.of(Map.of("ack_deadline_ms", ""));
@@ -203,17 +205,30 @@ public final class Streams {
 
   /**
    * Trims a stream after an append, if the caller may destroy its entries. The entry is already
-   * stored, so a refusal is not reported. May read from the journal.
+   * stored, so a refusal is only logged, once for each stream. May read from the journal.
    *
    * @param offset the offset of the appended entry
+   * @param trimDeclared whether a declared topic counts like any other
    */
-  public void trimAfterAppend(Caller caller, BrokerTopic topic, TrimRule rule, long offset) {
+  public void trimAfterAppend(
+      Caller caller, BrokerTopic topic, TrimRule rule, long offset, boolean trimDeclared) {
     Stream stream = of(topic);
     try {
       long before = rule.offset(stream, offset + 1);
-      if (before > stream.reader().first()
-          && broker.access(caller).mayDestroy(topic.name(), keys.ownGroups(topic.name()))) {
+      if (before <= stream.reader().first()) {
+        return;
+      }
+      String key = topic.name();
+      BrokerAccess access = broker.access(caller);
+      if (access.mayDestroy(key, keys.ownGroups(key))
+          || (trimDeclared && access.mayUseWithoutGroups(key))) {
         stream.trim(before);
+      } else if (stream.noteSkippedTrim()) {
+        LOG.warn(
+            "event=stream_trim_skipped topic={} reason=\"the client may add entries but not remove"
+                + " them; give its key the permission to manage{}\"",
+            key,
+            access.mayUseWithoutGroups(key) ? ", or set redis.trim_declared" : "");
       }
     } catch (BlipException e) {
       // The next append trims instead.

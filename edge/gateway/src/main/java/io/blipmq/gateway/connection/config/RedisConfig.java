@@ -8,8 +8,15 @@ import java.time.Duration;
  * @param ackDeadline how long a client may hold a message without acknowledging it
  * @param exact whether every move stores its value in a list, so that none is retried
  * @param masterName the name under which Sentinel clients find the leader
+ * @param trimDeclared whether XADD trims a declared topic without the permission to manage
  */
-public record RedisConfig(Duration ackDeadline, boolean exact, String masterName) {
+public record RedisConfig(
+    Duration ackDeadline, boolean exact, String masterName, boolean trimDeclared) {
+  /** Creates settings that protect declared topics from trimming. */
+  public RedisConfig(Duration ackDeadline, boolean exact, String masterName) {
+    this(ackDeadline, exact, masterName, false);
+  }
+
   /** Returns the settings that apply if none are configured. */
   public static RedisConfig defaults() {
     return new RedisConfig(Duration.ofHours(1), false, "mymaster");

@@ -64,7 +64,7 @@ record WriteCommands(StreamCommands streams) {
     return streams.answer(
         client,
         () -> {
-          streams.engine().trimAfterAppend(caller, topic, rule, offset);
+          streams.engine().trimAfterAppend(caller, topic, rule, offset, streams.trimDeclared());
           return id;
         });
   }
