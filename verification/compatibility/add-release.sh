@@ -33,17 +33,22 @@ git -C ../.. archive "$name" | tar -x -C "$tree"
   mv pom.xml.new pom.xml
   modules=$(printf '%s,' clients/*/)examples
   mvn -B -pl "$modules" -am -Dmaven.test.skip=true -Dstyle.skip package \
-    dependency:copy-dependencies -DincludeScope=compile
+    dependency:copy-dependencies -DincludeScope=compile || exit
+  # Behaviours needs an MQTT client.
+  mvn -B -N dependency:copy -DoutputDirectory=target/recorder \
+    -Dartifact=org.eclipse.paho:org.eclipse.paho.client.mqttv3:1.2.5
 ) >"$work/build.log" 2>&1 || fail "the build failed"
 
 echo "Recording $name"
 jars=(
+  "$tree"/target/recorder/*.jar
   "$tree"/clients/cli/target/blipmq/{.,lib,cluster}/*.jar
   "$tree"/clients/*/target/{.,dependency}/*.jar
 )
 "$java" -cp "$(IFS=:; echo "${jars[*]}")" --enable-native-access=ALL-UNNAMED \
   --sun-misc-unsafe-memory-access=allow src/test/java/io/blipmq/compatibility/Recorder.java \
   "$tree" "$work/recording" "$work/scratch"
+git -C ../.. archive --output "$work/recording/packages.zip" "$name:clients" python node
 mkdir -p releases
 mv "$work/recording" "releases/$name"
 echo "Commit verification/compatibility/releases/$name"

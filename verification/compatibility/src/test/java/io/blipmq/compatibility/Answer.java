@@ -27,14 +27,17 @@ final class Answer {
           "cron",
           "encoding",
           "group",
+          "keep_leases",
           "key",
           "max_retries",
           "messages",
           "next_due",
           "offset",
           "partitions",
+          "paused",
           "payload",
           "settled",
+          "status",
           "topic",
           "zone");
 

@@ -155,6 +155,8 @@ final class ClientScenario {
     admin.schedules().declare(Schedule.of("rare", "0 0 * FEB MON#5", "jobs", Message.of("tick")));
     admin.schedules().find("rare");
     admin.schedules().list("", 10);
+    admin.schedules().pause("rare");
+    admin.schedules().resume("rare");
     admin.schedules().delete("rare");
     admin.explain();
     admin.explain("orders");

@@ -30,7 +30,7 @@ import java.util.regex.Pattern;
  */
 final class Session implements AutoCloseable {
   private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
-  private static final Pattern VARIABLE = Pattern.compile("\\$\\{(\\w+)(?::(\\d))?}");
+  private static final Pattern VARIABLE = Pattern.compile("\\$\\{([\\w-]+)(?::(\\d))?}");
   private static final Pattern HEADER = Pattern.compile("([A-Z][\\w-]*): (.*)");
   private static final List<String> HEADERS =
       List.of("Content-Range", "Repr-Digest", "Retry-After");
