@@ -9,41 +9,56 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Job;
 import io.blipmq.api.Message;
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs the tests of the Python and Node.js packages, which start brokers of their own. */
+/**
+ * Runs the tests of the Python and Node.js packages, which start brokers of their own. The tests of
+ * each release run too: with today's packages, and with the released ones. The broker is today's.
+ */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class PackagesSystemTest {
   private static final Path CLIENTS = Path.of("..", "..", "clients").toAbsolutePath().normalize();
+  private static final Path RELEASES = Path.of("..", "compatibility", "releases");
+  private static final String RECORDING = "packages.zip";
   private static final Duration LONG = Duration.ofSeconds(60);
 
   @TempDir private Path folder;
+  private Path clients = CLIENTS;
+
+  /** The version of the packages that a release's tests run with. */
+  enum Version {
+    RELEASED,
+    CURRENT
+  }
 
   @Test
   void python() throws Exception {
-    expectSuccess(start("python/tests", "", pythonWith("sys"), "-m", "unittest", "test_jobs"));
+    runPythonTests();
   }
 
   @Test
   @Tag("slow")
   void celery() throws Exception {
-    expectSuccess(start("python/tests", "", pythonWith("celery"), "-m", "unittest", "test_celery"));
+    runCeleryTests();
   }
 
   @Test
   void node() throws Exception {
-    assumeTrue(
-        Programs.runs("npm", "--version") && Files.exists(CLIENTS.resolve("node/node_modules")),
-        "run npm ci in clients/node");
-    expectSuccess(start("node", "", "npm", "test"));
+    runNodeTests();
   }
 
   @Test
@@ -74,6 +89,80 @@ final class PackagesSystemTest {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource("releases")
+  @Tag("slow")
+  void releasedPythonTestsPass(Path release, Version version) throws Exception {
+    unpack(release, "python", version);
+    runPythonTests();
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  @Tag("slow")
+  void releasedCeleryTestsPass(Path release, Version version) throws Exception {
+    unpack(release, "python", version);
+    runCeleryTests();
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  @Tag("slow")
+  void releasedNodeTestsPass(Path release, Version version) throws Exception {
+    unpack(release, "node", version);
+    Files.createSymbolicLink(
+        clients.resolve("node/node_modules"), CLIENTS.resolve("node/node_modules"));
+    runNodeTests();
+  }
+
+  private void runPythonTests() throws IOException, InterruptedException {
+    expectSuccess(start("python/tests", "", pythonWith("sys"), "-m", "unittest", "test_jobs"));
+  }
+
+  private void runCeleryTests() throws IOException, InterruptedException {
+    expectSuccess(start("python/tests", "", pythonWith("celery"), "-m", "unittest", "test_celery"));
+  }
+
+  private void runNodeTests() throws IOException, InterruptedException {
+    assumeTrue(
+        Programs.runs("npm", "--version") && Files.exists(CLIENTS.resolve("node/node_modules")),
+        "run npm ci in clients/node");
+    expectSuccess(start("node", "", "npm", "test"));
+  }
+
+  static List<Arguments> releases() throws IOException {
+    try (Stream<Path> releases = Files.list(RELEASES)) {
+      return releases
+          .filter(release -> Files.exists(release.resolve(RECORDING)))
+          .sorted()
+          .flatMap(release -> Stream.of(Version.values()).map(it -> Arguments.of(release, it)))
+          .toList();
+    }
+  }
+
+  /** Points {@link #clients} at a copy of a release's package, with the sources of that version. */
+  private void unpack(Path release, String language, Version version) throws IOException {
+    clients = folder.resolve("clients");
+    Path target = clients.resolve(language);
+    try (FileSystem zip = FileSystems.newFileSystem(release.resolve(RECORDING))) {
+      copy(zip.getPath("/", language), target);
+    }
+    if (version == Version.CURRENT) {
+      Files.move(target.resolve("src"), folder.resolve("released-src"));
+      copy(CLIENTS.resolve(language).resolve("src"), target.resolve("src"));
+    }
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> files = Files.walk(from)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        Path target = to.resolve(from.relativize(file).toString());
+        Files.createDirectories(target.getParent());
+        Files.copy(file, target);
+      }
+    }
+  }
+
   /** Returns a Python 3.10 or newer that has a module, or skips the test. */
   private static String pythonWith(String module) {
     String check = "import sys, " + module + "; assert sys.version_info >= (3, 10)";
@@ -96,12 +185,12 @@ final class PackagesSystemTest {
     assertThat(launcher.toFile().setExecutable(true)).isTrue();
     ProcessBuilder builder =
         new ProcessBuilder(command)
-            .directory(CLIENTS.resolve(in).toFile())
+            .directory(clients.resolve(in).toFile())
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("output").toFile());
     builder.environment().keySet().removeIf(name -> name.startsWith("BLIPMQ_"));
     builder.environment().put("BLIPMQ_LAUNCHER", launcher.toString());
-    builder.environment().put("PYTHONPATH", CLIENTS.resolve("python/src").toString());
+    builder.environment().put("PYTHONPATH", clients.resolve("python/src").toString());
     builder.environment().put("PYTHONDONTWRITEBYTECODE", "1");
     if (!address.isEmpty()) {
       builder.environment().put("BLIPMQ_ADDR", address);
