@@ -14,6 +14,7 @@ import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.result.ResultTokens;
 import io.blipmq.core.timer.ScheduledDeletion;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -268,8 +269,7 @@ public final class BrokerTopic implements TopicEntry {
 
   private void publishChecked(Partition partition, Publication sent, PublishListener listener) {
     // A dead letter keeps its token, so that the job gets its result when it is resent.
-    Publication open =
-        hasDeadLetters() ? sent : ResultTokens.withoutForeign(sent, name, rules.exists());
+    Publication open = hasDeadLetters() ? sent : sent.withoutForeignTokens(name, rules.exists());
     PublishListener admitted = Admission.admit(rules, open, listener);
     if (admitted != null && open.asksToRetain()) {
       Admission.retain(rules, partition, open, admitted);

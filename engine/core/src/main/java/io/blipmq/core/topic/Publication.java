@@ -7,7 +7,9 @@ import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Routing;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.result.ResultTokens;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Messages to be published as a unit, all with the same QoS; the list is not copied and must not
@@ -135,9 +137,22 @@ public record Publication(
         : message;
   }
 
-  Publication withMessages(List<Message> others) {
-    return new Publication(
-        others, atLeast, deadlineNanos, producer, sequence, routing, dedupMillis);
+  /** Returns this publication without the {@link ResultTokens} of other topics' jobs. */
+  Publication withoutForeignTokens(String topic, Predicate<String> exists) {
+    for (int i = 0; i < messages.size(); i++) {
+      if (ResultTokens.isForeign(messages.get(i), topic, exists)) {
+        List<Message> safe =
+            messages.stream()
+                .map(one ->
+                    ResultTokens.isForeign(one, topic, exists)
+                        ? ResultTokens.withoutToken(one)
+                        : one)
+                .toList();
+        return new Publication(
+            safe, atLeast, deadlineNanos, producer, sequence, routing, dedupMillis);
+      }
+    }
+    return this;
   }
 
   Publication withDedupMillis(long millis) {

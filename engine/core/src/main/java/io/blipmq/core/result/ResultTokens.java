@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.result;
 
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
@@ -33,7 +33,7 @@ public final class ResultTokens {
   }
 
   /** Returns whether a message for a topic has a token for the results of another topic. */
-  static boolean isForeign(Message message, String topic, Predicate<String> exists) {
+  public static boolean isForeign(Message message, String topic, Predicate<String> exists) {
     String to = message.headers().getOrNull(Requester.RESPONSE_TOPIC);
     if (to == null || !to.startsWith(KeptResults.PREFIX) || to.equals(topic)) {
       return false;
@@ -42,19 +42,8 @@ public final class ResultTokens {
     return !queue.equals(topic) && hasToken(message) && exists.test(queue);
   }
 
-  static Publication withoutForeign(Publication sent, String topic, Predicate<String> exists) {
-    for (int i = 0; i < sent.count(); i++) {
-      if (isForeign(sent.messages().get(i), topic, exists)) {
-        return sent.withMessages(
-            sent.messages().stream()
-                .map(one -> isForeign(one, topic, exists) ? withoutToken(one) : one)
-                .toList());
-      }
-    }
-    return sent;
-  }
-
-  private static Message withoutToken(Message message) {
+  /** Returns a copy of a message without its token. */
+  public static Message withoutToken(Message message) {
     return message.toBuilder()
         .headers(message.headers().without(Requester.CORRELATION_DATA))
         .build();
