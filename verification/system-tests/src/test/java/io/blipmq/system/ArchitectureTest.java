@@ -21,6 +21,8 @@ import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
@@ -37,6 +39,53 @@ final class ArchitectureTest {
 
   /** The one place where the engine gets at the machine's clocks and randomness. */
   private static final String ENVIRONMENT = "io\\.blipmq\\.core\\.port\\.Environment.*";
+
+  /** The checked entrances, and the methods that neither show nor change a topic's messages. */
+  private static final Set<String> OPEN_BROKER_METHODS =
+      Set.of(
+          "access",
+          "admin",
+          "afterRecorded",
+          "awakeTopics",
+          "budget",
+          "busiestTopics",
+          "cancel",
+          "clock",
+          "environment",
+          "explainer",
+          "filters",
+          "hasGroup",
+          "history",
+          "holdsPublishersBack",
+          "journaled",
+          "lag",
+          "logHealth",
+          "mostDurable",
+          "options",
+          "schedule",
+          "sizeLimit",
+          "stats",
+          "table",
+          "topics",
+          "unsubscribe");
+
+  /** The other methods, with the only classes that may call them. */
+  private static final Map<String, List<String>> RESTRICTED_BROKER_METHODS =
+      Map.of(
+          // These publish for a client whose connection is gone.
+          "topic", List.of("mqtt.Wills", "redis.DetachedClient"),
+          // The broker publishes to its own topics.
+          "ownTopic", List.of("connection.Audit", "mqtt.SystemTopics"),
+          // MQTT sessions outlive connections, and Redis channels share one subscription.
+          "subscribe", List.of("mqtt.Consumers"),
+          "subscribeToFilters", List.of("mqtt.Consumers", "redis.channel.Channels"),
+          "addFilter", List.of("mqtt.DeliveryFlow", "redis.channel.Channels"),
+          "removeFilter", List.of("mqtt.DeliveryFlow", "mqtt.Sessions"),
+          "deleteGroup", List.of("mqtt.Sessions", "mqtt.SharedGroups"),
+          // MQTT checks the permissions for retained messages itself.
+          "retained",
+              List.of("mqtt.PublishFlow", "mqtt.RetainedFlow", "mqtt.SystemTopics", "mqtt.Wills"),
+          "findTopic", List.of("mqtt.RetainedFlow"));
 
   @Test
   void noTwoPackagesImportEachOther() {
@@ -89,6 +138,21 @@ final class ArchitectureTest {
     assertThat(gatewayClassesThatUse("subscription.Subscription")).isEmpty();
     assertThat(gatewayClassesThatCall("io.blipmq.core.Broker.admin()")).isEmpty();
     assertThat(gatewayClassesThatUse("admin.LocalCaller")).isEmpty();
+  }
+
+  /** {@code Broker} checks no permission, so a protocol may call only the methods listed here. */
+  @Test
+  void protocolsCallOnlyTheAllowedMethodsOfTheBroker() {
+    Map<String, List<String>> callers = new TreeMap<>();
+    for (var method : CLASSES.get("io.blipmq.core.Broker").getMethods()) {
+      if (!OPEN_BROKER_METHODS.contains(method.getName())) {
+        callers.computeIfAbsent(
+            method.getName(),
+            name -> gatewayClassesThatCall("io.blipmq.core.Broker." + name + "("));
+      }
+    }
+    callers.values().removeIf(List::isEmpty);
+    assertThat(callers).isEqualTo(new TreeMap<>(RESTRICTED_BROKER_METHODS));
   }
 
   /** The engine audits each change, through the caller that a protocol has given it. */

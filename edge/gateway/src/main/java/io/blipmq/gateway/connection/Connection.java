@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -93,6 +94,11 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     return access;
   }
 
+  /** Returns the broker as the client may use it with its present permissions. */
+  public final BrokerAccess checkedBroker() {
+    return RemoteCaller.broker(services, access, client);
+  }
+
   public final boolean isLoggedIn() {
     return loggedIn;
   }
@@ -137,7 +143,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     client = ClientConnection.of(ctx.channel());
     executor = ChannelExecutor.of(ctx.channel());
     mailbox = new Mailbox(executor, this::mailRead, ctx.pipeline()::fireExceptionCaught);
-    published = new PublishedTopics(ctx.channel(), services);
+    published = new PublishedTopics(ctx.channel(), services, client);
     acquire();
     opened();
   }

@@ -21,6 +21,7 @@ public final class PublishedTopics {
 
   private final Channel channel;
   private final GatewayServices services;
+  private final ClientConnection client;
   private @Nullable PublisherCount[] places = {};
 
   /** The most recent topic, and the permissions that it was checked against. */
@@ -28,9 +29,10 @@ public final class PublishedTopics {
 
   private @Nullable Access lastAccess;
 
-  public PublishedTopics(Channel channel, GatewayServices services) {
+  public PublishedTopics(Channel channel, GatewayServices services, ClientConnection client) {
     this.channel = channel;
     this.services = services;
+    this.client = client;
   }
 
   /**
@@ -46,8 +48,7 @@ public final class PublishedTopics {
         || known.deleted()
         || !access.equals(lastAccess)
         || !known.name().equals(name)) {
-      access.publish(name);
-      known = services.broker().topic(name);
+      known = RemoteCaller.broker(services, access, client).topicToPublish(name);
       add(known);
       last = known;
       lastAccess = access;

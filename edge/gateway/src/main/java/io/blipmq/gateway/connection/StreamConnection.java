@@ -270,9 +270,7 @@ public abstract class StreamConnection extends Connection {
    * @throws BlipException.NotPermitted if the client may not read it
    */
   public final BrokerTopic subscribed(String text) {
-    String name = LiteralTopic.name(text);
-    access().subscribe(name);
-    return services().broker().topic(name);
+    return checkedBroker().topicToRead(LiteralTopic.name(text));
   }
 
   /**
@@ -284,6 +282,7 @@ public abstract class StreamConnection extends Connection {
    */
   public final ConsumerState subscribe(String pattern, SubscribeOptions options, Feed feed) {
     GatewayServices services = services();
+    // A missing permission is reported before any other refusal.
     access().subscribe(pattern);
     boolean ownLimit = options.capacity() != 0 || options.overflow().isPresent();
     if (ownLimit && services.broker().holdsPublishersBack(pattern, options)) {
@@ -291,7 +290,7 @@ public abstract class StreamConnection extends Connection {
     }
     services.refuseIfFull(scheduler.size());
     services.refuseIfGoingDown();
-    ConsumerState consumer = services.broker().subscribe(pattern, options, feed::ready);
+    ConsumerState consumer = checkedBroker().subscribe(pattern, options, feed::ready);
     feed.attach(consumer);
     scheduler.add(feed);
     return consumer;

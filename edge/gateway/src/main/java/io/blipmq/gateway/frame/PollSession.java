@@ -115,9 +115,8 @@ final class PollSession implements FrameSession {
     checkTopicAndQos(frame.topic(), frame.qos());
     services.refuseIfFull(subscriptions.size());
     TopicName.check(frame.topic());
-    connection.access().subscribe(frame.topic());
     SubscribeOptions options = SubscribeOptions.unnamed().withQos(QoS.of(frame.qos()));
-    ConsumerState consumer = services.broker().subscribe(frame.topic(), options, () -> {});
+    ConsumerState consumer = connection.checkedBroker().subscribe(frame.topic(), options, () -> {});
     consumer.peer(outbound::peer);
     long id = ++lastSubscription;
     subscriptions.put(id, new PollSubscription(consumer, outbound));

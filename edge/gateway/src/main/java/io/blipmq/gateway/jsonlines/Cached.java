@@ -4,11 +4,11 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.Broker;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.gateway.connection.Connection;
 
 /**
  * Finds the start of a topic's cache, by scanning the engine's recent messages and counting those
@@ -43,7 +43,7 @@ final class Cached implements DeliverySink {
    *
    * @param most the size of the cache
    */
-  static long start(Broker broker, SingleDeliveries singles, BrokerTopic topic, int most) {
+  static long start(Connection connection, SingleDeliveries singles, BrokerTopic topic, int most) {
     long end = topic.endOffset(0);
     long kept = Math.max(topic.firstInMemory(0), singles.cacheBegin(topic.id()));
     long from = Math.max(kept, end - (long) most * LOOK_FACTOR);
@@ -53,12 +53,12 @@ final class Cached implements DeliverySink {
     Cached cached = new Cached(singles, topic.name(), end, most);
     SubscribeOptions options =
         SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE).from(new StartPosition.Offset(from));
-    ConsumerState consumer = broker.subscribe(topic.name(), options, () -> {});
+    ConsumerState consumer = connection.checkedBroker().subscribe(topic.name(), options, () -> {});
     try {
       consumer.addCredit(most * LOOK_FACTOR, 0);
       consumer.poll(cached, most * LOOK_FACTOR);
     } finally {
-      broker.unsubscribe(consumer);
+      connection.services().broker().unsubscribe(consumer);
     }
     if (cached.singlesFound) {
       singles.cacheBegins(topic.id(), cached.first());

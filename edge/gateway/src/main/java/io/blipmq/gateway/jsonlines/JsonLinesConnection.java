@@ -187,7 +187,7 @@ final class JsonLinesConnection extends StreamConnection {
 
   private long cacheStart(BrokerTopic topic) {
     int most = services().limits().cachedMessages();
-    return Cached.start(services().broker(), singles, topic, most);
+    return Cached.start(this, singles, topic, most);
   }
 
   private void feed(String text, BrokerTopic topic, long start, long end) {

@@ -63,6 +63,22 @@ public final class BrokerAccess {
 
   // ---- reading
 
+  /** Returns a topic to read; creates it if it is missing and the broker allows that. */
+  public BrokerTopic topicToRead(String topic) {
+    caller.checkSubscribe(topic);
+    return registry.topic(topic);
+  }
+
+  /**
+   * Attaches a consumer without credit; creates its subscription if that is missing.
+   *
+   * @param ready runs when a poll may find messages; runs on any thread, and must not block
+   */
+  public ConsumerState subscribe(String pattern, SubscribeOptions options, Runnable ready) {
+    caller.checkSubscribe(pattern);
+    return registry.subscribe(TopicName.checkPattern(pattern), options.group(), options, ready);
+  }
+
   /** Returns a topic's messages by offset, for reading without a group. */
   public TopicLog log(BrokerTopic topic) {
     caller.checkSubscribe(topic.name());

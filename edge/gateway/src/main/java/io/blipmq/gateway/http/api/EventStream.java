@@ -93,7 +93,8 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   }
 
   private void run(String topic, SubscribeOptions options) {
-    ConsumerState attached = broker.subscribe(topic, options, () -> exchange.post(this));
+    ConsumerState attached =
+        Api.broker(exchange).subscribe(topic, options, () -> exchange.post(this));
     consumer = attached;
     exchange.hold(this);
     exchange.stream(TYPE);
