@@ -6,11 +6,14 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.Broker;
+import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Keys with a time to live. */
@@ -118,7 +121,36 @@ final class RedisExpiryIT extends RedisFixture {
     }
   }
 
+  @Test
+  void aLateMessageSurvivesAKillBeforeTheTimer() {
+    redis.is("RPUSH q old", ":1").is("EXPIRE q 1", ":1");
+    gateway.advanceWithoutTimers(Duration.ofSeconds(2));
+    publish("q", "new");
+    kill();
+    gateway.advance(Duration.ofSeconds(3));
+    redis.is("LRANGE q 0 -1", "[old, new]").is("TTL q", ":-1");
+  }
+
+  @Test
+  void aLateMessageSurvivesIfItPrecedesTheRedisListener() {
+    redis.is("RPUSH q old", ":1").is("EXPIRE q 1", ":1");
+    gateway.advanceWithoutTimers(Duration.ofSeconds(2));
+    log = log.copy();
+    var environment = gateway.broker().environment();
+    try (Broker alone =
+        Broker.open(BrokerConfig.defaults(1L << 28), Optional.of(log), environment)) {
+      publish(alone, "q", "new");
+      kill();
+    }
+    gateway.advance(Duration.ofSeconds(3));
+    redis.is("LRANGE q 0 -1", "[old, new]").is("TTL q", ":-1");
+  }
+
   private void publish(String topic, String text) {
+    publish(gateway.broker(), topic, text);
+  }
+
+  private static void publish(Broker broker, String topic, String text) {
     var listener =
         new PublishListener() {
           @Override
@@ -129,6 +161,6 @@ final class RedisExpiryIT extends RedisFixture {
             throw new AssertionError(message);
           }
         };
-    gateway.broker().topic(topic).publish(Publication.of(List.of(Message.of(text))), listener);
+    broker.topic(topic).publish(Publication.of(List.of(Message.of(text))), listener);
   }
 }

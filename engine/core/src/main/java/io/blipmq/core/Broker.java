@@ -32,6 +32,7 @@ import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.schedule.Scheduler;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.table.ExpiryRow;
 import io.blipmq.core.table.RetainedStore;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.table.Tables;
@@ -157,6 +158,7 @@ public final class Broker implements AutoCloseable {
   }
 
   private void start() {
+    ExpiryRow.guardAll(table(ExpiryRow.TABLE), this::findTopic);
     explainer.add(new ScheduleCheck(scheduler, services));
     explainer.add(new UnreadTopicCheck(explainer.engine(), scheduler, table(Tables.RETAINED)));
     registry.expiry().start();

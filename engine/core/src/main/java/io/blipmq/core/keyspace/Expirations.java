@@ -1,11 +1,11 @@
 package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.Completion;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.table.ExpiryRow;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.timer.ScheduledDeletion;
 import io.blipmq.core.timer.Timeout;
@@ -16,12 +16,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * Deletes keys when their time is up: at their next use, or else by a timer. Any thread.
- *
- * <p>The table has a row for each such topic, with three words: the topic's ID, the time in
- * milliseconds since 1970, and whether the client that set it may manage.
- */
+/** Deletes keys when their time is up: at their next use, or else by a timer. Any thread. */
 final class Expirations {
 
   /** Timers run on the monotonic clock, so they look at the wall clock at least this often. */
@@ -37,18 +32,12 @@ final class Expirations {
   Expirations(Keyspace keys) {
     this.keys = keys;
     this.broker = keys.broker;
-    this.table = broker.table("redis/expirations");
+    this.table = broker.table(ExpiryRow.TABLE);
   }
 
   /** Starts the timers of the stored rows. Call it after lists and streams are loaded. */
   void recover() {
-    table
-        .entries()
-        .forEach((topic, row) -> {
-          String[] words = row.text().split(" ", -1);
-          int id = Integer.parseInt(words[0]);
-          start(new Expiry(topic, id, Long.parseLong(words[1]), Boolean.parseBoolean(words[2])));
-        });
+    table.entries().forEach((topic, row) -> start(new Expiry(topic, ExpiryRow.decode(row))));
   }
 
   /** Returns when a key expires, in milliseconds since 1970, or {@link KeyAccess#NEVER}. */
@@ -96,8 +85,10 @@ final class Expirations {
    */
   synchronized void set(
       BrokerTopic topic, long dueMillis, boolean byManager, MessageLog.AppendListener stored) {
-    table.put(topic.name(), Message.of(topic.id() + " " + dueMillis + " " + byManager), stored);
-    start(new Expiry(topic.name(), topic.id(), dueMillis, byManager));
+    var row = new ExpiryRow(topic.id(), dueMillis, byManager);
+    table.put(topic.name(), row.encode(), stored);
+    row.guard(table, topic);
+    start(new Expiry(topic.name(), row));
   }
 
   private void start(Expiry expiry) {
@@ -105,37 +96,36 @@ final class Expirations {
     if (before != null) {
       broker.cancel(before);
     }
-    expiry.current().ifPresent(topic -> topic.expectDeletion(expiry.deletion));
     expiry.schedule();
   }
 
   /** Removes the time of a key. */
   synchronized void clear(String key, MessageLog.AppendListener stored) {
     Expiry before = byTopic.remove(key);
+    // Publishes stay guarded until the removal is ahead of them in the journal.
+    table.remove(key, stored);
     if (before != null) {
       before.cancel();
     }
-    table.remove(key, stored);
   }
 
+  /** Stops the timers. The rows remain, so their topics stay guarded. */
   void close() {
-    byTopic.values().forEach(Expiry::cancel);
+    byTopic.values().forEach(broker::cancel);
     byTopic.clear();
   }
 
   private final class Expiry extends Timeout {
     final String topic;
     final long dueMillis;
-    final ScheduledDeletion deletion;
     private final int topicId;
     private final boolean byManager;
 
-    Expiry(String topic, int topicId, long dueMillis, boolean byManager) {
+    Expiry(String topic, ExpiryRow row) {
       this.topic = topic;
-      this.topicId = topicId;
-      this.dueMillis = dueMillis;
-      this.deletion = new ScheduledDeletion(dueMillis);
-      this.byManager = byManager;
+      this.topicId = row.topicId();
+      this.dueMillis = row.dueMillis();
+      this.byManager = row.byManager();
     }
 
     boolean isCurrent() {
@@ -190,7 +180,7 @@ final class Expirations {
           clear(topic, Table.NOBODY);
         } catch (BlipException later) {
           // The timer tries again.
-          deletion.abort();
+          current().map(BrokerTopic::expectedDeletion).ifPresent(ScheduledDeletion::abort);
         }
       }
     }
@@ -203,7 +193,8 @@ final class Expirations {
 
     private void delete(BrokerTopic found) {
       keys.lists().beforeDeleting(topic);
-      OptionalLong firstLate = deletion.begin();
+      ScheduledDeletion deletion = found.expectedDeletion();
+      OptionalLong firstLate = deletion == null ? OptionalLong.empty() : deletion.begin();
       if (firstLate.isEmpty()) {
         keys.engine.deleteTopic(topic, keys.ownGroups(topic), Completion.of(failure -> {}));
         keys.deleted(topic);

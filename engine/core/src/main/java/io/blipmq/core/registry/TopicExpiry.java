@@ -328,6 +328,10 @@ public final class TopicExpiry {
   }
 
   private boolean sleep(BrokerTopic topic, long end) {
+    // The dormant form would forget the deletion that publishes have to check.
+    if (topic.expectedDeletion() != null) {
+      return false;
+    }
     // A topic that must stay is not made dormant: evicting its history would wake it for good.
     if (topic.origin() != TopicOrigin.IMPLICIT || (!recovering && mustStay(topic.name()))) {
       return false;

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,6 +95,14 @@ public final class Table {
     }
     take(-cost(key, before));
     append(new LogRecord.TableRemoved(name, key), stored);
+  }
+
+  /** Removes an entry if its value matches. */
+  synchronized void removeIf(String key, Predicate<Message> matches) {
+    Message value = entries.get(key);
+    if (value != null && matches.test(value)) {
+      remove(key, NOBODY);
+    }
   }
 
   private boolean isRetained() {

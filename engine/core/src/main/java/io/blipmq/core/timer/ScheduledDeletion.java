@@ -9,10 +9,18 @@ import java.util.OptionalLong;
  */
 public final class ScheduledDeletion {
   private final long dueMillis;
+  private final Runnable forget;
   private OptionalLong firstLate = OptionalLong.empty();
   private boolean begun;
 
-  public ScheduledDeletion(long dueMillis) {
+  /**
+   * Creates a deletion that has not begun.
+   *
+   * @param forget journals its cancellation ahead of every late publish; runs under this object's
+   *     lock, so it must not take a lock that is held around {@link #begin}
+   */
+  public ScheduledDeletion(long dueMillis, Runnable forget) {
+    this.forget = forget;
     this.dueMillis = dueMillis;
   }
 
@@ -24,6 +32,7 @@ public final class ScheduledDeletion {
   /** Notes a publish after the due time; returns false if the topic is already being deleted. */
   public synchronized boolean admitLate(long endOffset) {
     if (!begun && firstLate.isEmpty()) {
+      forget.run();
       firstLate = OptionalLong.of(endOffset);
     }
     return !begun;

@@ -145,6 +145,10 @@ public final class BrokerTopic implements TopicEntry {
     deletion = scheduled;
   }
 
+  public @Nullable ScheduledDeletion expectedDeletion() {
+    return deletion;
+  }
+
   private @Nullable ScheduledDeletion dueDeletion() {
     ScheduledDeletion next = deletion;
     return next != null && services.environment().wall().millis() >= next.dueMillis() ? next : null;
