@@ -145,6 +145,18 @@ final class RunningCluster implements AutoCloseable {
     await("another leader").atMost(LONG).until(() -> !leader().equals(before));
   }
 
+  /** Makes that node the leader, unless it already is. */
+  void moveLeaderTo(String name) throws IOException {
+    String before = leader();
+    if (!before.equals(name)) {
+      awaitReady(name);
+      HttpResponse<String> reply =
+          send(before, "POST", "/api/v1/cluster/leader", "{\"node\":\"" + name + "\"}");
+      assertThat(reply.statusCode()).as(reply.body()).isEqualTo(202);
+      await(name + " leads").atMost(LONG).until(() -> leader().equals(name));
+    }
+  }
+
   @Override
   public void close() {
     http.close();

@@ -28,12 +28,12 @@ public class DaemonProcess implements AutoCloseable {
   private static final long END_SECONDS = 60;
 
   private final Path folder;
-  private final Path jar;
   private final Duration patience;
   private final Map<String, String> settings = new TreeMap<>();
   private final List<String> wrapper = new ArrayList<>();
   private final List<String> jvmFlags = new ArrayList<>();
   private final List<String> arguments = new ArrayList<>(List.of("start"));
+  private Path jar;
   private int lives;
   private int port;
   private int httpPort;
@@ -53,6 +53,11 @@ public class DaemonProcess implements AutoCloseable {
   }
 
   // ---- settings for later starts
+
+  /** Runs the blipmq.jar of another distribution from the next start on. */
+  public final void useJar(Path jar) {
+    this.jar = jar;
+  }
 
   /** Environment variables by name. */
   protected final Map<String, String> settings() {
