@@ -11,6 +11,7 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.table.ExpiryRow;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.timer.TimerWheel;
 import java.util.ArrayDeque;
@@ -76,12 +77,38 @@ public final class RetryingLog extends Timeout implements MessageLog {
 
   @Override
   public void append(LogRecord record, Durability atLeast, AppendListener listener) {
+    AppendListener told =
+        record instanceof LogRecord.TableRemoved removal && removal.table().equals(ExpiryRow.TABLE)
+            ? retrying(removal, listener)
+            : listener;
     BlipException reason = owed;
     if (reason == null) {
-      log.append(record, atLeast, listener);
+      log.append(record, atLeast, told);
     } else {
-      listener.failed(reason);
+      told.failed(reason);
     }
+  }
+
+  /** Retries the removal of a key's expiry; without it, a restart would delete later messages. */
+  private AppendListener retrying(LogRecord.TableRemoved removal, AppendListener listener) {
+    return new AppendListener() {
+      @Override
+      public void appended(Durability durability) {
+        listener.appended(durability);
+      }
+
+      @Override
+      public void failed(BlipException reason) {
+        // No group has an empty name, so this subject is the expiry's alone.
+        Change change = new Change(new Subject(removal.key(), Optional.of("")), removal);
+        synchronized (RetryingLog.this) {
+          if (unrecorded.putIfAbsent(change.subject, change) == null) {
+            refused(change, reason);
+          }
+        }
+        listener.failed(reason);
+      }
+    };
   }
 
   /** What a change is about: a topic, or a group of a topic or pattern. */
