@@ -72,19 +72,18 @@ final class ArchitectureTest {
   /** The other methods, with the only classes that may call them. */
   private static final Map<String, List<String>> RESTRICTED_BROKER_METHODS =
       Map.of(
-          // These publish for a client whose connection is gone.
-          "topic", List.of("mqtt.Wills", "redis.DetachedClient"),
           // The broker publishes to its own topics.
           "ownTopic", List.of("connection.Audit", "mqtt.SystemTopics"),
-          // MQTT sessions outlive connections, and Redis channels share one subscription.
+          // The broker trims the queues of absent clients.
           "subscribe", List.of("mqtt.Consumers"),
-          "subscribeToFilters", List.of("mqtt.Consumers", "redis.channel.Channels"),
-          "addFilter", List.of("mqtt.DeliveryFlow", "redis.channel.Channels"),
+          // A restored session keeps filters that are now denied, so MQTT checks each delivery.
+          "subscribeToFilters", List.of("mqtt.Consumers"),
+          "addFilter", List.of("mqtt.DeliveryFlow"),
+          // Cleaning up after a session needs no permission.
           "removeFilter", List.of("mqtt.DeliveryFlow", "mqtt.Sessions"),
           "deleteGroup", List.of("mqtt.Sessions", "mqtt.SharedGroups"),
-          // MQTT checks the permissions for retained messages itself.
-          "retained",
-              List.of("mqtt.PublishFlow", "mqtt.RetainedFlow", "mqtt.SystemTopics", "mqtt.Wills"),
+          // These only read. MQTT checks each retained message when it is delivered.
+          "retained", List.of("mqtt.RetainedFlow", "mqtt.SystemTopics"),
           "findTopic", List.of("mqtt.RetainedFlow"));
 
   @Test

@@ -8,7 +8,7 @@ import io.blipmq.core.admin.Caller;
 import org.jspecify.annotations.Nullable;
 
 /** A remote client as a {@code Caller}: its permissions and its audit identity. Any thread. */
-public record RemoteCaller(Access access, Audit audit, ClientConnection connection)
+public record RemoteCaller(Access access, Audit audit, @Nullable ClientConnection connection)
     implements Caller {
   /** Returns the administration for a client. Its changes wait for the journal. */
   public static Administration admin(
@@ -20,6 +20,11 @@ public record RemoteCaller(Access access, Audit audit, ClientConnection connecti
   public static BrokerAccess broker(
       GatewayServices services, Access access, ClientConnection connection) {
     return services.broker().access(new RemoteCaller(access, services.audit(), connection));
+  }
+
+  /** Returns the broker for work that outlives a connection. It must make no audited change. */
+  public static BrokerAccess detached(GatewayServices services, Access access) {
+    return services.broker().access(new RemoteCaller(access, services.audit(), null));
   }
 
   @Override
@@ -69,6 +74,9 @@ public record RemoteCaller(Access access, Audit audit, ClientConnection connecti
 
   @Override
   public void audit(AuditEvent event, @Nullable BlipException failure) {
+    if (connection == null) {
+      throw new IllegalStateException("an audited change needs a connection");
+    }
     audit.record(connection, event, failure);
   }
 }

@@ -3,6 +3,7 @@ package io.blipmq.gateway.mqtt;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.subscription.ConsumerState;
 import java.util.Optional;
 
@@ -21,9 +22,17 @@ final class Consumers {
   }
 
   /** Creates a group's consumer. A new group starts at latest, as MQTT clients expect. */
+  static ConsumerState ofGroup(BrokerAccess broker, String pattern, String group, Runnable ready) {
+    return withoutDeadline(broker.subscribe(pattern, groupOptions(group), ready));
+  }
+
+  /** Creates a group's consumer for the broker itself, which checks no permission. */
   static ConsumerState ofGroup(Broker broker, String pattern, String group, Runnable ready) {
-    SubscribeOptions options = SubscribeOptions.group(group).from(new StartPosition.Latest());
-    return withoutDeadline(broker.subscribe(pattern, options, ready));
+    return withoutDeadline(broker.subscribe(pattern, groupOptions(group), ready));
+  }
+
+  private static SubscribeOptions groupOptions(String group) {
+    return SubscribeOptions.group(group).from(new StartPosition.Latest());
   }
 
   /**

@@ -142,7 +142,6 @@ final class DeliveryFlow {
 
   /** Adds a filter to the session's own consumer, or joins a group. */
   void add(GrantedSubscription granted) {
-    var broker = peer.services().broker();
     if (!granted.shared()) {
       follow(granted.filter());
       filters.count(granted.filter(), 1);
@@ -151,6 +150,7 @@ final class DeliveryFlow {
     SessionFeed feed = new SessionFeed(this, scheduler, granted);
     boolean joined = peer.hub().shares().join(session, granted);
     try {
+      var broker = peer.connection().checkedBroker();
       var consumer = Consumers.ofGroup(broker, granted.pattern(), granted.group(), feed::ready);
       if (peer.hub().config().paceShared()
           && peer.terms().receiveMaximum() == PacketDescriptor.MAX_FIELD) {

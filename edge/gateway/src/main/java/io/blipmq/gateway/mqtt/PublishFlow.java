@@ -172,7 +172,7 @@ final class PublishFlow {
       }
       boolean kept = publish.retain() && peer.services().broker().sizeLimit().allows(message);
       PublishListener listener =
-          kept ? peer.services().broker().retained().retain(topic, message, answer) : answer;
+          kept ? peer.connection().checkedBroker().retain(topic, message, answer) : answer;
       answers.publish(target, publication(message, incoming), answer, listener);
     } catch (BlipException e) {
       answers.refuse(new Answer(publish, topic, false), e);

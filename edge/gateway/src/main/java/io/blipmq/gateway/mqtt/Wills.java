@@ -13,6 +13,7 @@ import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
@@ -172,10 +173,10 @@ final class Wills {
     Message message = will.toBuilder().headers(headers).createdMillis(0).build();
     PublishListener listener = new Published(clientId, topic, will);
     try {
-      access(clientId, will).publish(topic);
-      var target = broker.topic(topic);
+      var checked = RemoteCaller.detached(services, access(clientId, will));
+      var target = checked.topicToPublish(topic);
       if (MessageMapping.retain(message)) {
-        listener = broker.retained().retain(topic, message, listener);
+        listener = checked.retain(topic, message, listener);
       }
       target.publish(Publication.of(List.of(message)), listener);
     } catch (BlipException e) {

@@ -10,6 +10,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.redis.command.Client;
@@ -73,7 +74,7 @@ final class DetachedClient implements Client {
 
   @Override
   public BrokerTopic topicToPublish(String topic) {
-    return services.broker().topic(topic);
+    return RemoteCaller.detached(services, access()).topicToPublish(topic);
   }
 
   @Override

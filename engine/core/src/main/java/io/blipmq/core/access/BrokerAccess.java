@@ -61,6 +61,12 @@ public final class BrokerAccess {
     target.publish(target.partitions().getFirst(), Publication.of(messages), listener);
   }
 
+  /** Retains a message that is about to be published; returns the listener to publish it with. */
+  public PublishListener retain(String topic, Message message, PublishListener listener) {
+    caller.checkPublish(topic);
+    return registry.tables().retained().retain(topic, message, listener);
+  }
+
   // ---- reading
 
   /** Returns a topic to read; creates it if it is missing and the broker allows that. */
@@ -77,6 +83,19 @@ public final class BrokerAccess {
   public ConsumerState subscribe(String pattern, SubscribeOptions options, Runnable ready) {
     caller.checkSubscribe(pattern);
     return registry.subscribe(TopicName.checkPattern(pattern), options.group(), options, ready);
+  }
+
+  /** Like {@link #subscribe}, but has no group, creates no topic and outlives deleted topics. */
+  public ConsumerState subscribeToFilter(String filter, SubscribeOptions options, Runnable ready) {
+    caller.checkSubscribe(filter);
+    ConsumerState consumer = registry.subscribe("", Optional.empty(), options, ready);
+    try {
+      registry.addFilter(consumer, filter);
+    } catch (BlipException e) {
+      registry.unsubscribe(consumer);
+      throw e;
+    }
+    return consumer;
   }
 
   /** Returns a topic's messages by offset, for reading without a group. */

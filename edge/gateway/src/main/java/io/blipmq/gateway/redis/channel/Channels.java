@@ -1,6 +1,5 @@
 package io.blipmq.gateway.redis.channel;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
@@ -8,6 +7,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryBudget;
@@ -29,7 +29,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
@@ -165,12 +164,12 @@ public final class Channels {
   }
 
   /** Adds all of these new subscriptions, or none. */
-  void add(Subscriber subscriber, Kind kind, Set<String> names) {
+  void add(BrokerAccess checked, Subscriber subscriber, Kind kind, Set<String> names) {
     long bytes = names.stream().mapToLong(Channels::bytes).sum();
     locked(() -> {
       broker.budget().checkState(bytes, "a subscription to a channel");
       if (reader == null && !names.isEmpty()) {
-        reader = openReader();
+        reader = openReader(checked);
       }
       catchUp();
       broker.budget().takeState(bytes);
@@ -181,15 +180,8 @@ public final class Channels {
     });
   }
 
-  /** Subscribes with a set of filters, which creates no topic and outlives the topic's deletion. */
-  private ConsumerState openReader() {
-    ConsumerState opened = broker.subscribeToFilters(Optional.empty(), OPTIONS, this::signalled);
-    try {
-      broker.addFilter(opened, TOPIC);
-    } catch (BlipException e) {
-      broker.unsubscribe(opened);
-      throw e;
-    }
+  private ConsumerState openReader(BrokerAccess checked) {
+    ConsumerState opened = checked.subscribeToFilter(TOPIC, OPTIONS, this::signalled);
     opened.peer(() -> "Redis subscribers");
     opened.addCredit(2 * POLL, 0);
     return opened;

@@ -3,6 +3,7 @@ package io.blipmq.gateway.redis.channel;
 import io.blipmq.api.Message;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.redis.resp.Arguments;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
@@ -85,7 +86,7 @@ public final class Subscriber {
       replies.add(confirmation(kind.word("subscribe"), name, shownCount(kind) + added.size()));
     }
     if (all != null && access.subscribes(Channels.TOPIC)) {
-      all.add(this, kind, added);
+      all.add(RemoteCaller.detached(services, access), this, kind, added);
       channels = all;
     } else if (!added.stream().allMatch(Subscriber::isSentinelChannel)) {
       access.subscribe(Channels.TOPIC);
