@@ -53,6 +53,20 @@ final class ClusterFormatTest {
   }
 
   @Test
+  void aChangedFilterWaitsForLevelThree() {
+    var changed = new LogRecord.MessageFilterChanged(1, "key == 'eu'");
+    format.read(OLD_TOPIC);
+    format.membersAre(OTHERS, Map.of("a", 3, "c", 2));
+    assertThat(format.writable(SETTINGS)).isEqualTo(SETTINGS);
+    assertThat(format.writable(changed)).isEqualTo(new LogRecord.DedupIds(List.of()));
+    assertThat(format.needsCheckpoint()).isFalse();
+
+    format.membersAre(OTHERS, Map.of("a", 3, "c", 3));
+    assertThat(format.needsCheckpoint()).isTrue();
+    assertThat(format.writable(changed)).isEqualTo(changed);
+  }
+
+  @Test
   void aSilentMemberCountsAsOldUnlessTheLogOrTheClusterIsNew() {
     var newCluster = new ClusterFormat();
     newCluster.membersAre(OTHERS, Map.of());

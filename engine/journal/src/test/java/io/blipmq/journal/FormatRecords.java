@@ -112,6 +112,7 @@ final class FormatRecords {
         new LogRecord.SubscriptionOpened(3, "", "session", ""),
         new LogRecord.FilterAdded(3, "orders/+"),
         new LogRecord.CheckpointEnd(1),
+        new LogRecord.MessageFilterChanged(1, "key == 'größe'"),
         new LogRecord.Settle(1, 1, 1, false, 0, List.of(3L, 4L)),
         new LogRecord.FilterAdded(3, "more/#"),
         new LogRecord.Publish(1, 0, 16, 0, 0, List.of(plain("last")), 1_700_000_000_001L, 0),

@@ -32,7 +32,7 @@ final class Records {
   /** Any record. */
   // style: one case for each type of record
   static LogRecord random(RandomGenerator random) {
-    return switch (random.nextInt(25)) {
+    return switch (random.nextInt(26)) {
       case 0 -> delay(random);
       case 1 ->
           new LogRecord.Release(
@@ -92,6 +92,7 @@ final class Records {
       case 22 ->
           new LogRecord.Stamped(
               random.nextInt(), random.nextInt(), random.nextLong(), random.nextLong());
+      case 23 -> new LogRecord.MessageFilterChanged(random.nextInt(), text(random));
       default -> publish(random);
     };
   }

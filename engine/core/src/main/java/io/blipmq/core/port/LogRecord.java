@@ -208,6 +208,9 @@ public sealed interface LogRecord {
   /** A named subscription's own settings were replaced. */
   record SubscriptionAltered(int subscription, Map<String, String> settings) implements LogRecord {}
 
+  /** A group's stored message filter was replaced; an empty text removes it. */
+  record MessageFilterChanged(int subscription, String filter) implements LogRecord {}
+
   /** A named subscription was deleted. */
   record SubscriptionClosed(int subscription) implements LogRecord {}
 

@@ -94,6 +94,7 @@ public final class Recovery implements MessageLog.Reader {
         topics.wake(opened.pattern());
         subscriptions.recover(opened, settings);
       }
+      case LogRecord.MessageFilterChanged changed -> subscriptions.recover(changed);
       case LogRecord.SubscriptionAltered altered -> subscriptions.recover(altered);
       case LogRecord.FilterAdded added -> {
         topics.wake(added.filter());

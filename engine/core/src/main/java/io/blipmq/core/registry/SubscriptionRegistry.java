@@ -237,7 +237,7 @@ public final class SubscriptionRegistry {
       services.budget().checkState(more, "the filter of group " + group.name());
     }
     replaceFilter(group, filter);
-    record(group, opened(group));
+    record(group, new LogRecord.MessageFilterChanged(group.id(), filter));
   }
 
   private void replaceFilter(Subscription group, String filter) {
@@ -320,9 +320,14 @@ public final class SubscriptionRegistry {
 
   // ---- recovery
 
+  public void recover(LogRecord.MessageFilterChanged changed) {
+    byId(changed.subscription()).ifPresent(group -> replaceFilter(group, changed.filter()));
+  }
+
   public void recover(LogRecord.SubscriptionOpened opened, SubscriptionSettings defaults) {
     Subscription known = byId.get(opened.subscription());
     if (known != null) {
+      // A checkpoint carries a change that was left out for an older cluster member.
       replaceFilter(known, opened.filter());
       return;
     }

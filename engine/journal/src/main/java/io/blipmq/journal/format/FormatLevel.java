@@ -19,8 +19,11 @@ public final class FormatLevel {
   /** Adds arrival numbers, topic origins and settings, group settings, and timestamps. */
   public static final int SETTINGS = 2;
 
+  /** Adds changes of a group's message filter. */
+  public static final int FILTERS = 3;
+
   /** The level that this release reads. */
-  public static final int NEWEST = SETTINGS;
+  public static final int NEWEST = FILTERS;
 
   /** Changes nothing, and keeps the place of an omitted record in the order of confirmations. */
   private static final LogRecord NO_OP = new LogRecord.DedupIds(List.of());
@@ -42,6 +45,7 @@ public final class FormatLevel {
       case LogRecord.TopicDeleted deleted -> deleted.nextOffset() == 0 ? OLDEST : SETTINGS;
       case LogRecord.SubscriptionAltered ignored -> SETTINGS;
       case LogRecord.Stamped ignored -> SETTINGS;
+      case LogRecord.MessageFilterChanged ignored -> FILTERS;
       default -> OLDEST;
     };
   }

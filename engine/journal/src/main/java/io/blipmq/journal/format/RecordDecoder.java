@@ -135,6 +135,8 @@ public final class RecordDecoder {
       case RecordDescriptor.HISTORY ->
           new LogRecord.History(
               payload.getInt(), payload.getInt(), payload.getLong(), numbers(payload));
+      case RecordDescriptor.MESSAGE_FILTER_CHANGED ->
+          new LogRecord.MessageFilterChanged(payload.getInt(), StoredMessageDecoder.text(payload));
       case RecordDescriptor.STAMPED ->
           new LogRecord.Stamped(
               payload.getInt(), payload.getInt(), payload.getLong(), payload.getLong());

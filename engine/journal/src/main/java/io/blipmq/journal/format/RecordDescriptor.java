@@ -69,9 +69,10 @@ public final class RecordDescriptor {
   static final byte DEDUP_IDS = 30;
   static final byte SUBSCRIPTION_ALTERED = 31;
   static final byte STAMPED = 32;
+  static final byte MESSAGE_FILTER_CHANGED = 33;
 
   /** The highest type number. */
-  public static final byte NEWEST_TYPE = STAMPED;
+  public static final byte NEWEST_TYPE = MESSAGE_FILTER_CHANGED;
 
   /** The highest version of any type's body. */
   public static final byte NEWEST_BODY = 4;

@@ -46,6 +46,8 @@ public final class RecordEncoder {
           case LogRecord.TopicDeleted deleted ->
               Integer.BYTES + (isOldest(deleted) ? 0 : Long.BYTES);
           case LogRecord.TopicPurged purged -> Integer.BYTES + listBytes(purged.before());
+          case LogRecord.MessageFilterChanged changed ->
+              Integer.BYTES + TextEncoder.bytes(changed.filter());
           case LogRecord.SubscriptionPaused ignored -> Integer.BYTES + 1;
           case LogRecord.SubscriptionAltered altered ->
               Integer.BYTES + RecordTail.bytes(altered.settings());
@@ -139,6 +141,10 @@ public final class RecordEncoder {
           RecordTail.encode(
               altered.settings(),
               begin(RecordDescriptor.SUBSCRIPTION_ALTERED, target).putInt(altered.subscription()));
+      case LogRecord.MessageFilterChanged changed -> {
+        begin(RecordDescriptor.MESSAGE_FILTER_CHANGED, target).putInt(changed.subscription());
+        TextEncoder.encode(changed.filter(), target);
+      }
       case LogRecord.SubscriptionPaused paused ->
           begin(RecordDescriptor.SUBSCRIPTION_PAUSED, target)
               .putInt(paused.subscription())

@@ -45,6 +45,7 @@ public final class RecordDescription {
     DEDUP_IDS,
     SUBSCRIPTION_ALTERED,
     STAMPED,
+    MESSAGE_FILTER_CHANGED,
     GAP,
     SYNCED,
     SEGMENTS;
@@ -149,6 +150,11 @@ public final class RecordDescription {
         String who = subscription(r.subscription());
         with("settings", r.settings().toString());
         yield as(Type.SUBSCRIPTION_ALTERED, "the settings of %s", who);
+      }
+      case LogRecord.MessageFilterChanged r -> {
+        String who = subscription(r.subscription());
+        with("filter", r.filter());
+        yield as(Type.MESSAGE_FILTER_CHANGED, "the message filter of %s", who);
       }
       case LogRecord.SubscriptionPaused r -> {
         String who = subscription(r.subscription());
