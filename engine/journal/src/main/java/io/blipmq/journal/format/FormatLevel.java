@@ -22,8 +22,11 @@ public final class FormatLevel {
   /** Adds changes of a group's message filter. */
   public static final int FILTERS = 3;
 
+  /** Adds outcomes of messages, waiting messages as positions, and compacted segments. */
+  public static final int OUTCOMES = 4;
+
   /** The level that this release reads. */
-  public static final int NEWEST = FILTERS;
+  public static final int NEWEST = OUTCOMES;
 
   /** Changes nothing, and keeps the place of an omitted record in the order of confirmations. */
   private static final LogRecord NO_OP = new LogRecord.DedupIds(List.of());
