@@ -90,6 +90,16 @@ if ! command -v celery-python >/dev/null; then
   } || echo "clients.sh: Celery could not be installed with micromamba; its tests are skipped" >&2
 fi
 
+# A Python with the web frameworks of the examples. Django 6 requires Python 3.12.
+if ! command -v web-python >/dev/null; then
+  folder=${XDG_CACHE_HOME:-$HOME/.cache}/blipmq/web
+  {
+    micromamba create --yes --quiet --prefix "$folder" --channel conda-forge \
+      python=3.12 django=6 fastapi-core uvicorn pytest &&
+      "${sudo[@]}" ln -sf "$folder/bin/python3" /usr/local/bin/web-python
+  } || echo "clients.sh: Django and FastAPI could not be installed with micromamba; their tests are skipped" >&2
+fi
+
 if command -v npm >/dev/null; then
   for folder in verification/third-party-clients clients/node; do
     npm ci --prefix "$root/$folder" --no-audit --no-fund ||
