@@ -11,11 +11,11 @@ import io.blipmq.core.explain.MessageFinder.Found;
 import io.blipmq.core.explain.MessageFinder.Kind;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogThread;
+import io.blipmq.core.port.Outcome;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.result.ResultTokens;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.MessageStatus;
-import io.blipmq.core.subscription.MessageStatus.Reason;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayedMessages;
@@ -135,8 +135,8 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
     return group
         .status(partition, offset, message)
         .filter(status ->
-            !(status instanceof MessageStatus.Passed(Reason reason)
-                && (reason == Reason.FILTERED || reason == Reason.BEFORE_START)))
+            !(status instanceof MessageStatus.Passed(Outcome reason)
+                && (reason == Outcome.FILTERED || reason == Outcome.BEFORE_START)))
         .map(status ->
             switch (status) {
               case MessageStatus.Unread ignored -> JobStatus.of(State.WAITING);
@@ -156,13 +156,17 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
               case MessageStatus.GivenUp(int attempts) ->
                   JobStatus.of(State.RUNNING).withAttempts(attempts);
               case MessageStatus.Acknowledged ignored -> JobStatus.of(State.DONE);
-              case MessageStatus.Passed(Reason reason) ->
+              case MessageStatus.Passed(Outcome reason) ->
                   passed(group, partition, offset, message, reason);
             });
   }
 
   private JobStatus passed(
-      Subscription group, Partition partition, long offset, @Nullable Message message, Reason why) {
+      Subscription group,
+      Partition partition,
+      long offset,
+      @Nullable Message message,
+      Outcome why) {
     JobStatus dropped = JobStatus.of(State.DROPPED);
     return switch (why) {
       case EXPIRED -> dropped.withDetail("its time to live ran out");
@@ -171,10 +175,13 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
       case MEMORY -> dropped.withDetail("it was evicted from memory");
       case DAMAGE -> dropped.withDetail("the journal could not read it");
       case FILTERED, BEFORE_START, SKIPPED -> dropped.withDetail("the group has skipped it");
+      case PURGED -> dropped.withDetail("its topic was purged");
+      case DISCARDED -> dropped.withDetail("a client deleted it");
+      case ACKNOWLEDGED -> JobStatus.of(State.DONE);
       case REJECTED, RETRIES ->
           dead(group, partition, offset)
               .orElse(JobStatus.of(State.DEAD).withDetail("its dead letter is not stored"));
-      case FORGOTTEN ->
+      case UNRECORDED, FORGOTTEN ->
           dead(group, partition, offset)
               .orElseGet(() ->
                   message != null && !mayHaveFailed(group, partition, message)

@@ -3,6 +3,7 @@ package io.blipmq.core.explain;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.internal.Plural;
+import io.blipmq.core.port.Outcome;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.MessageStatus;
 import io.blipmq.core.subscription.Subscription;
@@ -133,7 +134,7 @@ record MessageExplainer(
                   who + " is done with it",
                   "It was delivered, and acknowledged if the subscription requires that.",
                   "");
-          case MessageStatus.Passed(MessageStatus.Reason reason) -> passed(subscription, reason);
+          case MessageStatus.Passed(Outcome reason) -> passed(subscription, reason);
         };
     return finding.about(partition.topic().name(), subscription.name());
   }
@@ -148,7 +149,7 @@ record MessageExplainer(
         cause.remedy());
   }
 
-  private Finding passed(Subscription subscription, MessageStatus.Reason reason) {
+  private Finding passed(Subscription subscription, Outcome reason) {
     String who = Names.of(subscription);
     return switch (reason) {
       case EXPIRED ->
@@ -201,7 +202,13 @@ record MessageExplainer(
               who + " was moved past it",
               "The group was moved to a position after this message.",
               "Move the group back if it needs the message.");
-      case FORGOTTEN -> forgotten(subscription);
+      case PURGED, DISCARDED ->
+          finding(
+              "message-settled",
+              who + " will not get it: it was deleted",
+              reason == Outcome.PURGED ? "Its topic was purged." : "A client removed it.",
+              "");
+      case ACKNOWLEDGED, UNRECORDED, FORGOTTEN -> forgotten(subscription);
     };
   }
 
@@ -240,8 +247,8 @@ record MessageExplainer(
     return DeadLetters.topic(partition.topic().name(), DeadLetters.owner(subscription));
   }
 
-  private Finding deadLetter(Subscription subscription, MessageStatus.Reason reason) {
-    String cause = reason == MessageStatus.Reason.REJECTED ? REJECTED : OUT_OF_ATTEMPTS;
+  private Finding deadLetter(Subscription subscription, Outcome reason) {
+    String cause = reason == Outcome.REJECTED ? REJECTED : OUT_OF_ATTEMPTS;
     if (!subscription.keepsDeadLetters()) {
       return givenUp(
           subscription,

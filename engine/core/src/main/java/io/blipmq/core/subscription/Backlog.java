@@ -3,6 +3,7 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
+import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.MemoryPressure;
@@ -159,8 +160,9 @@ final class Backlog {
         continue;
       }
       boolean ahead = cursor.taken.isAhead(walker.offset);
-      if (!ahead && (message == null || expired || !wants(message))) {
-        cursor.passOver(walker.offset++, expired);
+      Outcome unwanted = ahead ? null : whyUnwanted(message, expired);
+      if (unwanted != null) {
+        cursor.passOver(walker.offset++, unwanted);
         continue;
       }
       if (ahead || message == null || cursor.taken.restore(walker.offset, message, deadline)) {
@@ -188,7 +190,7 @@ final class Backlog {
       if (qos == QoS.AT_LEAST_ONCE) {
         cursor.taken.deliveredFirst(walker.offset, message, deadline, consumer);
       } else {
-        cursor.settleOffset(walker.offset);
+        cursor.end(walker.offset, walker.offset + 1, Outcome.ACKNOWLEDGED);
       }
       walker.offset++;
       taken++;
@@ -236,20 +238,21 @@ final class Backlog {
     return there;
   }
 
-  /** Returns whether the message at the walker's offset may be delivered. */
-  private boolean wants(Message message) {
+  /** Returns why the message at the walker's offset is passed over; null if it may be delivered. */
+  private @Nullable Outcome whyUnwanted(@Nullable Message message, boolean expired) {
+    if (expired || message == null) {
+      return expired ? Outcome.EXPIRED : Outcome.MEMORY;
+    }
     if (notBeforeMillis > 0) {
       if (message.createdMillis() < notBeforeMillis) {
-        return false;
+        return Outcome.SKIPPED;
       }
       notBeforeMillis = 0;
     }
     if (walker.offset < dropBelow && walker.offset >= dropFrom && partition.droppable(message)) {
-      cursor.countDropped(DropReason.CAPACITY, 1);
-      cursor.passedOver(walker.offset, walker.offset + 1, MessageStatus.Reason.CAPACITY);
-      return false;
+      return Outcome.CAPACITY;
     }
-    return cursor.wants(walker.offset, message);
+    return cursor.wants(walker.offset, message) ? null : Outcome.FILTERED;
   }
 
   /** Applies the retention and the overflow policy. */
@@ -289,7 +292,7 @@ final class Backlog {
       if (!empty && (deadline == 0 || now < deadline)) {
         break;
       }
-      cursor.passOver(walker.offset++, !empty);
+      cursor.passOver(walker.offset++, empty ? Outcome.MEMORY : Outcome.EXPIRED);
     }
     commit();
   }
@@ -299,17 +302,16 @@ final class Backlog {
     while (standsBefore(floor)) {
       Message message = walker.message();
       if (message == null || !cursor.wants(walker.offset, message)) {
-        cursor.settleOffset(walker.offset++);
+        cursor.passOver(walker.offset++, message == null ? Outcome.MEMORY : Outcome.FILTERED);
       } else {
-        cursor.dropped(DropReason.RETENTION, walker.offset++);
+        cursor.passOver(walker.offset++, Outcome.RETENTION);
       }
     }
     if (walker.offset < floor) {
       if (backlog != null) {
         cursor.countDropped(DropReason.RETENTION, floor - walker.offset);
-        cursor.passedOver(walker.offset, floor, MessageStatus.Reason.RETENTION);
       }
-      cursor.settleOffsets(walker.offset, floor);
+      cursor.end(walker.offset, floor, Outcome.RETENTION);
       skipTo(floor);
     }
     commit();
@@ -326,7 +328,7 @@ final class Backlog {
       if (cursor.taken.isAhead(walker.offset)) {
         walker.offset++;
       } else if (message == null || !cursor.wants(walker.offset, message)) {
-        cursor.settleOffset(walker.offset++);
+        cursor.passOver(walker.offset++, message == null ? Outcome.MEMORY : Outcome.FILTERED);
       } else if (!partition.droppable(message)) {
         break;
       } else if (cursor.taken.heldCount() < mostHeld) {
@@ -334,7 +336,7 @@ final class Backlog {
             new UnackedMessage(cursor, walker.offset, message, walker.deadlineNanos()));
         walker.offset++;
       } else {
-        cursor.dropped(DropReason.CAPACITY, walker.offset++);
+        cursor.passOver(walker.offset++, Outcome.CAPACITY);
       }
     }
     commit();

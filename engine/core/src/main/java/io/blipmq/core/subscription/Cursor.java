@@ -6,6 +6,7 @@ import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
@@ -62,7 +63,7 @@ public final class Cursor extends PartitionReader {
    */
   private long origin;
 
-  private MessageStatus.Reason beforeOrigin = MessageStatus.Reason.BEFORE_START;
+  private Outcome beforeOrigin = Outcome.BEFORE_START;
 
   /** The offsets that the cursor has skipped; null if there are none. */
   private @Nullable PassedOver passedOver;
@@ -200,11 +201,18 @@ public final class Cursor extends PartitionReader {
 
   // ---- what has been settled
 
-  void settleOffset(long offset) {
-    settleOffsets(offset, offset + 1);
-  }
-
-  void settleOffsets(long from, long to) {
+  /**
+   * Settles a range of offsets; there is no other way to do so. An offset that is already settled
+   * keeps its outcome.
+   *
+   * @param to exclusive
+   */
+  void end(long from, long to, Outcome outcome) {
+    if (outcome != Outcome.ACKNOWLEDGED
+        && outcome != Outcome.FILTERED
+        && !settledOffsets.contains(from, to)) {
+      passedOver(from, to, outcome);
+    }
     if (keepsSettled) {
       settledOffsets.add(from, to);
       if (deadLetters) {
@@ -248,9 +256,9 @@ public final class Cursor extends PartitionReader {
   }
 
   /** Settles a range of unread offsets; the unread offsets before the range stay unsettled. */
-  void settleAhead(long from, long to) {
+  void settleAhead(long from, long to, Outcome outcome) {
     recoveredEnd = Math.max(recoveredEnd, to);
-    settleOffsets(from, to);
+    end(from, to, outcome);
     if (settledOffsets.floor() > backlog.position()) {
       backlog.skipTo(settledOffsets.floor());
     }
@@ -258,8 +266,8 @@ public final class Cursor extends PartitionReader {
   }
 
   /** Settles a range of offsets in any state; returns how many were not settled before. */
-  long discard(long from, long to) {
-    long count = taken.discard(from, to);
+  long discard(long from, long to, Outcome outcome) {
+    long count = taken.discard(from, to, outcome);
     long first = Math.max(from, backlog.position());
     long end = Math.min(to, partition.visible());
     if (first < end) {
@@ -268,16 +276,20 @@ public final class Cursor extends PartitionReader {
       if (attempts != null) {
         attempts.discard(this, first, end);
       }
-      settleAhead(first, end);
+      settleAhead(first, end, outcome);
     }
     return count;
   }
 
-  void passOver(long offset, boolean expired) {
-    if (expired) {
-      expired(offset);
+  /** Settles an unread message without delivering it, and counts it if it is dropped. */
+  void passOver(long offset, Outcome outcome) {
+    switch (outcome) {
+      case EXPIRED -> countExpired();
+      case CAPACITY -> countDropped(DropReason.CAPACITY, 1);
+      case RETENTION -> countDropped(DropReason.RETENTION, 1);
+      default -> {}
     }
-    settleOffset(offset);
+    end(offset, offset + 1, outcome);
   }
 
   /**
@@ -291,16 +303,13 @@ public final class Cursor extends PartitionReader {
     }
     if (partition.droppable() > 0 || from < partition.firstLogged()) {
       countDropped(DropReason.MEMORY, missing - lost);
-      if (missing > lost) {
-        passedOver(from, to, MessageStatus.Reason.MEMORY);
-      }
     }
-    settleOffsets(from, to);
+    end(from, to, lost > 0 ? Outcome.DAMAGE : Outcome.MEMORY);
   }
 
   private void lost(long from, long to, long messages) {
     counters.lost += messages;
-    passedOver(from, to, MessageStatus.Reason.DAMAGE);
+
     countDropped(DropReason.DAMAGE, messages);
     LOG.error(
         "event=messages_lost topic={} partition={} subscription={} from={} to={}"
@@ -313,20 +322,13 @@ public final class Cursor extends PartitionReader {
         messages);
   }
 
-  void expired(long offset) {
+  void countExpired() {
     counters.expired++;
-    passedOver(offset, offset + 1, MessageStatus.Reason.EXPIRED);
     tell(DropReason.EXPIRED, 1);
   }
 
-  void dropped(DropReason reason, long offset) {
-    countDropped(reason, 1);
-    passedOver(offset, offset + 1, PassedOver.of(reason));
-    settleOffset(offset);
-  }
-
   /** Remembers why a range of offsets was not delivered. The end is exclusive. */
-  void passedOver(long from, long to, MessageStatus.Reason reason) {
+  private void passedOver(long from, long to, Outcome reason) {
     PassedOver all = passedOver;
     if (all == null) {
       all = new PassedOver();
@@ -337,9 +339,9 @@ public final class Cursor extends PartitionReader {
   }
 
   /** Returns why a settled offset was not acknowledged; null if it was. */
-  MessageStatus.@Nullable Reason whyPassedOver(long offset) {
+  @Nullable Outcome whyPassedOver(long offset) {
     PassedOver all = passedOver;
-    MessageStatus.Reason reason = all == null ? null : all.reason(offset);
+    Outcome reason = all == null ? null : all.reason(offset);
     if (reason != null) {
       return reason;
     }
@@ -347,7 +349,7 @@ public final class Cursor extends PartitionReader {
       return beforeOrigin;
     }
     return offset < recoveredEnd || (all != null && !all.isSureOf(offset))
-        ? MessageStatus.Reason.FORGOTTEN
+        ? Outcome.FORGOTTEN
         : null;
   }
 
@@ -444,7 +446,7 @@ public final class Cursor extends PartitionReader {
     settledOffsets = new SettledOffsets(readPosition.offset());
     backlog.moveTo(readPosition);
     origin = readPosition.offset();
-    beforeOrigin = MessageStatus.Reason.SKIPPED;
+    beforeOrigin = Outcome.SKIPPED;
     settledTo = readPosition.offset();
     start = Math.min(before, readPosition.offset());
     if (subscription.durable()) {
@@ -481,7 +483,7 @@ public final class Cursor extends PartitionReader {
     start = placed ? record.floor() : Math.min(start, record.floor());
     recoveredEnd = settledOffsets.recover(record);
     countRanges(settledOffsets.rangeCount());
-    beforeOrigin = MessageStatus.Reason.FORGOTTEN;
+    beforeOrigin = Outcome.FORGOTTEN;
     settledTo = settledOffsets.floor();
     partition.skipTo(recoveredEnd);
     placed = false;
@@ -512,21 +514,22 @@ public final class Cursor extends PartitionReader {
    * Settles the purged messages, except those in flight, which their consumers can still settle.
    */
   private void passOverPurged() {
-    settleAllBefore(partition.purged(), false);
+    settleAllBefore(partition.purged(), false, Outcome.PURGED);
   }
 
   /** Settles all existing messages before an offset. */
   void commit(long offset) {
     subscription.answered();
-    settleAllBefore(Math.min(offset, partition.visible()), true);
+    settleAllBefore(Math.min(offset, partition.visible()), true, Outcome.ACKNOWLEDGED);
   }
 
-  private void settleAllBefore(long offset, boolean inFlight) {
-    taken.settleBefore(offset, inFlight);
-    if (offset > backlog.position()) {
+  private void settleAllBefore(long offset, boolean inFlight, Outcome outcome) {
+    taken.settleBefore(offset, inFlight, outcome);
+    long unread = backlog.position();
+    if (offset > unread) {
       backlog.skipTo(offset);
     }
-    settleOffsets(0, offset);
+    end(Math.min(offset, keepsSettled ? settledOffsets.floor() : unread), offset, outcome);
     subscription.look(this);
   }
 

@@ -1,7 +1,7 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.subscription.MessageStatus.Reason;
+import io.blipmq.core.port.Outcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -23,10 +23,10 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
       return settled();
     }
     if (message != null && !cursor.subscription.wants(cursor, message)) {
-      return new MessageStatus.Passed(Reason.FILTERED);
+      return new MessageStatus.Passed(Outcome.FILTERED);
     }
     if (message != null && cursor.brokerTopic().isExpired(message)) {
-      return new MessageStatus.Passed(Reason.EXPIRED);
+      return new MessageStatus.Passed(Outcome.EXPIRED);
     }
     AttemptStore store = cursor.subscription.attempts();
     AttemptStore.Restored restored = store == null ? null : store.peek(cursor, offset);
@@ -87,9 +87,9 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
   }
 
   private MessageStatus settled() {
-    Reason reason = cursor.whyPassedOver(offset);
+    Outcome reason = cursor.whyPassedOver(offset);
     if (reason == null && message != null && !cursor.subscription.wants(cursor, message)) {
-      reason = Reason.FILTERED;
+      reason = Outcome.FILTERED;
     }
     return reason == null ? new MessageStatus.Acknowledged() : new MessageStatus.Passed(reason);
   }

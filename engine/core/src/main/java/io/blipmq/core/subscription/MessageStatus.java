@@ -1,5 +1,6 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.core.port.Outcome;
 import java.time.Duration;
 
 /** The status of a message in a subscription. */
@@ -44,31 +45,5 @@ public sealed interface MessageStatus {
   record Acknowledged() implements MessageStatus {}
 
   /** The message was settled without an acknowledgement. */
-  record Passed(Reason reason) implements MessageStatus {}
-
-  /** Why a message was settled without an acknowledgement. */
-  enum Reason {
-    /** Its TTL was over. */
-    EXPIRED,
-    /** The overflow policy dropped it, because the backlog had reached its capacity. */
-    CAPACITY,
-    /** The topic's retention deleted it first. */
-    RETENTION,
-    /** It was not journaled, and was evicted from memory. */
-    MEMORY,
-    /** The log could not read it any more. */
-    DAMAGE,
-    /** A consumer has rejected it. */
-    REJECTED,
-    /** It has used up its attempts. */
-    RETRIES,
-    /** The filter did not let it through, or it was for another group. */
-    FILTERED,
-    /** The subscription started at a later offset. */
-    BEFORE_START,
-    /** A seek moved the subscription past it. */
-    SKIPPED,
-    /** The reason is unknown: it was settled before a restart, or too long ago. */
-    FORGOTTEN
-  }
+  record Passed(Outcome reason) implements MessageStatus {}
 }

@@ -1,6 +1,6 @@
 package io.blipmq.core.subscription;
 
-import io.blipmq.core.topic.DropReason;
+import io.blipmq.core.port.Outcome;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
@@ -20,10 +20,10 @@ final class PassedOver {
   /** Ranges below this offset may have been forgotten. */
   private long forgottenTo;
 
-  private record Stretch(long from, long to, MessageStatus.Reason reason) {}
+  private record Stretch(long from, long to, Outcome reason) {}
 
   /** Adds a range of offsets. The end is exclusive. */
-  void add(long from, long to, MessageStatus.Reason reason) {
+  void add(long from, long to, Outcome reason) {
     Stretch last = stretches.peekLast();
     if (last != null && last.reason() == reason && last.to() == from) {
       stretches.removeLast();
@@ -37,7 +37,7 @@ final class PassedOver {
   }
 
   /** Returns why an offset was skipped; null if it was not, or if that has been forgotten. */
-  MessageStatus.@Nullable Reason reason(long offset) {
+  @Nullable Outcome reason(long offset) {
     for (Stretch stretch : stretches) {
       if (offset >= stretch.from() && offset < stretch.to()) {
         return stretch.reason();
@@ -51,16 +51,5 @@ final class PassedOver {
    */
   boolean isSureOf(long offset) {
     return offset >= forgottenTo;
-  }
-
-  static MessageStatus.Reason of(DropReason reason) {
-    return switch (reason) {
-      case CAPACITY -> MessageStatus.Reason.CAPACITY;
-      case RETENTION -> MessageStatus.Reason.RETENTION;
-      case MEMORY -> MessageStatus.Reason.MEMORY;
-      case EXPIRED -> MessageStatus.Reason.EXPIRED;
-      case UNREAD -> MessageStatus.Reason.RETENTION;
-      case DAMAGE -> MessageStatus.Reason.DAMAGE;
-    };
   }
 }

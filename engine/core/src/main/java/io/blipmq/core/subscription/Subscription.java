@@ -11,6 +11,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.Outcome;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
@@ -687,7 +688,7 @@ public final class Subscription {
 
   /** Settles a range of offsets that the cursor has not read. The end is exclusive. */
   public void settleAhead(Partition partition, long from, long to) {
-    lock.run(() -> cursors.require(partition).settleAhead(from, to));
+    lock.run(() -> cursors.require(partition).settleAhead(from, to, Outcome.ACKNOWLEDGED));
   }
 
   /**
@@ -695,9 +696,14 @@ public final class Subscription {
    * retry. The end is exclusive. Returns how many were not settled before.
    */
   public long discard(Partition partition, long from, long to) {
+    return discard(partition, from, to, Outcome.DISCARDED);
+  }
+
+  /** Like {@link #discard(Partition, long, long)}, with another outcome. */
+  public long discard(Partition partition, long from, long to, Outcome outcome) {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
-      return cursor == null ? 0L : cursor.discard(from, to);
+      return cursor == null ? 0L : cursor.discard(from, to, outcome);
     });
   }
 

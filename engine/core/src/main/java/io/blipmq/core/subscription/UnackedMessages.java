@@ -2,6 +2,7 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.port.Outcome;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -88,7 +89,7 @@ final class UnackedMessages {
     subscription.answered();
     cursor.counters.acknowledged += to - from;
     memory.releaseRun(to - from, messageBytes);
-    cursor.settleOffsets(from, to);
+    cursor.end(from, to, Outcome.ACKNOWLEDGED);
     resumeIfFull();
   }
 
@@ -235,8 +236,8 @@ final class UnackedMessages {
       }
       remove(best);
       if (!settled) {
-        cursor.expired(best.offset);
-        settle(best);
+        cursor.countExpired();
+        settle(best, Outcome.EXPIRED);
       }
     }
   }
@@ -283,7 +284,7 @@ final class UnackedMessages {
     }
     unacked.released = false;
     if (qos == QoS.AT_MOST_ONCE) {
-      settle(unacked);
+      settle(unacked, Outcome.ACKNOWLEDGED);
     } else {
       markInFlight(unacked, consumer);
     }
@@ -320,12 +321,12 @@ final class UnackedMessages {
       return false;
     }
     if (cursor.brokerTopic().isExpired(message)) {
-      cursor.expired(offset);
-      cursor.discard(offset, offset + 1);
+      cursor.countExpired();
+      cursor.discard(offset, offset + 1, Outcome.EXPIRED);
       return false;
     }
     if (unacked == null && !cursor.wants(offset, message)) {
-      cursor.discard(offset, offset + 1);
+      cursor.discard(offset, offset + 1, Outcome.FILTERED);
       return false;
     }
     if (unacked == null) {
@@ -562,7 +563,7 @@ final class UnackedMessages {
     subscription.answered();
     withdraw(unacked, true);
     cursor.counters.acknowledged++;
-    settle(unacked);
+    settle(unacked, Outcome.ACKNOWLEDGED);
   }
 
   /** Acknowledges a message whose deadline has passed, if no consumer has it; false otherwise. */
@@ -710,7 +711,7 @@ final class UnackedMessages {
 
   private void makePending(UnackedMessage unacked) {
     if (isPurged(unacked)) {
-      settle(unacked);
+      settle(unacked, Outcome.PURGED);
       return;
     }
     unacked.state = UnackedMessage.State.PENDING;
@@ -732,7 +733,7 @@ final class UnackedMessages {
     }
   }
 
-  private void settle(UnackedMessage unacked) {
+  private void settle(UnackedMessage unacked, Outcome outcome) {
     if (unacked.delivered) {
       unsettled.remove(unacked.offset);
     }
@@ -742,9 +743,9 @@ final class UnackedMessages {
     memory.release(unacked);
     unacked.state = UnackedMessage.State.SETTLED;
     if (leaveAhead(unacked)) {
-      cursor.settleAhead(unacked.offset, unacked.offset + 1);
+      cursor.settleAhead(unacked.offset, unacked.offset + 1, outcome);
     } else {
-      cursor.settleOffset(unacked.offset);
+      cursor.end(unacked.offset, unacked.offset + 1, outcome);
     }
     if (unacked.isSuspect()) {
       subscription.suspectLeftQueue();
@@ -775,16 +776,16 @@ final class UnackedMessages {
    *
    * @param inFlight whether to settle the entries in flight too
    */
-  void settleBefore(long offset, boolean inFlight) {
+  void settleBefore(long offset, boolean inFlight, Outcome outcome) {
     for (UnackedMessage unacked : expanded().between(Long.MIN_VALUE, offset - 1)) {
       boolean delivered = unacked.state == UnackedMessage.State.IN_FLIGHT;
       if (unacked.state != UnackedMessage.State.DEAD && (inFlight || !delivered)) {
         withdraw(unacked, false);
-        settle(unacked);
+        settle(unacked, outcome);
       }
     }
     while (!held.isEmpty() && held.getFirst().offset < offset) {
-      settle(held.removeFirst());
+      settle(held.removeFirst(), outcome);
     }
     List<UnackedMessage> parked = new ArrayList<>();
     lanes.forEachPending(unacked -> {
@@ -794,14 +795,14 @@ final class UnackedMessages {
     });
     for (UnackedMessage unacked : parked) {
       lanes.leave(unacked, false);
-      settle(unacked);
+      settle(unacked, outcome);
     }
   }
 
   /**
    * Settles a range, whoever holds its entries; returns how many there were. The end is exclusive.
    */
-  long discard(long from, long to) {
+  long discard(long from, long to, Outcome outcome) {
     long count = 0;
     List<UnackedMessage> found = new ArrayList<>();
     for (long offset = from; offset < Math.min(to, cursor.position()); offset++) {
@@ -816,7 +817,7 @@ final class UnackedMessages {
         if (!held.remove(unacked)) {
           withdraw(unacked, false);
         }
-        settle(unacked);
+        settle(unacked, outcome);
         count++;
       }
     }
@@ -869,11 +870,7 @@ final class UnackedMessages {
     boolean often =
         unacked.failures() > subscription.settings().maxRetries()
             || (unacked.isSuspect() && hasKilledTooMany(unacked));
-    cursor.passedOver(
-        unacked.offset,
-        unacked.offset + 1,
-        often ? MessageStatus.Reason.RETRIES : MessageStatus.Reason.REJECTED);
-    settle(unacked);
+    settle(unacked, often ? Outcome.RETRIES : Outcome.REJECTED);
   }
 
   /** Keeps an entry for another attempt, because the dead-letter topic has refused it. */

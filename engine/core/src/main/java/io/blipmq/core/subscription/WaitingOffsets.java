@@ -1,5 +1,6 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.core.port.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -50,7 +51,7 @@ record WaitingOffsets(Cursor cursor) {
     List<Long> ranges = ranges(from, to);
     long count = 0;
     for (int i = 0; i < ranges.size(); i += 2) {
-      count += cursor.discard(ranges.get(i), ranges.get(i + 1));
+      count += cursor.discard(ranges.get(i), ranges.get(i + 1), Outcome.DISCARDED);
     }
     return count;
   }
