@@ -4,6 +4,9 @@ import com.sun.net.httpserver.HttpServer;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Job;
+import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
@@ -86,6 +89,13 @@ final class Behaviours {
     programs.put("an unused automatic topic", on(folder, shortHistory, Behaviours::unusedTopic));
     programs.put(
         "the first offset of a new topic", on(folder, shortHistory, Behaviours::newTopics));
+    programs.put("the scripts of Logstash and KEDA", on(folder, Behaviours::knownScripts));
+    programs.put("a value moved back to its list", on(folder, Behaviours::movedBack));
+    programs.put(
+        "a value moved back to its list, with redis.exact",
+        on(folder, Map.of("BLIPMQ_REDIS_EXACT", "true"), Behaviours::movedBack));
+    programs.put("the preset for jobs", on(folder, Behaviours::jobsPreset));
+    programs.put("the states and the result of a job", on(folder, Behaviours::jobStates));
     List<Facts> outcomes = new ArrayList<>();
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       var futures = threads.invokeAll(programs.values(), 2, TimeUnit.MINUTES).iterator();
@@ -137,6 +147,50 @@ final class Behaviours {
   private String argumentFile() throws Exception {
     Path options = Files.writeString(folder.resolve("options"), "--key\ncustomer-7\n");
     return succeeds("blipmq pub orders hats @" + options);
+  }
+
+  private String knownScripts() throws Exception {
+    return redisReplies(
+        "RPUSH logs a b c",
+        "EVALSHA f024d38f3b8ceec15a07369746e81089c1f100a0 1 logs",
+        "EVALSHA b9af23c13eeefc2ae7a9375fe3d3645e2e9c9fc8 1 logs 1",
+        "EVALSHA 249269d94f90c85be8630a56564ef51c1b3b851b 1 logs",
+        "EVALSHA 3236c446d3b876265fe40ac665cb6dc17e6242b0 1 logs 1");
+  }
+
+  private String movedBack() throws Exception {
+    return redisReplies(
+        "RPUSH jobs a b c",
+        "LMOVE jobs working LEFT RIGHT",
+        "LMOVE working jobs LEFT RIGHT",
+        "LRANGE jobs 0 -1");
+  }
+
+  private String redisReplies(String... commands) throws Exception {
+    List<String> replies = new ArrayList<>();
+    for (String command : commands) {
+      replies.addAll(session.run("redis " + command).facts());
+    }
+    return String.join("; ", replies);
+  }
+
+  private String jobsPreset() {
+    client.topic("mail").subscribe(GROUP).close();
+    client.admin().alterGroup("mail", "workers", GroupSettings.jobs());
+    return client.admin().groupSettings("mail", "workers").toString();
+  }
+
+  private String jobStates() throws Exception {
+    try (Consumer worker = client.topic("mail").subscribe(GROUP)) {
+      Job later = client.enqueue("mail", Message.builder("b").delay(Duration.ofDays(1)).build());
+      Job job = client.enqueue("mail", Message.builder("a").keepResult().build());
+      Delivery delivery = worker.receive();
+      String before = later.status().state() + ", " + job.status().state();
+      client.reply(delivery, Message.of("sent")).join();
+      worker.ack(delivery);
+      JobStatus end = job.await(PATIENCE);
+      return before + ", " + end.state() + " with " + end.result().orElseThrow().text();
+    }
   }
 
   private String succeeds(String step) throws Exception {

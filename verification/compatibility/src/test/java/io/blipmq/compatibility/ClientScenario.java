@@ -57,6 +57,7 @@ final class ClientScenario {
       settle(client.topic("orders"));
       route(client);
       administer(client);
+      runJobs(client);
     }
   }
 
@@ -163,6 +164,21 @@ final class ClientScenario {
     admin.explain("orders", "billing");
     admin.explainMessage("orders", 0, 1);
     admin.explainMemory();
+  }
+
+  private static void runJobs(BlipMQ client) throws InterruptedException {
+    Admin admin = client.admin();
+    client.topics().create("mail", TopicOptions.defaults());
+    try (var worker = client.topic("mail").subscribe("workers")) {
+      admin.alterGroup("mail", "workers", GroupSettings.jobs());
+      client.topic("mail").publish(message("welcome").build());
+      Delivery job = expect("welcome", worker.receive());
+      admin.jobStatus("mail", job.jobId(), "workers");
+      worker.settle(new Settlement.Accept(List.of(job))).join();
+      admin.jobStatus("mail", job.jobId(), "workers");
+    }
+    admin.schedules().declare(Schedule.of("rare", "0 0 * FEB MON#5", "jobs", Message.of("tick")));
+    admin.schedules().runNow("rare");
   }
 
   private static void refused(Callable<?> request) throws Exception {
