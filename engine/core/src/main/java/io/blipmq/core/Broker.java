@@ -29,6 +29,7 @@ import io.blipmq.core.registry.RegistryConfig;
 import io.blipmq.core.registry.RetryingLog;
 import io.blipmq.core.registry.SubscriptionRegistry;
 import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.result.TopicObservers;
 import io.blipmq.core.schedule.Scheduler;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
@@ -100,6 +101,7 @@ public final class Broker implements AutoCloseable {
             new AtomicReference<>(List.of()),
             new TrafficCounters(0, environment.nanos().getAsLong()),
             new ArrivalClock(environment.wall().millis()),
+            new TopicObservers(),
             this::reclaimMemory);
     this.registry =
         new Registry(
@@ -148,6 +150,7 @@ public final class Broker implements AutoCloseable {
 
   private void reclaimMemory() {
     maintenance.reclaim();
+    explainer.finder().reclaim();
   }
 
   private void noteActivity() {

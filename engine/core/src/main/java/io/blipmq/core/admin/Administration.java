@@ -524,7 +524,13 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
 
   @Override
   public JobStatus jobStatus(String topic, String id, String group) {
-    return new JobLookup(registry, shared.explainer().finder(), caller, topic, JobId.parse(id))
+    return new JobLookup(
+            registry,
+            shared.explainer().finder(),
+            caller,
+            topic,
+            JobId.parse(id),
+            (partition, offset) -> {})
         .status(group);
   }
 

@@ -24,6 +24,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +33,16 @@ import org.jspecify.annotations.Nullable;
  * Works out one job's status from what the broker stores anyway: the delayed messages, the groups'
  * positions, the dead letters and the replies. The answer therefore holds after a restart. For
  * threads that may wait for the log.
+ *
+ * @param located receives each position of the job before its state there is read
  */
-record JobLookup(Registry registry, MessageFinder finder, Caller caller, String topic, JobId id) {
+record JobLookup(
+    Registry registry,
+    MessageFinder finder,
+    Caller caller,
+    String topic,
+    JobId id,
+    ObjLongConsumer<Partition> located) {
   /** Clients set creation times, so a result can look this much older than its job. */
   private static final long CLOCK_SKEW_MILLIS = 3_600_000;
 
@@ -112,6 +121,7 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
 
   private JobStatus stored(
       Partition partition, long offset, @Nullable Message message, String group) {
+    located.accept(partition, offset);
     List<Subscription> groups =
         registry.locked(() ->
             registry.subscriptions().reading(topic).stream()
@@ -239,7 +249,10 @@ record JobLookup(Registry registry, MessageFinder finder, Caller caller, String 
                 && copy.createdMillis() >= died;
     return newest(origin.topic(), died, Kind.JOB, JobId.fingerprint(letter.message()), isCopy)
         .filter(copy -> copy.partition().index() != origin.index() || copy.offset() > offset)
-        .flatMap(copy -> inGroup(group, copy.partition(), copy.offset(), copy.message()));
+        .flatMap(copy -> {
+          located.accept(copy.partition(), copy.offset());
+          return inGroup(group, copy.partition(), copy.offset(), copy.message());
+        });
   }
 
   /**

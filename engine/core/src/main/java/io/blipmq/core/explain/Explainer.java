@@ -28,7 +28,7 @@ public final class Explainer {
   /** Creates an explainer. The view's collections must reflect later changes of the engine. */
   public Explainer(EngineView engine) {
     this.engine = engine;
-    this.finder = new MessageFinder(engine.services().budget());
+    this.finder = new MessageFinder(engine.services());
     checks =
         new CopyOnWriteArrayList<>(
             List.of(

@@ -3,6 +3,7 @@ package io.blipmq.core.topic;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.result.TopicObservers;
 import io.blipmq.core.timer.EngineClock;
 import io.blipmq.core.timer.TimerWheel;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param pins the partitions that keep segments of the log from being deleted
  * @param tally the broker's delivery and drop counters
  * @param arrivals orders publications across partitions
+ * @param observers wakes the callers that wait for a job or a key
  * @param reclaim releases unused memory; called when the budget is used up
  */
 public record EngineServices(
@@ -30,6 +32,7 @@ public record EngineServices(
     AtomicReference<List<LogNeeds.Pin>> pins,
     TrafficCounters tally,
     ArrivalClock arrivals,
+    TopicObservers observers,
     Runnable reclaim) {
 
   /** The monotonic clock, in nanoseconds. */

@@ -217,10 +217,16 @@ public final class Partition {
   /** Wakes the waiting readers after new messages have become visible. */
   void appended() {
     waitingReaders.wakeAll();
+    services.observers().appended(topic.name());
     if (chain.rolled()) {
       // Retiring a chunk that has just begun would keep the chunks of a busy topic small.
       tend(services.budget().pressure(), false);
     }
+  }
+
+  /** Wakes the callers that wait for a job in a range of offsets. The end is exclusive. */
+  public void settled(long from, long to) {
+    services.observers().settled(topic.name(), index, from, to);
   }
 
   /** Whether publishers wait for room. */

@@ -1,0 +1,185 @@
+package io.blipmq.core.explain;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.explain.MessageFinder.Kind;
+import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.MessageScan;
+import io.blipmq.core.topic.Partition;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+
+/**
+ * Maps hashes of messages to their offsets. For any thread that may wait for the log.
+ *
+ * <p>Publishing pays nothing for the index, and nothing is stored. A search indexes the messages
+ * that it passes, from the newest backwards, in one {@link HashBlock} for each 65,536 offsets.
+ * Later searches read only new messages.
+ *
+ * <p>The blocks take at most an eighth of the memory limit. A block that does not fit displaces an
+ * idle one, or one that is further from the end of its partition; otherwise it is discarded after
+ * the search. So a scan of old messages cannot evict the index of recent ones.
+ *
+ * <p>An entry's lock is held while its messages are read. The index's monitor guards the map and
+ * the accounting, and is never held while waiting.
+ */
+final class HashIndex {
+  private static final int MEMORY_SHARE = 8;
+  private static final int ENTRY_BYTES = 320;
+  private static final int MIN_READ_OFFSETS = 256;
+  private static final long IDLE_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private final MemoryBudget budget;
+
+  /** Ordered by last use, oldest first. */
+  private final Map<Key, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+
+  private long bytes;
+
+  private record Key(int topic, int partition, long base, Kind kind) {}
+
+  private static final class Entry {
+    final ReentrantLock lock = new ReentrantLock();
+    final Key key;
+    final HashBlock block;
+    long chargedBytes;
+    long usedNanos;
+
+    /** How many newer blocks the partition had at the last use. */
+    long depth;
+
+    Entry(Key key, long end) {
+      this.key = key;
+      this.block = new HashBlock(end);
+    }
+  }
+
+  private final LongSupplier nanos;
+
+  HashIndex(MemoryBudget budget, LongSupplier nanos) {
+    this.budget = budget;
+    this.nanos = nanos;
+  }
+
+  /**
+   * Reads the offsets from {@code from} on that may have a hash, newest first, until one yields a
+   * value.
+   */
+  <T> Optional<T> search(
+      Partition partition, long from, Kind kind, long hash, LongFunction<Optional<T>> read) {
+    long now = nanos.getAsLong();
+    long end = partition.visible();
+    for (int depth = 0; end > from; depth++) {
+      long base = (end - 1) & -HashBlock.MAX_OFFSETS;
+      long lowest = Math.max(from, base);
+      Entry entry =
+          use(new Key(partition.topic().id(), partition.index(), base, kind), end, depth, now);
+      for (long at = previous(entry, partition, fold(hash), lowest, end);
+          at >= lowest;
+          at = previous(entry, partition, fold(hash), lowest, at)) {
+        Optional<T> found = read.apply(at);
+        if (found.isPresent()) {
+          return found;
+        }
+      }
+      end = base;
+    }
+    return Optional.empty();
+  }
+
+  private long previous(Entry entry, Partition partition, int hash, long lowest, long before) {
+    HashBlock block = entry.block;
+    entry.lock.lock();
+    try {
+      if (block.end() < before) {
+        block.append(hashes(partition, entry.key.kind(), block.end(), before));
+      }
+      long found = block.previous(hash, before);
+      while (found < 0 && block.first() > lowest) {
+        // Doubling the range keeps the cost of rebuilding the block linear.
+        long more = Math.max(MIN_READ_OFFSETS, block.end() - block.first());
+        long from = Math.max(entry.key.base(), block.first() - more);
+        block.prepend(hashes(partition, entry.key.kind(), from, block.first()));
+        found = block.previous(hash, before);
+      }
+      return found;
+    } finally {
+      charge(entry, block.bytes() + ENTRY_BYTES);
+      entry.lock.unlock();
+    }
+  }
+
+  private static int[] hashes(Partition partition, Kind kind, long from, long to) {
+    int[] hashes = new int[(int) (to - from)];
+    ToLongFunction<Message> hash = kind.hash();
+    var ignored =
+        MessageScan.run(
+            partition,
+            from,
+            to,
+            (offset, message) -> {
+              hashes[(int) (offset - from)] = fold(hash.applyAsLong(message));
+              return true;
+            });
+    return hashes;
+  }
+
+  private static int fold(long hash) {
+    return (int) hash == HashBlock.NONE ? 1 : (int) hash;
+  }
+
+  private synchronized Entry use(Key key, long end, int depth, long now) {
+    Entry entry = entries.computeIfAbsent(key, absent -> new Entry(absent, end));
+    entry.depth = depth;
+    entry.usedNanos = now;
+    return entry;
+  }
+
+  private synchronized void charge(Entry entry, long total) {
+    long more = total - entry.chargedBytes;
+    if (more == 0 || !entry.equals(entries.get(entry.key))) {
+      return;
+    }
+    while (bytes + more > budget.limitBytes() / MEMORY_SHARE || !budget.tryTake(more)) {
+      Entry victim = victimFor(entry);
+      entries.remove(victim.key);
+      bytes -= victim.chargedBytes;
+      budget.release(victim.chargedBytes);
+      if (victim.equals(entry)) {
+        return;
+      }
+    }
+    bytes += more;
+    entry.chargedBytes = total;
+  }
+
+  private Entry victimFor(Entry growing) {
+    Entry deepest = growing;
+    for (Entry other : entries.values()) {
+      if (growing.usedNanos - other.usedNanos > IDLE_NANOS) {
+        return other;
+      }
+      deepest = other.depth > deepest.depth ? other : deepest;
+    }
+    return deepest;
+  }
+
+  /** Releases all blocks if the memory is nearly full. */
+  synchronized void reclaim() {
+    if (budget.pressure() != MemoryPressure.NONE) {
+      entries.clear();
+      budget.release(bytes);
+      bytes = 0;
+    }
+  }
+
+  synchronized long bytes() {
+    return bytes;
+  }
+}

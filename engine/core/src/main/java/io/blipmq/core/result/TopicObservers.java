@@ -1,0 +1,46 @@
+package io.blipmq.core.result;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Reports appends and settlements to the callers that wait for them. Topics are observed by name,
+ * so they need not exist yet. Any thread.
+ */
+public final class TopicObservers {
+  private final Map<String, Observer> observers = new ConcurrentHashMap<>();
+
+  /** Called on any thread, possibly under a subscription's lock. Must not block. */
+  public interface Observer {
+    /** New messages have become visible. */
+    void appended();
+
+    /** A group has settled a range of offsets. The end is exclusive. */
+    void settled(int partition, long from, long to);
+  }
+
+  /** Sets a topic's only observer. */
+  public void put(String topic, Observer observer) {
+    observers.put(topic, observer);
+  }
+
+  public void remove(String topic) {
+    observers.remove(topic);
+  }
+
+  /** Calls {@link Observer#appended} if the topic is observed. */
+  public void appended(String topic) {
+    Observer observer = observers.get(topic);
+    if (observer != null) {
+      observer.appended();
+    }
+  }
+
+  /** Calls {@link Observer#settled} if the topic is observed. */
+  public void settled(String topic, int partition, long from, long to) {
+    Observer observer = observers.get(topic);
+    if (observer != null) {
+      observer.settled(partition, from, to);
+    }
+  }
+}
