@@ -10,6 +10,7 @@ import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.access.BrokerAccess;
+import io.blipmq.core.access.ProtocolState;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.Caller;
 import io.blipmq.core.admin.TopicListing;
@@ -198,6 +199,11 @@ public final class Broker implements AutoCloseable {
   /** Returns a view of the broker that checks this caller's permissions. */
   public BrokerAccess access(Caller caller) {
     return new BrokerAccess(registry, admin, caller);
+  }
+
+  /** Returns the protocols' own tables, sessions and system topics. */
+  public ProtocolState protocolState() {
+    return new ProtocolState(registry);
   }
 
   // ---- topics

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.access.Completion;
 import io.blipmq.core.admin.AuditEvent;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -92,6 +94,30 @@ final class KeyspaceTest {
     public void audit(AuditEvent event, @Nullable BlipException failure) {
       audited.add(event);
     }
+  }
+
+  @Test
+  void filtersAndRetainedMessagesNeedThePermissionToRead() {
+    var filters = engine.broker.access(stranger).filters();
+    var consumer = filters.subscribe(Optional.empty(), SubscribeOptions.unnamed(), () -> {});
+    assertRefused(
+        () -> filters.add(consumer, "t"),
+        () -> filters.restore(consumer, "t"),
+        () -> filters.retained("t"),
+        () -> filters.retainedTopics("#"),
+        () -> filters.findTopic("t"));
+  }
+
+  @Test
+  void protocolsReachOnlyTheirOwnState() {
+    engine.broker.subscribe("t", SubscribeOptions.group("g"), () -> {}).close();
+    var state = engine.broker.protocolState();
+    assertRefused(
+        () -> state.table("api-keys"),
+        () -> state.table("mqtt/retained"),
+        () -> state.systemTopic("t"),
+        () -> state.deleteQueue("t", "g"),
+        () -> state.trimQueue("t", "g", 0));
   }
 
   private static void assertRefused(ThrowingCallable... calls) {

@@ -62,29 +62,12 @@ final class ArchitectureTest {
           "logHealth",
           "mostDurable",
           "options",
+          "protocolState",
           "schedule",
           "sizeLimit",
           "stats",
-          "table",
           "topics",
           "unsubscribe");
-
-  /** The other methods, with the only classes that may call them. */
-  private static final Map<String, List<String>> RESTRICTED_BROKER_METHODS =
-      Map.of(
-          // The broker publishes to its own topics.
-          "ownTopic", List.of("connection.Audit", "mqtt.SystemTopics"),
-          // The broker trims the queues of absent clients.
-          "subscribe", List.of("mqtt.Consumers"),
-          // A restored session keeps filters that are now denied, so MQTT checks each delivery.
-          "subscribeToFilters", List.of("mqtt.Consumers"),
-          "addFilter", List.of("mqtt.DeliveryFlow"),
-          // Cleaning up after a session needs no permission.
-          "removeFilter", List.of("mqtt.DeliveryFlow", "mqtt.Sessions"),
-          "deleteGroup", List.of("mqtt.Sessions", "mqtt.SharedGroups"),
-          // These only read. MQTT checks each retained message when it is delivered.
-          "retained", List.of("mqtt.RetainedFlow", "mqtt.SystemTopics"),
-          "findTopic", List.of("mqtt.RetainedFlow"));
 
   @Test
   void noTwoPackagesImportEachOther() {
@@ -151,7 +134,12 @@ final class ArchitectureTest {
       }
     }
     callers.values().removeIf(List::isEmpty);
-    assertThat(callers).isEqualTo(new TreeMap<>(RESTRICTED_BROKER_METHODS));
+    assertThat(callers).isEmpty();
+    // A stored session keeps filters that are now denied, so its flow checks each delivery.
+    assertThat(gatewayClassesThatCall("io.blipmq.core.access.FilterAccess.restore("))
+        .containsExactly("mqtt.DeliveryFlow");
+    assertThat(gatewayClassesThatCall("io.blipmq.core.access.FilterAccess.subscribe("))
+        .containsExactly("mqtt.Consumers");
   }
 
   /** The engine audits each change, through the caller that a protocol has given it. */

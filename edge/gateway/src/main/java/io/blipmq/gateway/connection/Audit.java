@@ -73,7 +73,11 @@ public record Audit(Supplier<Broker> broker) {
 
   private void publish(Message event) {
     try {
-      broker.get().ownTopic(TOPIC).publish(Publication.of(List.of(event)), new Published());
+      broker
+          .get()
+          .protocolState()
+          .systemTopic(TOPIC)
+          .publish(Publication.of(List.of(event)), new Published());
     } catch (BlipException e) {
       notPublished(String.valueOf(e.getMessage()));
     }

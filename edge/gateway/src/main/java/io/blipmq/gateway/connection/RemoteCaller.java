@@ -43,6 +43,11 @@ public record RemoteCaller(Access access, Audit audit, @Nullable ClientConnectio
   }
 
   @Override
+  public void checkSubscribeFiltered(String pattern) {
+    access.subscribeFiltered(pattern);
+  }
+
+  @Override
   public void checkPublish(String topic) {
     access.publish(topic);
   }

@@ -2,7 +2,6 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.subscription.ConsumerState;
 import java.util.Optional;
@@ -17,17 +16,12 @@ final class Consumers {
   /**
    * Creates the consumer of a session's own filters. It is named only if the session is persistent.
    */
-  static ConsumerState ofSet(Broker broker, Optional<String> clientId, Runnable ready) {
-    return withoutDeadline(broker.subscribeToFilters(clientId, SubscribeOptions.unnamed(), ready));
+  static ConsumerState ofSet(Peer peer, Optional<String> clientId, Runnable ready) {
+    return withoutDeadline(peer.filters().subscribe(clientId, SubscribeOptions.unnamed(), ready));
   }
 
   /** Creates a group's consumer. A new group starts at latest, as MQTT clients expect. */
   static ConsumerState ofGroup(BrokerAccess broker, String pattern, String group, Runnable ready) {
-    return withoutDeadline(broker.subscribe(pattern, groupOptions(group), ready));
-  }
-
-  /** Creates a group's consumer for the broker itself, which checks no permission. */
-  static ConsumerState ofGroup(Broker broker, String pattern, String group, Runnable ready) {
     return withoutDeadline(broker.subscribe(pattern, groupOptions(group), ready));
   }
 

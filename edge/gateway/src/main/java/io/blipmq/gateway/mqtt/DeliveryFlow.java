@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,25 +77,25 @@ final class DeliveryFlow {
   private void removeUnneeded(ConsumerState consumer, Collection<String> held) {
     for (String filter : held) {
       if (!filters.needs(filter)) {
-        peer.services().broker().removeFilter(consumer, filter);
+        peer.filters().remove(consumer, filter);
       }
     }
   }
 
   private void resume(GrantedSubscription granted) {
     if (!granted.shared()) {
-      follow(granted.filter());
+      follow(granted.filter(), peer.filters()::restore);
     } else if (!groups.containsKey(granted.filter())
         && peer.access().subscribes(granted.pattern())) {
       add(granted);
     }
   }
 
-  private void follow(String filter) {
+  private void follow(String filter, BiConsumer<ConsumerState, String> add) {
     ConsumerState consumer = set().consumer();
     List<String> parts = filters.of(filter);
     try {
-      parts.forEach(part -> peer.services().broker().addFilter(consumer, part));
+      parts.forEach(part -> add.accept(consumer, part));
     } catch (BlipException e) {
       removeUnneeded(consumer, parts);
       throw e;
@@ -133,7 +134,7 @@ final class DeliveryFlow {
     if (feed == null) {
       SessionFeed made = new SessionFeed(this, scheduler, null);
       Optional<String> name = session.persistent ? Optional.of(session.clientId) : Optional.empty();
-      made.start(Consumers.ofSet(peer.services().broker(), name, made::ready));
+      made.start(Consumers.ofSet(peer, name, made::ready));
       feed = made;
       set = made;
     }
@@ -143,7 +144,7 @@ final class DeliveryFlow {
   /** Adds a filter to the session's own consumer, or joins a group. */
   void add(GrantedSubscription granted) {
     if (!granted.shared()) {
-      follow(granted.filter());
+      follow(granted.filter(), peer.filters()::add);
       filters.count(granted.filter(), 1);
       return;
     }

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.mqtt;
 
+import io.blipmq.core.access.FilterAccess;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.ChannelExecutor;
 import io.blipmq.gateway.connection.ClientConnection;
@@ -64,6 +65,10 @@ record Peer(MqttConnection connection, MqttContext hub, Terms terms) {
 
   Access access() {
     return connection.access();
+  }
+
+  FilterAccess filters() {
+    return connection.checkedBroker().filters();
   }
 
   int version() {

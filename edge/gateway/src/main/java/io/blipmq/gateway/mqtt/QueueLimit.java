@@ -1,22 +1,17 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Position;
-import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
-import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.GatewayStats;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * Limits the backlog of each session, and of each group created over MQTT, by dropping its oldest
@@ -79,34 +74,14 @@ final class QueueLimit extends Timeout {
 
   private void drop(Queue queue) {
     if (queue.pattern().isEmpty()) {
-      sessions.whileKept(
-          queue.name(),
-          () -> drop(queue, Consumers.ofSet(broker, Optional.of(queue.name()), () -> {})));
+      sessions.whileKept(queue.name(), () -> trim(queue));
     } else {
-      groups.whileMade(
-          queue.pattern(),
-          queue.name(),
-          () -> drop(queue, Consumers.ofGroup(broker, queue.pattern(), queue.name(), () -> {})));
+      groups.whileMade(queue.pattern(), queue.name(), () -> trim(queue));
     }
   }
 
-  /** Drops from each partition in proportion, down to the limit. Never drops in-flight messages. */
-  private void drop(Queue queue, ConsumerState consumer) {
-    long dropped = 0;
-    try (consumer) {
-      List<Position> positions = consumer.positions();
-      double share = Math.min(1, (double) most / positions.stream().mapToLong(Position::lag).sum());
-      long before = 0;
-      for (Position each : positions) {
-        long kept = (long) ((before + each.lag()) * share) - (long) (before * share);
-        before += each.lag();
-        long first = each.end() - kept;
-        if (first > each.next()) {
-          consumer.settle(new Settlement.Commit(each.topic(), each.partition(), first));
-          dropped += first - each.next();
-        }
-      }
-    }
+  private void trim(Queue queue) {
+    long dropped = broker.protocolState().trimQueue(queue.pattern(), queue.name(), most);
     stats.countQueueDropped(dropped);
     stats.incidents().log(DetailEvent.QUEUE_LIMITED, queue.pattern(), queue.name(), dropped);
     stats

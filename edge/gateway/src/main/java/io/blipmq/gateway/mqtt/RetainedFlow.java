@@ -62,11 +62,7 @@ final class RetainedFlow extends Mailbox.Letter {
     return filter.startsWith("$")
         ? peer.hub().systemTopics().values().keySet().stream()
             .filter(topic -> TopicName.matches(filter, topic))
-        : store().matching(filter, "").map(Map.Entry::getKey);
-  }
-
-  private RetainedStore store() {
-    return peer.services().broker().retained();
+        : peer.filters().retainedTopics(filter);
   }
 
   /** Starts sending the retained messages, after their SUBACK has been written. */
@@ -141,10 +137,13 @@ final class RetainedFlow extends Mailbox.Letter {
 
   /** Sends or defers a topic's retained message; false if this must be retried. */
   private boolean sendCurrent(GrantedSubscription granted, String topic) {
+    if (!peer.access().takes(topic)) {
+      return true;
+    }
     RetainedStore.Value value =
         topic.startsWith("$")
             ? new RetainedStore.Value(peer.hub().systemTopics().values().get(topic), 0, -1, false)
-            : store().value(topic);
+            : peer.filters().retained(topic);
     Message message = value.confirmed();
     ConsumerProgress.Offsets feed = feedOffsets(topic, value.partition());
     if (feed != null) {
@@ -156,7 +155,7 @@ final class RetainedFlow extends Mailbox.Letter {
       }
       if (value.changing() && feed.next() > value.offset() + 1) {
         // Wait: the feed may already have passed a newer value that is about to be confirmed.
-        store().afterNextAnswer(topic, value, wake);
+        peer.filters().afterRetainedChanges(topic, value, wake);
         return false;
       }
     }
@@ -166,7 +165,7 @@ final class RetainedFlow extends Mailbox.Letter {
   /** Returns how far the session's own feed has read a partition; null if it does not read it. */
   private ConsumerProgress.@Nullable Offsets feedOffsets(String topic, int partition) {
     ConsumerState consumer = deliveries.own();
-    BrokerTopic found = peer.services().broker().findTopic(topic).orElse(null);
+    BrokerTopic found = peer.filters().findTopic(topic).orElse(null);
     return consumer == null || found == null
         ? null
         : new ConsumerProgress(consumer).in(found, partition).orElse(null);

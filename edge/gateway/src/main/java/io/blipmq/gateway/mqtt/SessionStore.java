@@ -35,10 +35,10 @@ final class SessionStore {
   private final Table outgoing;
 
   SessionStore(Broker broker) {
-    sessions = broker.table("mqtt/sessions");
-    subscriptions = broker.table("mqtt/subscriptions");
-    incoming = broker.table("mqtt/incoming");
-    outgoing = broker.table("mqtt/outgoing");
+    sessions = broker.protocolState().table("mqtt/sessions");
+    subscriptions = broker.protocolState().table("mqtt/subscriptions");
+    incoming = broker.protocolState().table("mqtt/incoming");
+    outgoing = broker.protocolState().table("mqtt/outgoing");
   }
 
   /**

@@ -13,6 +13,7 @@ import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.BrokerSecret;
 import io.blipmq.gateway.connection.config.MqttConfig;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -67,7 +68,7 @@ final class Sessions {
       SessionStore store,
       SharedGroups groups,
       Wills wills) {
-    this.pseudonyms = new Pseudonyms(services.broker().table("mqtt/pseudonyms"));
+    this.pseudonyms = new Pseudonyms(BrokerSecret.of(services.broker()));
     this.authenticator = services.authenticator();
     this.broker = services.broker();
     this.stats = services.stats();
@@ -268,9 +269,7 @@ final class Sessions {
         }
       }
       if (!filters.isEmpty()) {
-        try (var consumer = Consumers.ofSet(broker, Optional.of(session.clientId), () -> {})) {
-          filters.forEach(filter -> broker.removeFilter(consumer, filter));
-        }
+        broker.protocolState().removeFilters(session.clientId, filters);
       }
     } catch (BlipException.ShuttingDown e) {
       // The session will be suspended after the next restart.
@@ -334,7 +333,7 @@ final class Sessions {
     }
     if (session.persistent) {
       kept(-1);
-      broker.deleteGroup("", session.clientId);
+      broker.protocolState().deleteQueue("", session.clientId);
       removeStored(session);
     }
     session.subscriptions.all().stream()

@@ -2,6 +2,7 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.ProtocolState;
 import io.blipmq.core.explain.Amounts;
 import io.blipmq.core.table.Table;
 import io.blipmq.gateway.connection.Cause;
@@ -24,7 +25,7 @@ final class SharedGroups {
   SharedGroups(Broker broker, Incidents incidents) {
     this.incidents = incidents;
     this.broker = broker;
-    this.made = broker.table("mqtt/shares");
+    this.made = broker.protocolState().table(ProtocolState.SHARED_GROUPS);
   }
 
   /** Adds a session to a group before it attaches. Returns false if it was already a member. */
@@ -44,9 +45,9 @@ final class SharedGroups {
     }
     members.remove(shared.filter());
     if (made.get(shared.filter()) != null) {
-      made.remove(shared.filter(), Table.NOBODY);
       reportWaiting(session, shared);
-      broker.deleteGroup(shared.pattern(), shared.group());
+      broker.protocolState().deleteQueue(shared.pattern(), shared.group());
+      made.remove(shared.filter(), Table.NOBODY);
     }
   }
 

@@ -109,7 +109,8 @@ final class SystemTopics extends Timeout {
     try {
       services
           .broker()
-          .ownTopic(topic)
+          .protocolState()
+          .systemTopic(topic)
           .publish(Publication.of(List.of(value), PERIOD.toNanos()), NOBODY);
     } catch (BlipException e) {
       // There is no room for this update; the next one follows soon.
@@ -124,7 +125,7 @@ final class SystemTopics extends Timeout {
     BrokerStats stats = services.broker().stats();
     GatewayStats gateway = services.stats();
     Sessions.Counts sessions = all.sessions().count();
-    int retained = all.services().broker().retained().count();
+    int retained = all.services().broker().protocolState().retainedCount();
     long stored = retained + services.broker().lag();
     set("version", services.serverName());
     set("uptime", (System.nanoTime() - startedNanos) / 1_000_000_000 + " seconds");

@@ -46,7 +46,7 @@ final class Wills {
   Wills(GatewayServices services) {
     this.services = services;
     this.broker = services.broker();
-    this.table = broker.table("mqtt/wills");
+    this.table = broker.protocolState().table("mqtt/wills");
   }
 
   /**

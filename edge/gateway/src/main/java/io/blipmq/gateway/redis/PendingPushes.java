@@ -66,7 +66,7 @@ final class PendingPushes {
   PendingPushes(GatewayServices services, Function<Arguments, Command> commands) {
     this.services = services;
     this.commands = commands;
-    this.table = services.broker().table(TABLE);
+    this.table = services.broker().protocolState().table(TABLE);
   }
 
   /** Runs the pushes that a crash has left, in the background. Call it before the first store. */

@@ -98,6 +98,11 @@ public final class BrokerAccess {
     return consumer;
   }
 
+  /** Returns the caller's access to sets of filters and retained messages. */
+  public FilterAccess filters() {
+    return new FilterAccess(registry, caller);
+  }
+
   /** Returns a topic's messages by offset, for reading without a group. */
   public TopicLog log(BrokerTopic topic) {
     caller.checkSubscribe(topic.name());

@@ -18,6 +18,11 @@ public interface Caller {
   /** Throws unless the caller may read all topics that a pattern matches. */
   void checkSubscribe(String pattern);
 
+  /** Like {@link #checkSubscribe}, for a subscription whose messages are checked one by one. */
+  default void checkSubscribeFiltered(String pattern) {
+    checkSubscribe(pattern);
+  }
+
   /** Throws unless the caller may publish to a topic. */
   void checkPublish(String topic);
 

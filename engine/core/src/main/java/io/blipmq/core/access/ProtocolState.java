@@ -1,0 +1,142 @@
+package io.blipmq.core.access;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.api.Position;
+import io.blipmq.api.Settlement;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.BrokerTopic;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * The state that the protocols keep in the engine, for upkeep that no client has requested. It
+ * shows no client's messages, and throws {@link BlipException.NotPermitted} for a table, topic or
+ * group that the protocols do not own. Any thread.
+ */
+public final class ProtocolState {
+  /** The groups that MQTT clients created, by their shared filter. */
+  public static final String SHARED_GROUPS = "mqtt/shares";
+
+  private static final Set<String> TABLES =
+      Set.of(
+          SHARED_GROUPS,
+          "mqtt/incoming",
+          "mqtt/outgoing",
+          "mqtt/sessions",
+          "mqtt/subscriptions",
+          "mqtt/wills",
+          "redis/transactions");
+  private static final String SECRET_TABLE = "mqtt/pseudonyms";
+  private static final String SECRET_ROW = "key";
+
+  private final Registry registry;
+
+  public ProtocolState(Registry registry) {
+    this.registry = registry;
+  }
+
+  /** Returns one of the protocols' tables. */
+  public Table table(String name) {
+    requireOwn(TABLES.contains(name), "table " + name);
+    return registry.tables().table(name);
+  }
+
+  /** Returns the broker's random secret, which all nodes share. The first call stores a new one. */
+  public byte[] secret(Supplier<byte[]> random) {
+    Table table = registry.tables().table(SECRET_TABLE);
+    synchronized (table) {
+      Message row = table.get(SECRET_ROW);
+      if (row == null) {
+        row = Message.of(random.get());
+        table.putBack(SECRET_ROW, row, Table.NOBODY);
+      }
+      return row.payload();
+    }
+  }
+
+  /** Returns a topic under {@code $SYS/}; creates it if it is missing. */
+  public BrokerTopic systemTopic(String name) {
+    requireOwn(name.startsWith("$SYS/"), "topic " + name);
+    return registry.ownTopic(name);
+  }
+
+  /** Returns the number of topics that have a retained message. */
+  public int retainedCount() {
+    return registry.tables().retained().count();
+  }
+
+  /** Removes filters from an absent client's session. */
+  public void removeFilters(String session, List<String> filters) {
+    try (ConsumerState consumer = attach("", session)) {
+      for (String filter : filters) {
+        registry.locked(
+            () -> registry.subscriptions().removeFilter(consumer.subscription(), filter));
+      }
+    }
+  }
+
+  /**
+   * Deletes the queue of a session, whose pattern is empty, or of a group in {@link
+   * #SHARED_GROUPS}.
+   */
+  public void deleteQueue(String pattern, String name) {
+    requireOwnQueue(pattern, name);
+    registry.deleteGroup(pattern, name);
+  }
+
+  /**
+   * Drops the oldest messages of a queue as in {@link #deleteQueue}, from each partition in
+   * proportion. Never drops in-flight messages.
+   *
+   * @return the number of dropped messages
+   */
+  public long trimQueue(String pattern, String name, long maxMessages) {
+    requireOwnQueue(pattern, name);
+    long dropped = 0;
+    try (ConsumerState consumer = attach(pattern, name)) {
+      List<Position> positions = consumer.positions();
+      double share =
+          Math.min(1, (double) maxMessages / positions.stream().mapToLong(Position::lag).sum());
+      long before = 0;
+      for (Position each : positions) {
+        long kept = (long) ((before + each.lag()) * share) - (long) (before * share);
+        before += each.lag();
+        long first = each.end() - kept;
+        if (first > each.next()) {
+          consumer.settle(new Settlement.Commit(each.topic(), each.partition(), first));
+          dropped += first - each.next();
+        }
+      }
+    }
+    return dropped;
+  }
+
+  private ConsumerState attach(String pattern, String name) {
+    SubscribeOptions options =
+        pattern.isEmpty()
+            ? SubscribeOptions.unnamed()
+            : SubscribeOptions.group(name).from(new StartPosition.Latest());
+    ConsumerState consumer = registry.subscribe(pattern, Optional.of(name), options, () -> {});
+    consumer.disableDeadline();
+    return consumer;
+  }
+
+  private void requireOwnQueue(String pattern, String name) {
+    requireOwn(
+        pattern.isEmpty() || table(SHARED_GROUPS).get("$share/" + name + "/" + pattern) != null,
+        "group " + name + " of " + pattern);
+  }
+
+  private static void requireOwn(boolean own, String subject) {
+    if (!own) {
+      throw new BlipException.NotPermitted(subject + " does not belong to a protocol");
+    }
+  }
+}
