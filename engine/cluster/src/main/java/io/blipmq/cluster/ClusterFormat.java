@@ -53,6 +53,11 @@ final class ClusterFormat {
     return Math.max(used, reported.orElse(newCluster ? FormatLevel.NEWEST : FormatLevel.OLDEST));
   }
 
+  /** Returns whether every member can read a record as it is. */
+  synchronized boolean supports(LogRecord record) {
+    return FormatLevel.of(record) <= level();
+  }
+
   /** Returns a record of this node's engine in a form that every member can read. */
   LogRecord writable(LogRecord record) {
     if (record instanceof LogRecord.CheckpointBegin) {

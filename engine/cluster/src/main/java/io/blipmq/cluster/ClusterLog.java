@@ -217,6 +217,11 @@ final class ClusterLog implements MessageLog {
   }
 
   @Override
+  public boolean supports(LogRecord record) {
+    return format.supports(record);
+  }
+
+  @Override
   public Durability durability() {
     return Durability.REPLICATED;
   }

@@ -112,6 +112,13 @@ final class FormatRecords {
         new LogRecord.SubscriptionOpened(3, "", "session", ""),
         new LogRecord.FilterAdded(3, "orders/+"),
         new LogRecord.CheckpointEnd(1),
+        new LogRecord.AttemptRows(
+            1,
+            1,
+            1,
+            true,
+            5,
+            List.of(2L, (3L << 32) | 2, 1L << 32, 1_700_000_000_000L, 60_000L, 4L, 1L)),
         new LogRecord.MessageFilterChanged(1, "key == 'größe'"),
         new LogRecord.Settle(1, 1, 1, false, 0, List.of(3L, 4L)),
         new LogRecord.FilterAdded(3, "more/#"),

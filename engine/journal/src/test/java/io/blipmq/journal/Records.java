@@ -32,7 +32,7 @@ final class Records {
   /** Any record. */
   // style: one case for each type of record
   static LogRecord random(RandomGenerator random) {
-    return switch (random.nextInt(26)) {
+    return switch (random.nextInt(27)) {
       case 0 -> delay(random);
       case 1 ->
           new LogRecord.Release(
@@ -93,6 +93,14 @@ final class Records {
           new LogRecord.Stamped(
               random.nextInt(), random.nextInt(), random.nextLong(), random.nextLong());
       case 23 -> new LogRecord.MessageFilterChanged(random.nextInt(), text(random));
+      case 24 ->
+          new LogRecord.AttemptRows(
+              random.nextInt(),
+              random.nextInt(),
+              random.nextInt(),
+              random.nextBoolean(),
+              random.nextLong(),
+              random.longs(7L * random.nextInt(4)).boxed().toList());
       default -> publish(random);
     };
   }

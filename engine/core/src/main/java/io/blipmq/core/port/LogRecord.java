@@ -34,6 +34,9 @@ public sealed interface LogRecord {
     /** The sequence of a message that a schedule has published; no producer can have it. */
     public static final long SCHEDULED = -1;
 
+    /** The topic number under which errors of failed attempts are stored, a partition per group. */
+    public static final int ERRORS = Integer.MIN_VALUE;
+
     /** The header that names the only group to receive a resent dead letter. */
     public static final String ONLY_FOR = "blip-only-for";
 
@@ -119,6 +122,21 @@ public sealed interface LogRecord {
     public Settle(int subscription, int topic, int partition, long floor, List<Long> ranges) {
       this(subscription, topic, partition, true, floor, ranges);
     }
+  }
+
+  /**
+   * The attempts of a group's unsettled messages in a partition. A row replaces earlier rows of its
+   * offset, and ends when that offset is settled.
+   *
+   * @param reset whether all earlier rows of this group and partition end, as after a seek
+   * @param nextError the next offset of the group's partition of {@link Publish#ERRORS}
+   * @param rows {@value #ROW_NUMBERS} numbers for each message, as the journal format describes
+   */
+  record AttemptRows(
+      int subscription, int topic, int partition, boolean reset, long nextError, List<Long> rows)
+      implements LogRecord {
+    /** The length of a row. */
+    public static final int ROW_NUMBERS = 7;
   }
 
   /** How a topic was created, which decides whether it is deleted automatically. */

@@ -51,6 +51,11 @@ public interface MessageLog extends AutoCloseable {
     throw new BlipException.InvalidRequest("this broker's log can't be copied while it runs");
   }
 
+  /** Returns false while a member of the cluster could not read this record. Any thread. */
+  default boolean supports(LogRecord record) {
+    return true;
+  }
+
   /** Returns the durability of a confirmed append under the configured policy. */
   Durability durability();
 

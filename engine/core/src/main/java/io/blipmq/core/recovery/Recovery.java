@@ -113,6 +113,7 @@ public final class Recovery implements MessageLog.Reader {
       case LogRecord.CheckpointBegin begin -> begin(begin);
       case LogRecord.CheckpointEnd ignored -> {}
       case LogRecord.Applied ignored -> {}
+      case LogRecord.AttemptRows ignored -> {}
       case LogRecord.PartitionState state ->
           topics
               .partition(state.topic(), state.partition())

@@ -336,6 +336,11 @@ public final class RetryingLog extends Timeout implements MessageLog {
   }
 
   @Override
+  public boolean supports(LogRecord record) {
+    return log.supports(record);
+  }
+
+  @Override
   public Durability durability() {
     return log.durability();
   }

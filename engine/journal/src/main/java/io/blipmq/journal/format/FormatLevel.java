@@ -49,6 +49,7 @@ public final class FormatLevel {
       case LogRecord.SubscriptionAltered ignored -> SETTINGS;
       case LogRecord.Stamped ignored -> SETTINGS;
       case LogRecord.MessageFilterChanged ignored -> FILTERS;
+      case LogRecord.AttemptRows ignored -> OUTCOMES;
       default -> OLDEST;
     };
   }

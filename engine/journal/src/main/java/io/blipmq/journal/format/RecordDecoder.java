@@ -132,6 +132,7 @@ public final class RecordDecoder {
       case RecordDescriptor.TABLE_REMOVED ->
           new LogRecord.TableRemoved(
               StoredMessageDecoder.text(payload), StoredMessageDecoder.text(payload));
+      case RecordDescriptor.ATTEMPT_ROWS -> attemptRows(payload);
       case RecordDescriptor.HISTORY ->
           new LogRecord.History(
               payload.getInt(), payload.getInt(), payload.getLong(), numbers(payload));
@@ -217,5 +218,21 @@ public final class RecordDecoder {
           "a count of " + count + " with " + payload.remaining() + " bytes left");
     }
     return count;
+  }
+
+  private static LogRecord attemptRows(ByteBuffer payload) throws MalformedRecordException {
+    var record =
+        new LogRecord.AttemptRows(
+            payload.getInt(),
+            payload.getInt(),
+            payload.getInt(),
+            payload.get() != 0,
+            payload.getLong(),
+            numbers(payload));
+    if (record.rows().size() % LogRecord.AttemptRows.ROW_NUMBERS != 0) {
+      throw new MalformedRecordException(
+          record.rows().size() + " numbers do not make whole rows of attempts");
+    }
+    return record;
   }
 }

@@ -70,9 +70,10 @@ public final class RecordDescriptor {
   static final byte SUBSCRIPTION_ALTERED = 31;
   static final byte STAMPED = 32;
   static final byte MESSAGE_FILTER_CHANGED = 33;
+  static final byte ATTEMPT_ROWS = 34;
 
   /** The highest type number. */
-  public static final byte NEWEST_TYPE = MESSAGE_FILTER_CHANGED;
+  public static final byte NEWEST_TYPE = ATTEMPT_ROWS;
 
   /** The highest version of any type's body. */
   public static final byte NEWEST_BODY = 4;

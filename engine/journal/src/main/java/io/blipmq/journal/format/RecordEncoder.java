@@ -75,6 +75,8 @@ public final class RecordEncoder {
               2 * Integer.BYTES + Long.BYTES + listBytes(history.read());
           case LogRecord.ProducerState state -> 2 * Long.BYTES + listBytes(state.stored());
           case LogRecord.Stamped ignored -> 2 * Integer.BYTES + 2 * Long.BYTES;
+          case LogRecord.AttemptRows attempts ->
+              3 * Integer.BYTES + 1 + Long.BYTES + listBytes(attempts.rows());
           case LogRecord.DedupIds known -> listBytes(known.ids());
         };
   }
@@ -183,6 +185,15 @@ public final class RecordEncoder {
               .putLong(applied.index())
               .putInt(applied.count());
       case LogRecord.PartitionState state -> encode(state, target);
+      case LogRecord.AttemptRows attempts -> {
+        begin(RecordDescriptor.ATTEMPT_ROWS, target)
+            .putInt(attempts.subscription())
+            .putInt(attempts.topic())
+            .putInt(attempts.partition())
+            .put((byte) (attempts.reset() ? 1 : 0))
+            .putLong(attempts.nextError());
+        encode(attempts.rows(), target);
+      }
       case LogRecord.History history -> {
         begin(RecordDescriptor.HISTORY, target)
             .putInt(history.topic())

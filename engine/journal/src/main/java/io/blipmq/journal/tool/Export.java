@@ -56,7 +56,9 @@ final class Export implements ScanVisitor {
 
   /** Returns the topic's name, or an empty string if its messages are not wanted. */
   private String wanted(int topic) {
-    return state.liveTopic(topic).filter(visitor::wants).orElse("");
+    return topic == LogRecord.Publish.ERRORS
+        ? ""
+        : state.liveTopic(topic).filter(visitor::wants).orElse("");
   }
 
   @Override

@@ -46,6 +46,7 @@ public final class RecordDescription {
     SUBSCRIPTION_ALTERED,
     STAMPED,
     MESSAGE_FILTER_CHANGED,
+    ATTEMPT_ROWS,
     GAP,
     SYNCED,
     SEGMENTS;
@@ -80,6 +81,11 @@ public final class RecordDescription {
 
   private Type describe(LogRecord record) {
     return switch (record) {
+      case LogRecord.Publish r when r.topic() == LogRecord.Publish.ERRORS -> {
+        String who = subscription(r.partition());
+        with("offset", r.firstOffset());
+        yield holding(r.messages()).as(Type.PUBLISH, "the error of an attempt in %s", who);
+      }
       case LogRecord.Publish r -> {
         long last = r.firstOffset() + r.messages().size() - 1;
         String offsets =
@@ -189,6 +195,12 @@ public final class RecordDescription {
         with("next_offset", r.nextOffset()).with("first_kept", r.firstKept());
         with("memory_bytes", r.bytes()).with("landmarks", r.landmarks());
         yield as(Type.PARTITION_STATE, "the state of %s, in a checkpoint", place);
+      }
+      case LogRecord.AttemptRows r -> {
+        String who = subscription(r.subscription());
+        String place = place(r.topic(), r.partition());
+        with("reset", r.reset()).with("next_error", r.nextError()).with("rows", r.rows());
+        yield as(Type.ATTEMPT_ROWS, "the attempts of %s in %s", who, place);
       }
       case LogRecord.History r -> {
         String place = place(r.topic(), r.partition());

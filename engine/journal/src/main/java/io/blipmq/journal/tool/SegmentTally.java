@@ -22,7 +22,9 @@ final class SegmentTally {
   void add(FoundRecord found) {
     records++;
     switch (found.content()) {
-      case FoundRecord.Content.Stored(LogRecord.Publish publish) -> add(publish.messages());
+      case FoundRecord.Content.Stored(LogRecord.Publish publish)
+          when publish.topic() != LogRecord.Publish.ERRORS ->
+          add(publish.messages());
       case FoundRecord.Content.Stored(LogRecord.Delay delay) -> add(List.of(delay.message()));
       case FoundRecord.Content.Stored(LogRecord.Release release) -> add(List.of(release.message()));
       case FoundRecord.Content.Stored(LogRecord.CheckpointBegin begin) ->
