@@ -176,6 +176,10 @@ final class MemoryLog implements MessageLog {
       case LogRecord.Release release
           when release.topic() == request.topic() && release.partition() == request.partition() ->
           collect(release.offset(), release.message(), request, offsets, messages);
+      case LogRecord.Delay delay
+          when delay.topic() == request.topic()
+              && request.partition() == LogRecord.Delay.PARTITION ->
+          collect(delay.offset(), delay.message(), request, offsets, messages);
       default -> {}
     }
   }

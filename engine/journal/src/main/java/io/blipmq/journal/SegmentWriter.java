@@ -166,6 +166,9 @@ final class SegmentWriter {
     } else if (record instanceof LogRecord.Release release) {
       long offset = release.offset();
       index.stage(release.topic(), release.partition(), offset, offset, position);
+    } else if (record instanceof LogRecord.Delay delay && delay.offset() != 0) {
+      long offset = delay.offset();
+      index.stage(delay.topic(), LogRecord.Delay.PARTITION, offset, offset, position);
     }
   }
 

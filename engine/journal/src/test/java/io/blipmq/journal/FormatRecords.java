@@ -8,6 +8,8 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.Outcome;
+import io.blipmq.core.port.OutcomeUpdate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -111,6 +113,12 @@ final class FormatRecords {
         new LogRecord.Settle(1, 1, 1, 0, List.of(1L, 2L, 5L, 9L, 11L, 12L)),
         new LogRecord.SubscriptionOpened(3, "", "session", ""),
         new LogRecord.FilterAdded(3, "orders/+"),
+        new LogRecord.Delay(1, 1, 4, 1_700_000_009_003L, 7, 13, plain("stored"), 5),
+        new LogRecord.DelayedPositions(
+            List.of(
+                new LogRecord.DelayedPositions.Position(
+                    1, 1, 4, 5, 1_700_000_009_003L, 9_000, -6, 7, 8))),
+        new LogRecord.Settle(1, 1, 0, 1, List.of(3L, 9L)).with(outcomes()),
         new LogRecord.CheckpointEnd(1),
         new LogRecord.AttemptRows(
             1,
@@ -136,5 +144,12 @@ final class FormatRecords {
         LogRecord.TopicOrigin.IMPLICIT,
         5,
         1_700_000_000_000L);
+  }
+
+  static OutcomeUpdate outcomes() {
+    var outcomes = new OutcomeUpdate.Builder();
+    outcomes.range(4, 9, Outcome.FILTERED);
+    outcomes.range(0, 1, Outcome.REJECTED);
+    return outcomes.build(0, 300);
   }
 }

@@ -242,14 +242,15 @@ final class OldFormatTest {
                   publish.messages().stream().map(OldFormatTest::text).toList());
       case LogRecord.Delay delay ->
           "Delay %d/%d, number %d, due %d, producer %d, sequence %d: %s"
-              .formatted(
-                  delay.topic(),
-                  delay.partition(),
-                  delay.delayed(),
-                  delay.dueMillis(),
-                  delay.producer(),
-                  delay.sequence(),
-                  text(delay.message()));
+                  .formatted(
+                      delay.topic(),
+                      delay.partition(),
+                      delay.delayed(),
+                      delay.dueMillis(),
+                      delay.producer(),
+                      delay.sequence(),
+                      text(delay.message()))
+              + (delay.offset() == 0 ? "" : " at " + delay.offset());
       case LogRecord.Release release ->
           "Release %d/%d at %d, number %d: %s"
               .formatted(
@@ -260,13 +261,14 @@ final class OldFormatTest {
                   text(release.message()));
       case LogRecord.Settle settle ->
           "Settle%s[subscription=%d, topic=%d, partition=%d, floor=%d, ranges=%s]"
-              .formatted(
-                  settle.whole() ? "" : "More",
-                  settle.subscription(),
-                  settle.topic(),
-                  settle.partition(),
-                  settle.floor(),
-                  settle.ranges());
+                  .formatted(
+                      settle.whole() ? "" : "More",
+                      settle.subscription(),
+                      settle.topic(),
+                      settle.partition(),
+                      settle.floor(),
+                      settle.ranges())
+              + (settle.outcomes() == null ? "" : " " + settle.outcomes());
       case LogRecord.TablePut put ->
           "TablePut %s/%s: %s".formatted(put.table(), put.key(), text(put.value()));
       case LogRecord.TopicCreated created when created.origin() == LogRecord.TopicOrigin.UNKNOWN ->

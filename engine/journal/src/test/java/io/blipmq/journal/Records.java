@@ -48,7 +48,8 @@ final class Records {
               random.nextInt(),
               random.nextBoolean(),
               random.nextLong(),
-              numbers(random));
+              numbers(random),
+              random.nextBoolean() ? null : FormatRecords.outcomes());
       case 3 ->
           new LogRecord.TopicCreated(
               random.nextInt(),

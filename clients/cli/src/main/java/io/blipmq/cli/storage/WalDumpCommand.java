@@ -30,6 +30,7 @@ import picocli.CommandLine.Option;
       "topic_altered, topic_purged, topic_deleted, subscription_opened,",
       "subscription_paused, subscription_closed, filter_added, filter_removed,",
       "subscription_altered, message_filter_changed, stamped, attempt_rows,",
+      "delayed_positions,",
       "table_put, table_removed, history, checkpoint_begin, checkpoint_end,",
       "partition_state, producer_state, dedup_ids, segments, applied, gap and synced.",
       "If a topic's name is no longer in the journal, it is shown as # and its number.",

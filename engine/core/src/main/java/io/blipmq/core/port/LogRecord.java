@@ -5,6 +5,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One record of a {@link MessageLog}. The engine numbers topics and subscriptions from 1, and never
@@ -68,6 +69,8 @@ public sealed interface LogRecord {
    * @param delayed the delayed message's id, which is never reused
    * @param dueMillis when it becomes visible, in milliseconds since 1970
    * @param partition its target partition; {@link #BY_KEY} if its key decides
+   * @param offset its place in the topic's hidden {@link #PARTITION}, from which the log can read
+   *     it; 0 if it has none, and checkpoints must repeat it
    */
   record Delay(
       int topic,
@@ -76,12 +79,35 @@ public sealed interface LogRecord {
       long dueMillis,
       long producer,
       long sequence,
-      Message message)
+      Message message,
+      long offset)
       implements LogRecord {
+    /** The hidden partition that holds a topic's delayed messages. */
+    public static final int PARTITION = Integer.MAX_VALUE;
+
     /** No partition was chosen. */
     public static final int BY_KEY = -1;
 
     private static final long AGAIN = -1;
+
+    /** Creates a record without an offset, as earlier releases wrote it. */
+    // style: the components of the record
+    public Delay(
+        int topic,
+        int partition,
+        long delayed,
+        long dueMillis,
+        long producer,
+        long sequence,
+        Message message) {
+      this(topic, partition, delayed, dueMillis, producer, sequence, message, 0);
+    }
+
+    /** Returns this record with an offset in the hidden partition. */
+    public Delay at(long newOffset) {
+      return new Delay(
+          topic, partition, delayed, dueMillis, producer, sequence, message, newOffset);
+    }
 
     /**
      * Creates the record that repeats a delayed message in a checkpoint. The log must accept it, as
@@ -102,6 +128,28 @@ public sealed interface LogRecord {
   record Release(int topic, int partition, long offset, long delayed, Message message)
       implements LogRecord {}
 
+  /** Delayed messages that the hidden partitions hold, in a checkpoint. */
+  record DelayedPositions(List<Position> positions) implements LogRecord {
+    /**
+     * A {@link Delay} without its message.
+     *
+     * @param delayMillis the message's whole delay
+     * @param jobHash finds the message by its job id
+     * @param aliasHash finds it by the other id that a duplicate can have; 0 for none
+     * @param keyHash finds it by its key
+     */
+    public record Position(
+        int topic,
+        int partition,
+        long delayed,
+        long offset,
+        long dueMillis,
+        long delayMillis,
+        int jobHash,
+        int aliasHash,
+        int keyHash) {}
+  }
+
   /** A delayed message was cancelled. */
   record DelayCancelled(long delayed) implements LogRecord {}
 
@@ -114,10 +162,28 @@ public sealed interface LogRecord {
    * @param floor everything below this offset is settled
    * @param ranges the settled ranges above the floor, as rising pairs of from (inclusive) and to
    *     (exclusive)
+   * @param outcomes how the offsets ended; null if the writer did not record that
    */
   record Settle(
-      int subscription, int topic, int partition, boolean whole, long floor, List<Long> ranges)
+      int subscription,
+      int topic,
+      int partition,
+      boolean whole,
+      long floor,
+      List<Long> ranges,
+      @Nullable OutcomeUpdate outcomes)
       implements LogRecord {
+    /** Creates a record without outcomes. */
+    public Settle(
+        int subscription, int topic, int partition, boolean whole, long floor, List<Long> ranges) {
+      this(subscription, topic, partition, whole, floor, ranges, null);
+    }
+
+    /** Returns this record with other outcomes. */
+    public Settle with(@Nullable OutcomeUpdate update) {
+      return new Settle(subscription, topic, partition, whole, floor, ranges, update);
+    }
+
     /** Creates a whole record. */
     public Settle(int subscription, int topic, int partition, long floor, List<Long> ranges) {
       this(subscription, topic, partition, true, floor, ranges);

@@ -1,5 +1,7 @@
 package io.blipmq.core.port;
 
+import java.util.List;
+
 /** How a message ended in a subscription. The journal stores the {@link #code}. */
 public enum Outcome {
   /** It was delivered, and acknowledged or committed if its QoS requires that. */
@@ -33,6 +35,8 @@ public enum Outcome {
   /** The outcome is no longer known. */
   FORGOTTEN(14);
 
+  private static final List<Outcome> ALL = List.of(values());
+
   private final int code;
 
   Outcome(int code) {
@@ -46,7 +50,7 @@ public enum Outcome {
 
   /** Returns the outcome with a stored number; throws if there is none. */
   public static Outcome of(int code) {
-    for (Outcome outcome : values()) {
+    for (Outcome outcome : ALL) {
       if (outcome.code == code) {
         return outcome;
       }

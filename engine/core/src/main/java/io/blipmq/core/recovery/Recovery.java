@@ -79,6 +79,7 @@ public final class Recovery implements MessageLog.Reader {
     switch (record) {
       case LogRecord.Publish publish -> publish(publish);
       case LogRecord.Delay delay -> delay(delay);
+      case LogRecord.DelayedPositions ignored -> {}
       case LogRecord.Release release -> release(release);
       case LogRecord.Settle settle -> settle(settle);
       case LogRecord.TopicCreated created -> create(created);

@@ -50,6 +50,9 @@ public final class FormatLevel {
       case LogRecord.Stamped ignored -> SETTINGS;
       case LogRecord.MessageFilterChanged ignored -> FILTERS;
       case LogRecord.AttemptRows ignored -> OUTCOMES;
+      case LogRecord.Settle settle -> settle.outcomes() == null ? OLDEST : OUTCOMES;
+      case LogRecord.Delay delay -> delay.offset() == 0 ? OLDEST : OUTCOMES;
+      case LogRecord.DelayedPositions ignored -> OUTCOMES;
       default -> OLDEST;
     };
   }
@@ -75,6 +78,8 @@ public final class FormatLevel {
       case LogRecord.TopicAltered altered ->
           new LogRecord.TopicAltered(altered.topic(), altered.options());
       case LogRecord.TopicDeleted deleted -> new LogRecord.TopicDeleted(deleted.topic());
+      case LogRecord.Settle settle -> settle.with(null);
+      case LogRecord.Delay delay -> delay.at(0);
       default -> NO_OP;
     };
   }

@@ -7,6 +7,8 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.OutcomeUpdate;
+import io.blipmq.core.port.Varints;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -39,7 +41,7 @@ public final class RecordDecoder {
       return record;
     } catch (BufferUnderflowException e) {
       throw new MalformedRecordException("the payload ends too early");
-    } catch (BlipException | ArithmeticException e) {
+    } catch (BlipException | ArithmeticException | IllegalArgumentException e) {
       throw new MalformedRecordException(String.valueOf(e.getMessage()));
     }
   }
@@ -71,8 +73,11 @@ public final class RecordDecoder {
               payload.getInt(),
               payload.getInt(),
               type == RecordDescriptor.SETTLE,
-              payload.getLong(),
-              numbers(payload));
+              version == 1 ? payload.getLong() : Varints.get(payload),
+              numbers(payload),
+              version == 1 ? null : OutcomeUpdate.decode(payload));
+      case RecordDescriptor.DELAY_STORED -> storedDelay(payload);
+      case RecordDescriptor.DELAYED_POSITIONS -> positions(payload);
       case RecordDescriptor.TOPIC_CREATED ->
           new LogRecord.TopicCreated(
               payload.getInt(),
@@ -158,6 +163,45 @@ public final class RecordDecoder {
     long arrival = RecordDescriptor.hasArrival(version) ? payload.getLong() : 0;
     return new LogRecord.Publish(
         topic, partition, firstOffset, producer, sequence, messages, dedupMillis, arrival);
+  }
+
+  private static LogRecord storedDelay(ByteBuffer payload) throws MalformedRecordException {
+    int topic = payload.getInt();
+    int hidden = payload.getInt();
+    long offset = payload.getLong();
+    if (hidden != LogRecord.Delay.PARTITION || offset == 0) {
+      throw new MalformedRecordException("a delayed message at " + hidden + ":" + offset);
+    }
+    long id = payload.getLong();
+    Message message = StoredMessageDecoder.decode(payload);
+    return new LogRecord.Delay(
+        topic,
+        payload.getInt(),
+        id,
+        payload.getLong(),
+        payload.getLong(),
+        payload.getLong(),
+        message,
+        offset);
+  }
+
+  private static LogRecord positions(ByteBuffer payload) throws MalformedRecordException {
+    int count = count(payload, RecordDescriptor.POSITION_BYTES);
+    List<LogRecord.DelayedPositions.Position> positions = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      positions.add(
+          new LogRecord.DelayedPositions.Position(
+              payload.getInt(),
+              payload.getInt(),
+              payload.getLong(),
+              payload.getLong(),
+              payload.getLong(),
+              payload.getLong(),
+              payload.getInt(),
+              payload.getInt(),
+              payload.getInt()));
+    }
+    return new LogRecord.DelayedPositions(positions);
   }
 
   private static List<Message> messages(ByteBuffer payload) throws MalformedRecordException {

@@ -72,8 +72,16 @@ public final class RecordDescriptor {
   static final byte MESSAGE_FILTER_CHANGED = 33;
   static final byte ATTEMPT_ROWS = 34;
 
+  /** A delayed message in a hidden partition. Its body begins like that of a {@link #RELEASE}. */
+  public static final byte DELAY_STORED = 35;
+
+  static final byte DELAYED_POSITIONS = 36;
+
+  /** The size of each entry of {@link #DELAYED_POSITIONS}. */
+  static final int POSITION_BYTES = 5 * Integer.BYTES + 4 * Long.BYTES;
+
   /** The highest type number. */
-  public static final byte NEWEST_TYPE = ATTEMPT_ROWS;
+  public static final byte NEWEST_TYPE = DELAYED_POSITIONS;
 
   /** The highest version of any type's body. */
   public static final byte NEWEST_BODY = 4;
@@ -97,7 +105,7 @@ public final class RecordDescriptor {
     return switch (type) {
       case PUBLISH -> 4;
       case TOPIC_CREATED -> 3;
-      case DELAY, TOPIC_ALTERED, TOPIC_DELETED -> 2;
+      case DELAY, SETTLE, SETTLE_MORE, TOPIC_ALTERED, TOPIC_DELETED -> 2;
       default -> 1;
     };
   }

@@ -4,6 +4,8 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.OutcomeUpdate;
+import io.blipmq.core.port.Varints;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -28,11 +30,20 @@ public final class RecordEncoder {
                   + (publish.dedupMillis() == 0 ? 0 : Long.BYTES)
                   + (publish.arrival() == 0 ? 0 : Long.BYTES);
           case LogRecord.Delay delay ->
-              2 * Integer.BYTES + 4 * Long.BYTES + StoredMessageEncoder.bytes(delay.message());
+              2 * Integer.BYTES
+                  + 4 * Long.BYTES
+                  + StoredMessageEncoder.bytes(delay.message())
+                  + (delay.offset() == 0 ? 0 : Integer.BYTES + Long.BYTES);
+          case LogRecord.DelayedPositions delayed ->
+              Integer.BYTES + (long) RecordDescriptor.POSITION_BYTES * delayed.positions().size();
           case LogRecord.Release release ->
               2 * Integer.BYTES + 2 * Long.BYTES + StoredMessageEncoder.bytes(release.message());
           case LogRecord.Settle settle ->
-              3 * Integer.BYTES + Long.BYTES + listBytes(settle.ranges());
+              3 * Integer.BYTES
+                  + listBytes(settle.ranges())
+                  + (settle.outcomes() == null
+                      ? Long.BYTES
+                      : Varints.bytes(settle.floor()) + settle.outcomes().bytes());
           case LogRecord.TopicCreated created ->
               Integer.BYTES
                   + TextEncoder.bytes(created.name())
@@ -106,7 +117,9 @@ public final class RecordEncoder {
   public void encode(LogRecord record, ByteBuffer target) {
     switch (record) {
       case LogRecord.Publish publish -> encode(publish, target);
+      case LogRecord.Delay delay when delay.offset() != 0 -> encodeStored(delay, target);
       case LogRecord.Delay delay -> encode(delay, target);
+      case LogRecord.DelayedPositions delayed -> encode(delayed, target);
       case LogRecord.Release release -> encode(release, target);
       case LogRecord.Settle settle -> encode(settle, target);
       case LogRecord.TopicCreated created when isOldest(created) -> {
@@ -266,13 +279,44 @@ public final class RecordEncoder {
     messages.encode(delay.message(), target);
   }
 
+  private void encodeStored(LogRecord.Delay delay, ByteBuffer target) {
+    begin(RecordDescriptor.DELAY_STORED, target)
+        .putInt(delay.topic())
+        .putInt(LogRecord.Delay.PARTITION)
+        .putLong(delay.offset())
+        .putLong(delay.delayed());
+    messages.encode(delay.message(), target);
+    target
+        .putInt(delay.partition())
+        .putLong(delay.dueMillis())
+        .putLong(delay.producer())
+        .putLong(delay.sequence());
+  }
+
+  private static void encode(LogRecord.DelayedPositions delayed, ByteBuffer target) {
+    begin(RecordDescriptor.DELAYED_POSITIONS, target).putInt(delayed.positions().size());
+    for (LogRecord.DelayedPositions.Position one : delayed.positions()) {
+      target.putInt(one.topic()).putInt(one.partition()).putLong(one.delayed());
+      target.putLong(one.offset()).putLong(one.dueMillis()).putLong(one.delayMillis());
+      target.putInt(one.jobHash()).putInt(one.aliasHash()).putInt(one.keyHash());
+    }
+  }
+
   private static void encode(LogRecord.Settle settle, ByteBuffer target) {
-    begin(settle.whole() ? RecordDescriptor.SETTLE : RecordDescriptor.SETTLE_MORE, target)
+    OutcomeUpdate outcomes = settle.outcomes();
+    target
+        .put(settle.whole() ? RecordDescriptor.SETTLE : RecordDescriptor.SETTLE_MORE)
+        .put((byte) (outcomes == null ? 1 : 2))
         .putInt(settle.subscription())
         .putInt(settle.topic())
-        .putInt(settle.partition())
-        .putLong(settle.floor());
-    encode(settle.ranges(), target);
+        .putInt(settle.partition());
+    if (outcomes == null) {
+      encode(settle.ranges(), target.putLong(settle.floor()));
+    } else {
+      Varints.put(target, settle.floor());
+      encode(settle.ranges(), target);
+      outcomes.encode(target);
+    }
   }
 
   private void encode(LogRecord.Release release, ByteBuffer target) {

@@ -47,6 +47,7 @@ public final class Checkpoints {
       end(end.number(), id);
     } else if (!(record instanceof LogRecord.Publish
         || record instanceof LogRecord.Release
+        || (record instanceof LogRecord.Delay delay && delay.offset() != 0)
         || record instanceof LogRecord.Applied)) {
       openBytes += bytes;
     }

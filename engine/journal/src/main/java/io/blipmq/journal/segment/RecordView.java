@@ -29,7 +29,7 @@ public final class RecordView {
     int start = record.position();
     byte type = record.get(start + RecordDescriptor.TYPE_OFFSET);
     boolean published = type == RecordDescriptor.PUBLISH;
-    if (!published && type != RecordDescriptor.RELEASE) {
+    if (!published && type != RecordDescriptor.RELEASE && type != RecordDescriptor.DELAY_STORED) {
       return false;
     }
     messages = published ? PUBLISHED : RELEASED;

@@ -31,6 +31,9 @@ final class LogState {
   /** The numbers of delayed messages that are not released. */
   private final Set<Long> delayed = new HashSet<>();
 
+  /** The numbers of delayed messages that were seen since the last checkpoint began. */
+  private final Set<Long> repeated = new HashSet<>();
+
   /** For each purged topic, the first remaining offset of each partition. */
   private final Map<Integer, List<Long>> purged = new HashMap<>();
 
@@ -61,7 +64,12 @@ final class LogState {
           settled.computeIfAbsent(place, key -> new SettledRanges(0)).add(settle);
         }
       }
-      case LogRecord.Delay delay -> delayed.add(delay.delayed());
+      case LogRecord.Delay delay -> pending(delay.delayed());
+      case LogRecord.DelayedPositions stored ->
+          stored.positions().forEach(one -> pending(one.delayed()));
+      case LogRecord.CheckpointBegin ignored -> repeated.clear();
+      // A message's segment can outlast the segment of its release.
+      case LogRecord.CheckpointEnd ignored -> delayed.retainAll(repeated);
       case LogRecord.Release release -> delayed.remove(release.delayed());
       case LogRecord.DelayCancelled cancelled -> delayed.remove(cancelled.delayed());
       case LogRecord.TopicPurged gone -> purged.put(gone.topic(), gone.before());
@@ -72,6 +80,11 @@ final class LogState {
   /** Returns the filters of one of the group's subscriptions; a throwaway set for any other. */
   private Set<String> filters(int subscription) {
     return open.getOrDefault(subscription, new HashSet<>());
+  }
+
+  private void pending(long number) {
+    delayed.add(number);
+    repeated.add(number);
   }
 
   private void close(int subscription) {

@@ -22,6 +22,7 @@ public final class RecordDescription {
   public enum Type {
     PUBLISH,
     DELAY,
+    DELAYED_POSITIONS,
     RELEASE,
     SETTLE,
     TOPIC_CREATED,
@@ -110,6 +111,12 @@ public final class RecordDescription {
         with("offset", r.offset()).with("delayed", r.delayed());
         yield holding(List.of(r.message())).as(Type.RELEASE, "offset %d of %s", r.offset(), place);
       }
+      case LogRecord.DelayedPositions r ->
+          with("positions", r.positions().size())
+              .as(
+                  Type.DELAYED_POSITIONS,
+                  "the positions of %s",
+                  Plural.of(r.positions().size(), "delayed message"));
       case LogRecord.DelayCancelled r ->
           with("delayed", r.delayed())
               .as(Type.DELAY_CANCELLED, "the cancellation of delayed message %d", r.delayed());
@@ -117,6 +124,9 @@ public final class RecordDescription {
         String who = subscription(r.subscription());
         String place = place(r.topic(), r.partition());
         with("whole", r.whole()).with("floor", r.floor()).with("ranges", r.ranges());
+        if (r.outcomes() != null) {
+          with("outcomes", r.outcomes().toString());
+        }
         String also = r.whole() ? "" : " also";
         String ranges =
             r.ranges().isEmpty() ? "" : " and " + Plural.of(r.ranges().size() / 2, "later range");
