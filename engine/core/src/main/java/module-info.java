@@ -21,7 +21,8 @@ module io.blipmq.core {
       io.blipmq.server;
   exports io.blipmq.core.keyspace to
       io.blipmq.gateway;
-  exports io.blipmq.core.port to
+  exports io.blipmq.core.lookup to io.blipmq.gateway;
+exports io.blipmq.core.port to
       io.blipmq.cluster,
       io.blipmq.gateway,
       io.blipmq.journal,

@@ -152,6 +152,10 @@ final class ClientSession implements ConnectionListener {
     return await(future);
   }
 
+  Duration requestTimeout() {
+    return config.request();
+  }
+
   /** Calls an operation by name, and waits for its rows. Any thread but the event loop. */
   List<Tags> call(String operation, Tags arguments) {
     List<Tags> rows = new ArrayList<>();

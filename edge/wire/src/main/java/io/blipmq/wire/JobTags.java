@@ -5,10 +5,24 @@ import java.time.Instant;
 import java.util.Arrays;
 
 /** Converts a job's status to tags and back. Stateless. */
-final class JobTags {
+public final class JobTags {
+  /**
+   * The operation that answers like {@code job.status}, once the job has ended or the wait is over.
+   */
+  public static final String AWAIT = "job.await";
+
+  /** The longest wait of one {@link #AWAIT}. */
+  public static final long MAX_WAIT_MILLIS = 60_000;
+
   private JobTags() {}
 
-  static Tags of(JobStatus status) {
+  /** Returns how long an {@link #AWAIT} waits. */
+  public static long waitMillis(Tags arguments) {
+    return Math.clamp(arguments.requireNumber("wait_ms"), 0, MAX_WAIT_MILLIS);
+  }
+
+  /** Encodes a status. */
+  public static Tags of(JobStatus status) {
     return status
         .result()
         .map(AdminTags::encoded)
@@ -19,7 +33,8 @@ final class JobTags {
         .with("detail", status.detail());
   }
 
-  static JobStatus status(Tags row) {
+  /** Decodes a status. */
+  public static JobStatus status(Tags row) {
     JobStatus.State state =
         Arrays.stream(JobStatus.State.values())
             .filter(known -> known.text().equals(row.require("status")))

@@ -1,6 +1,7 @@
 package io.blipmq.api;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -220,6 +221,15 @@ public interface Admin extends Topics {
    */
   default JobStatus jobStatus(String topic, String id, String group) {
     throw new UnsupportedOperationException(getClass().getName() + " does not report on jobs");
+  }
+
+  /**
+   * Waits until a job has ended or the timeout has passed, and returns its {@linkplain #jobStatus
+   * status}. The broker reports the end at once; one that cannot is polled at least twice a second.
+   */
+  default JobStatus awaitJob(String topic, String id, String group, Duration timeout)
+      throws InterruptedException {
+    return Job.poll(() -> jobStatus(topic, id, group), timeout);
   }
 
   /** Explains how the broker's memory is being used. */

@@ -2,6 +2,7 @@ package io.blipmq.api;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * A handle for a published message that reports its status and result. Get one from {@link
@@ -38,26 +39,30 @@ public final class Job {
 
   /**
    * Waits until the job has ended, and returns its status with the result or the worker's error.
-   * This method polls the broker, at least twice a second.
    *
    * @throws BlipException.TimedOut if the job has not ended within the timeout
    */
   public JobStatus await(Duration timeout) throws InterruptedException {
-    long began = System.nanoTime();
-    long pause = FIRST_PAUSE_NANOS;
-    JobStatus status = status();
-    while (!status.state().hasEnded()) {
-      long left = TimeUnit.NANOSECONDS.convert(timeout) - (System.nanoTime() - began);
-      if (left <= 0) {
-        throw new BlipException.TimedOut(
-            "job %s of topic %s is still %s after %s"
-                .formatted(id, topic, status, Units.text(timeout)));
-      }
-      TimeUnit.NANOSECONDS.sleep(Math.min(pause, left));
-      pause = Math.min(pause * 3 / 2, MAX_PAUSE_NANOS);
-      status = status();
+    JobStatus status = admin.awaitJob(topic, id, "", timeout);
+    if (!status.state().hasEnded()) {
+      throw new BlipException.TimedOut(
+          "job %s of topic %s is still %s after %s"
+              .formatted(id, topic, status, Units.text(timeout)));
     }
     return status;
+  }
+
+  /** Asks for a status until the job has ended or the timeout has passed. */
+  static JobStatus poll(Supplier<JobStatus> source, Duration timeout) throws InterruptedException {
+    long began = System.nanoTime();
+    for (long pause = FIRST_PAUSE_NANOS; ; pause = Math.min(pause * 3 / 2, MAX_PAUSE_NANOS)) {
+      JobStatus status = source.get();
+      long left = TimeUnit.NANOSECONDS.convert(timeout) - (System.nanoTime() - began);
+      if (status.state().hasEnded() || left <= 0) {
+        return status;
+      }
+      TimeUnit.NANOSECONDS.sleep(Math.min(pause, left));
+    }
   }
 
   @Override

@@ -102,7 +102,7 @@ public final class Broker implements AutoCloseable {
             new AtomicReference<>(List.of()),
             new TrafficCounters(0, environment.nanos().getAsLong()),
             new ArrivalClock(environment.wall().millis()),
-            new TopicObservers(),
+            new TopicObservers<>(),
             this::reclaimMemory);
     this.registry =
         new Registry(

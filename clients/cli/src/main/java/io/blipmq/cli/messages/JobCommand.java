@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -37,8 +36,6 @@ import picocli.CommandLine.Parameters;
       "  blipmq job exports 0:17 --group workers"
     })
 public final class JobCommand implements Callable<Integer> {
-  private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(10).toNanos();
-  private static final long MAX_PAUSE_NANOS = Duration.ofMillis(500).toNanos();
 
   private final Blipmq blipmq;
 
@@ -75,7 +72,7 @@ public final class JobCommand implements Callable<Integer> {
     Duration timeout = wait == null ? Duration.ZERO : wait;
     JobStatus status;
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT.plus(timeout))) {
-      status = await(broker, timeout);
+      status = broker.admin().awaitJob(topic, id, group, timeout);
     }
     print(status);
     if (wait != null && status.state() != JobStatus.State.DONE) {
@@ -86,18 +83,6 @@ public final class JobCommand implements Callable<Integer> {
               : "the job is still " + status.state().text() + " after " + Units.text(timeout));
     }
     return ExitCode.OK;
-  }
-
-  private JobStatus await(BlipMQ broker, Duration timeout) throws InterruptedException {
-    long began = System.nanoTime();
-    for (long pause = FIRST_PAUSE_NANOS; ; pause = Math.min(2 * pause, MAX_PAUSE_NANOS)) {
-      JobStatus status = broker.admin().jobStatus(topic, id, group);
-      long left = TimeUnit.NANOSECONDS.convert(timeout) - (System.nanoTime() - began);
-      if (status.state().hasEnded() || left <= 0) {
-        return status;
-      }
-      TimeUnit.NANOSECONDS.sleep(Math.min(pause, left));
-    }
   }
 
   private void print(JobStatus status) throws IOException {

@@ -3,11 +3,15 @@ package io.blipmq.gateway.frame;
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.api.JobStatus;
 import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.admin.Administration;
+import io.blipmq.core.admin.Lookups;
+import io.blipmq.core.lookup.Lookup;
+import io.blipmq.core.lookup.Watch;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
@@ -15,13 +19,19 @@ import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.connection.StreamConnection;
 import io.blipmq.wire.AdminCalls;
 import io.blipmq.wire.ClientFrame;
+import io.blipmq.wire.JobTags;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
 import io.blipmq.wire.StatsReply;
 import io.blipmq.wire.Tags;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
@@ -44,6 +54,11 @@ final class AdminRequests {
   private final StreamConnection connection;
   private final OutboundBuffer outbound;
   private final ArrayDeque<Slow> waiting = new ArrayDeque<>(1);
+  private final Set<JobWait> jobWaits = new HashSet<>();
+
+  /** How many of the queued requests are polls of {@link #jobWaits}, which memory limits. */
+  private int queuedPolls;
+
   private boolean running;
 
   AdminRequests(StreamConnection connection) {
@@ -83,6 +98,12 @@ final class AdminRequests {
   }
 
   void call(long correlationId, ClientFrame.Call call) {
+    if (call.operation().equals(JobTags.AWAIT)) {
+      JobWait wait = new JobWait(correlationId, call.arguments());
+      jobWaits.add(wait);
+      wait.read();
+      return;
+    }
     slowly(
         correlationId,
         admin ->
@@ -192,7 +213,7 @@ final class AdminRequests {
   }
 
   private void slowly(long correlationId, Work work) {
-    if (waiting.size() > MAX_WAITING) {
+    if (waiting.size() - queuedPolls > MAX_WAITING) {
       throw new BlipException.QueueFull(
           "more than "
               + MAX_WAITING
@@ -208,6 +229,76 @@ final class AdminRequests {
     /** Returns whether it must run again for another part of its answer. */
     default boolean hasMore() {
       return false;
+    }
+
+    /** Called on the event loop after each run. */
+    default void ran(boolean answered) {}
+  }
+
+  /** Ends the waits for jobs when the connection has closed. */
+  void closed() {
+    List.copyOf(jobWaits).forEach(JobWait::end);
+  }
+
+  /** Waits for a job's end. It joins the queue only for a poll, so other requests pass it. */
+  private final class JobWait extends Mailbox.Letter implements Work {
+    private final Runnable listener = () -> connection.mailbox().postOnce(this);
+    private final long correlationId;
+    private final Lookup.OfJob job;
+    private final Watch watch;
+    private final Future<?> timer;
+    private boolean queued;
+    private volatile boolean expired;
+
+    JobWait(long correlationId, Tags in) {
+      in.knowing();
+      long millis = JobTags.waitMillis(in);
+      this.correlationId = correlationId;
+      this.job =
+          new Lookup.OfJob(in.require("topic"), in.require("id"), in.text("group").orElse(""));
+      this.watch = admin().lookups().watch(job, listener);
+      this.timer = connection.executor().schedule(this::expire, millis, TimeUnit.MILLISECONDS);
+    }
+
+    private void expire() {
+      expired = true;
+      read();
+    }
+
+    @Override
+    protected void read() {
+      if (!queued && jobWaits.contains(this) && (expired || watch.isSignaled())) {
+        queued = true;
+        queuedPolls++;
+        waiting.addLast(new Slow(correlationId, this));
+        writable();
+      }
+    }
+
+    @Override
+    public List<ServerFrame> run(Administration admin) {
+      Lookups lookups = admin.lookups();
+      Optional<JobStatus> status =
+          expired ? Optional.of(lookups.status(job)) : lookups.pollJob(watch);
+      return status.map(one -> results(List.of(JobTags.of(one)))).orElse(List.of());
+    }
+
+    @Override
+    public void ran(boolean answered) {
+      queued = false;
+      queuedPolls--;
+      if (answered) {
+        end();
+      } else {
+        read();
+      }
+    }
+
+    void end() {
+      if (jobWaits.remove(this)) {
+        timer.cancel(false);
+        watch.release(listener);
+      }
     }
   }
 
@@ -248,6 +339,7 @@ final class AdminRequests {
         }
       }
       outbound.flush();
+      work.ran(!answers.isEmpty());
       running = false;
       writable();
     }

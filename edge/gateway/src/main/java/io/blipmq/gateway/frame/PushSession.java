@@ -337,6 +337,7 @@ final class PushSession implements FrameSession {
 
   @Override
   public void closed() {
+    admin.closed();
     if (!services.goingDown().get()) {
       // A client that closes normally has unsubscribed, so any remaining consumers were lost.
       worker.lose();

@@ -171,8 +171,7 @@ public final class Exchange {
    */
   public void answerSlowly(Supplier<Response> work) {
     if (request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD)) {
-      Slow<Response> slow = new Slow<>(work, this::answer);
-      Thread.startVirtualThread(() -> slow.runWithPermit(connection.responsePermits()));
+      slowlyWithPermit(work, this::answer);
     } else {
       slowly(work, this::answer);
     }
@@ -185,6 +184,12 @@ public final class Exchange {
    */
   public <T> void slowly(Supplier<T> work, Consumer<T> next) {
     Thread.startVirtualThread(new Slow<>(work, next));
+  }
+
+  /** Like {@link #slowly}, for work with a large result. Only a few of these run at a time. */
+  public <T> void slowlyWithPermit(Supplier<T> work, Consumer<T> next) {
+    Slow<T> slow = new Slow<>(work, next);
+    Thread.startVirtualThread(() -> slow.runWithPermit(connection.responsePermits()));
   }
 
   private void fail(Problem problem) {

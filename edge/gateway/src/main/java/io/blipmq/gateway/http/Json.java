@@ -120,7 +120,8 @@ public final class Json {
     return strings;
   }
 
-  private static void elements(String name, JsonParser json, int most, Runnable next) {
+  /** Runs {@code next} at each element of the current value, which must be an array. */
+  public static void elements(String name, JsonParser json, int most, Runnable next) {
     if (json.currentToken() != JsonToken.START_ARRAY) {
       throw new BlipException.InvalidRequest(name + " is not an array");
     }

@@ -10,7 +10,6 @@ import io.blipmq.api.DelayedMessage;
 import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Explanation;
 import io.blipmq.api.GroupSettings;
-import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.MessagePage;
@@ -27,6 +26,7 @@ import io.blipmq.api.internal.MessageAges;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.core.explain.Explainer;
 import io.blipmq.core.explain.Report;
+import io.blipmq.core.lookup.Lookup;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
@@ -37,6 +37,7 @@ import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayedMessages;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -524,14 +525,26 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
 
   @Override
   public JobStatus jobStatus(String topic, String id, String group) {
-    return new JobLookup(
-            registry,
-            shared.explainer().finder(),
-            caller,
-            topic,
-            JobId.parse(id),
-            (partition, offset) -> {})
-        .status(group);
+    return lookups().status(new Lookup.OfJob(topic, id, group));
+  }
+
+  @Override
+  public JobStatus awaitJob(String topic, String id, String group, Duration timeout)
+      throws InterruptedException {
+    // The timeout is real time, which a test's manual clock does not measure.
+    if (!registry.services().environment().manual()) {
+      try {
+        return lookups().await(new Lookup.OfJob(topic, id, group), timeout);
+      } catch (BlipException.QueueFull e) {
+        // There is no memory for a watch, and polling needs none.
+      }
+    }
+    return Admin.super.awaitJob(topic, id, group, timeout);
+  }
+
+  /** Returns the lookups of jobs and keys for this caller. */
+  public Lookups lookups() {
+    return new Lookups(registry, shared.explainer(), caller);
   }
 
   @Override

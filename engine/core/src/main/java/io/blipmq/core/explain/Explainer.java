@@ -1,6 +1,7 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.lookup.Waiters;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ public final class Explainer {
 
   private final EngineView engine;
   private final MessageFinder finder;
+  private final Waiters waiters;
   private final List<Check> checks;
   private volatile Function<String, List<Finding>> segments =
       file -> {
@@ -29,6 +31,7 @@ public final class Explainer {
   public Explainer(EngineView engine) {
     this.engine = engine;
     this.finder = new MessageFinder(engine.services());
+    this.waiters = new Waiters(engine.services());
     checks =
         new CopyOnWriteArrayList<>(
             List.of(
@@ -49,6 +52,11 @@ public final class Explainer {
   /** Returns the broker's one finder, whose cache all searches share. */
   public MessageFinder finder() {
     return finder;
+  }
+
+  /** Returns the callers that wait for a job or a key. */
+  public Waiters waiters() {
+    return waiters;
   }
 
   /** Adds a check of something that the engine does not know, such as connections. */

@@ -6,21 +6,23 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Reports appends and settlements to the callers that wait for them. Topics are observed by name,
  * so they need not exist yet. Any thread.
+ *
+ * @param <P> the type of a partition, whose package depends on this one
  */
-public final class TopicObservers {
-  private final Map<String, Observer> observers = new ConcurrentHashMap<>();
+public final class TopicObservers<P> {
+  private final Map<String, Observer<P>> observers = new ConcurrentHashMap<>();
 
   /** Called on any thread, possibly under a subscription's lock. Must not block. */
-  public interface Observer {
+  public interface Observer<P> {
     /** New messages have become visible. */
-    void appended();
+    void appended(P partition);
 
     /** A group has settled a range of offsets. The end is exclusive. */
     void settled(int partition, long from, long to);
   }
 
   /** Sets a topic's only observer. */
-  public void put(String topic, Observer observer) {
+  public void put(String topic, Observer<P> observer) {
     observers.put(topic, observer);
   }
 
@@ -29,16 +31,16 @@ public final class TopicObservers {
   }
 
   /** Calls {@link Observer#appended} if the topic is observed. */
-  public void appended(String topic) {
-    Observer observer = observers.get(topic);
+  public void appended(String topic, P partition) {
+    Observer<P> observer = observers.get(topic);
     if (observer != null) {
-      observer.appended();
+      observer.appended(partition);
     }
   }
 
   /** Calls {@link Observer#settled} if the topic is observed. */
   public void settled(String topic, int partition, long from, long to) {
-    Observer observer = observers.get(topic);
+    Observer<P> observer = observers.get(topic);
     if (observer != null) {
       observer.settled(partition, from, to);
     }

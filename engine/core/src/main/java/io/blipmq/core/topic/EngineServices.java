@@ -32,7 +32,7 @@ public record EngineServices(
     AtomicReference<List<LogNeeds.Pin>> pins,
     TrafficCounters tally,
     ArrivalClock arrivals,
-    TopicObservers observers,
+    TopicObservers<Partition> observers,
     Runnable reclaim) {
 
   /** The monotonic clock, in nanoseconds. */

@@ -87,6 +87,20 @@ public final class MemoryBudget {
     return false;
   }
 
+  /** Returns whether bytes fit within the limit and the quarter above it. */
+  public boolean fitsMargin(long bytes) {
+    return used.get() + bytes <= limit + limit / 4;
+  }
+
+  /** Like {@link #tryTake}, for work that must go on when messages have filled the limit. */
+  boolean tryTakeMargin(long bytes) {
+    if (used.addAndGet(bytes) <= limit + limit / 4) {
+      return true;
+    }
+    used.addAndGet(-bytes);
+    return false;
+  }
+
   /**
    * Charges bytes that are already allocated, even beyond the limit; a negative number releases.
    */

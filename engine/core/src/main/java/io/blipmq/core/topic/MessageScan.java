@@ -64,6 +64,21 @@ public final class MessageScan {
     return scan.at;
   }
 
+  /** Like {@link #run}, but never waits. Returns false at an offset that is only in the log. */
+  public static boolean runInMemory(Partition partition, long from, long to, Visitor visitor) {
+    MessageScan scan = new MessageScan(partition, visitor, from);
+    while (scan.at < to && !scan.stopped) {
+      ReadPosition place = partition.resume(scan.at);
+      Chunk chunk = place.chunk();
+      if (chunk == null) {
+        return false;
+      }
+      scan.at = place.offset();
+      scan.memory(chunk, Math.min(to, chunk.end));
+    }
+    return true;
+  }
+
   private void memory(Chunk chunk, long end) {
     for (; at < end && !stopped; at++) {
       Message message = chunk.message(at);
@@ -73,7 +88,7 @@ public final class MessageScan {
 
   private void log(long end) {
     EngineServices services = partition.services();
-    if (!services.takeMemory(PAGE_BYTES)) {
+    if (!services.budget().tryTakeMargin(PAGE_BYTES) && !services.takeMemory(PAGE_BYTES)) {
       throw new BlipException.QueueFull(
           "the broker's memory limit leaves no room to read from the journal; consume more, or"
               + " raise memory_limit_bytes");

@@ -217,7 +217,7 @@ public final class Partition {
   /** Wakes the waiting readers after new messages have become visible. */
   void appended() {
     waitingReaders.wakeAll();
-    services.observers().appended(topic.name());
+    services.observers().appended(topic.name(), this);
     if (chain.rolled()) {
       // Retiring a chunk that has just begun would keep the chunks of a busy topic small.
       tend(services.budget().pressure(), false);

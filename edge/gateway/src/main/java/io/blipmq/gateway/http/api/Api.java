@@ -74,7 +74,8 @@ public final class Api {
                 HttpMethod.DELETE, ROOT + "/retained/{topic}", managing(RetainedRequests::forget)),
             with(HttpMethod.POST, TOPIC + "/messages", publishing(new PublishEndpoint())),
             get(TOPIC + "/messages", reading(messages::read)),
-            get(TOPIC + "/messages/{id}", JobEndpoint::handle),
+            get(TOPIC + "/messages/{id}", new JobEndpoint(config.maxWait())),
+            with(HttpMethod.POST, ROOT + "/lookup", new LookupEndpoint(config.maxWait())),
             without(HttpMethod.POST, TOPIC + "/receive", reading(messages::receive)),
             with(HttpMethod.POST, TOPIC + "/ack", reading(new SettleEndpoint(receipts, Verb.ACK))),
             with(

@@ -8,6 +8,7 @@
  *   FetchEndpoint    GET  …/messages    shows what is there
  *               POST …/receive          takes leases of a group, with a receipt for each
  *   SettleEndpoint   POST …/ack, …/nack, …/extend settle those leases by their receipts
+ *   JobEndpoint, LookupEndpoint ──▶ LongPoll   wait for jobs and keys
  *   EventStream GET  …/messages         server-sent events, as long as the peer stays
  *   TopicRequests, SubscriptionRequests, ScheduleRequests
  *   BackupRequests ──▶ FileStream       a copy of the journal, file by file

@@ -1,0 +1,106 @@
+package io.blipmq.gateway.http.api;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.core.lookup.Lookup;
+import io.blipmq.gateway.http.Json;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+
+/** The body of a lookup request. Used by one thread. */
+final class LookupRequest {
+  private static final int MAX_ITEMS = 10_000;
+  private static final int MAX_NAME_LENGTH = 64;
+  private static final Set<String> TEXT_MEMBERS =
+      Set.of("ref", "topic", "id", "group", "key", "filter");
+
+  final Map<String, Lookup> items = new LinkedHashMap<>();
+  List<String> removed = List.of();
+
+  /** Empty if the broker keeps nothing after the request. */
+  String watch = "";
+
+  /** Negative if the request has none. */
+  long waitMillis = -1;
+
+  private int count;
+
+  private LookupRequest() {}
+
+  static LookupRequest parse(byte[] body, Duration maxWait) {
+    LookupRequest request = new LookupRequest();
+    Json.object(
+        "the body",
+        body,
+        0,
+        body.length,
+        Json.skipNull((name, json) -> request.member(name, json, maxWait)));
+    if (request.watch.length() > MAX_NAME_LENGTH) {
+      throw new BlipException.InvalidRequest(
+          "watch has %d characters; use at most %d"
+              .formatted(request.watch.length(), MAX_NAME_LENGTH));
+    }
+    return request;
+  }
+
+  private boolean member(String name, JsonParser json, Duration maxWait) {
+    switch (name) {
+      case "items" -> Json.elements(name, json, MAX_ITEMS, () -> item(json));
+      case "remove" -> removed = Json.strings(name, json, MAX_ITEMS);
+      case "watch" -> watch = Json.string(name, json);
+      case "wait_ms" -> waitMillis = Json.number(name, json, 0, maxWait.toMillis());
+      default -> {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void item(JsonParser json) {
+    String index = Integer.toString(count++);
+    String what = "item " + index;
+    if (json.currentToken() != JsonToken.START_OBJECT) {
+      throw new BlipException.InvalidRequest(what + " is not an object");
+    }
+    Map<String, String> texts = new HashMap<>();
+    long[] from = {0};
+    Json.members(
+        what,
+        json,
+        Json.skipNull((name, value) -> {
+          if (name.equals("after")) {
+            from[0] =
+                value.getString().equals("-1")
+                    ? 0
+                    : Json.number(name, value, 0, Long.MAX_VALUE >> 1) + 1;
+          } else if (TEXT_MEMBERS.contains(name)) {
+            texts.put(name, Json.string(name, value));
+          } else {
+            return false;
+          }
+          return true;
+        }));
+    items.put(texts.getOrDefault("ref", index), lookup(what, texts, from[0]));
+  }
+
+  private static Lookup lookup(String what, Map<String, String> texts, long from) {
+    String topic = texts.get("topic");
+    String id = texts.get("id");
+    String key = texts.get("key");
+    if (topic != null && id != null && key == null && from == 0 && !texts.containsKey("filter")) {
+      return new Lookup.OfJob(topic, id, texts.getOrDefault("group", ""));
+    }
+    if (topic != null && key != null && id == null && !texts.containsKey("group")) {
+      return new Lookup.OfKey(topic, key, texts.getOrDefault("filter", ""), from);
+    }
+    throw new BlipException.InvalidRequest(
+        what
+            + " needs a topic, and either an id (with an optional group) or a key (with an optional"
+            + " filter and after)");
+  }
+}

@@ -1,0 +1,167 @@
+package io.blipmq.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.blipmq.api.Message;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Looking up and awaiting keys and jobs. The broker's clock stands still, so nothing is polled. */
+final class HttpLookupIT {
+  private static final String T = "/api/v1/topics/t";
+  private static final String LOOKUP = "/api/v1/lookup";
+
+  private final RunningGateway server = RunningGateway.start();
+  private final HttpPeer http = new HttpPeer(server.port());
+
+  @AfterEach
+  void close() {
+    http.close();
+    server.close();
+  }
+
+  private static String json(String text) {
+    return text.replace('`', '"');
+  }
+
+  private JsonNode lookup(String body) {
+    return http.post(LOOKUP, json(body)).expect(200).json();
+  }
+
+  private CompletableFuture<HttpPeer.Answer> later(String body) {
+    return http.later("POST", LOOKUP, json(body));
+  }
+
+  private static List<String> ready(JsonNode response) {
+    return response
+        .get("ready")
+        .valueStream()
+        .map(one ->
+            one.get("ref").asString()
+                + "="
+                + one.at("/message/payload").asString("")
+                + one.at("/job/status").asString("")
+                + one.at("/error/status").asString(""))
+        .toList();
+  }
+
+  private void publish(String key, String state) {
+    http.post(T + "/messages", state, "Blipmq-Key", key, "Blipmq-Header-State", state).expect(200);
+  }
+
+  private void awaitWaiters(int count) {
+    await().until(() -> server.broker().explainer().waiters().count() == count);
+  }
+
+  @Test
+  void findsTheNewestMessageThatMatches() {
+    // "Aa" and "BB" have the same hash.
+    publish("Aa", "done");
+    publish("Aa", "late");
+    publish("BB", "other");
+    long now = server.broker().clock().millis();
+    server
+        .broker()
+        .topic("t")
+        .publishAtOnce(
+            Message.builder("expired").key("Aa").createdMillis(now + 1).ttlMillis(1).build());
+    assertThat(server.broker().topic("t").endOffset(0)).isEqualTo(4);
+    server.advance(Duration.ofMinutes(10));
+    JsonNode response =
+        lookup(
+            """
+            {`items`:[{`topic`:`t`,`key`:`Aa`}, {`topic`:`t`,`key`:`Aa`,`filter`:`header.state == 'done'`},
+            {`topic`:`t`,`key`:`Aa`,`after`:1}, {`topic`:`none`,`key`:`Aa`}, {`topic`:`t`,`id`:`?`}]}
+            """);
+    assertThat(ready(response)).containsExactly("0=late", "1=done", "4=400");
+    assertThat(server.broker().hasTopic("none")).isFalse();
+    http.post(T + "/purge", "").expect(200);
+    assertThat(ready(lookup("{`items`:[{`topic`:`t`,`key`:`Aa`}],`wait_ms`:1}"))).isEmpty();
+    awaitWaiters(0);
+  }
+
+  @Test
+  void waitsForAKeyWhileItsTopicIsCreatedAndDeleted() {
+    var answer = later("{`items`:[{`topic`:`t`,`key`:`k`}],`wait_ms`:60000}");
+    awaitWaiters(1);
+    publish("a", "other");
+    publish("b", "other");
+    http.send("DELETE", T, "").expect(204);
+    publish("c", "other");
+    publish("k", "mine");
+    await().until(answer::isDone);
+    assertThat(ready(answer.join().json())).containsExactly("0=mine");
+  }
+
+  @Test
+  void aWatchReportsEachItemOnceAndEndsWhenUnused() {
+    assertThat(lookup("{`watch`:`w`,`wait_ms`:60000}").get("new").asBoolean()).isTrue();
+    var answer = later("{`watch`:`w`,`wait_ms`:60000}");
+    for (String key : List.of("a", "a", "b", "c")) {
+      lookup("{`watch`:`w`,`items`:[{`ref`:`K`,`topic`:`t`,`key`:`K`}]}".replace("K", key));
+    }
+    assertThat(lookup("{`watch`:`w`,`remove`:[`b`]}").get("pending").asInt()).isEqualTo(2);
+    publish("b", "removed");
+    publish("a", "first");
+    await().until(answer::isDone);
+    assertThat(ready(answer.join().json())).containsExactly("a=first");
+    publish("a", "second");
+    assertThat(ready(lookup("{`watch`:`w`,`wait_ms`:0}"))).isEmpty();
+    await()
+        .until(() -> {
+          server.advance(Duration.ofSeconds(61));
+          return server.broker().explainer().waiters().bytes() == 0;
+        });
+    assertThat(lookup("{`watch`:`w`}").get("new").asBoolean()).isTrue();
+  }
+
+  @Test
+  void cutsALargeResponse() {
+    http.post(T + "/messages", "x".repeat(900_000), "Blipmq-Key", "k").expect(200);
+    String item = "{`topic`:`t`,`key`:`k`}";
+    JsonNode response = lookup("{`items`:[" + (item + ",").repeat(19) + item + "]}");
+    assertThat(response.get("more").asBoolean()).isTrue();
+    assertThat(response.get("pending").asInt()).isEqualTo(20 - response.get("ready").size());
+  }
+
+  @Test
+  void refusesMalformedItems() {
+    for (String item :
+        List.of(
+            "1",
+            "{}",
+            "{`topic`:`t`}",
+            "{`topic`:`t`,`id`:`0:0`,`key`:`k`}",
+            "{`topic`:`t`,`key`:`k`,`after`:{}}")) {
+      http.post(LOOKUP, json("{`items`:[" + item + "]}")).problem(400, 400);
+    }
+    http.get(T + "/messages/nonsense?wait=60s").problem(400, 400);
+    awaitWaiters(0);
+  }
+
+  @Test
+  void checksEachItemAndKeepsTheWatchesOfKeysApart() {
+    KeyRing keys =
+        new KeyRing()
+            .with("writer", List.of("t"), List.of())
+            .with("reader", List.of(), List.of("t"));
+    try (RunningGateway closed = RunningGateway.with(keys, config -> config);
+        HttpPeer peer = new HttpPeer(closed.port())) {
+      peer.post(T + "/messages", "secret", "Blipmq-Key", "k", "Authorization", "Bearer writer")
+          .expect(200);
+      String body =
+          json(
+              "{`watch`:`w`,`wait_ms`:0,`items`:[{`topic`:`t`,`key`:`k`},{`topic`:`u`,`id`:`0:0`}]}");
+      assertThat(ready(peer.post(LOOKUP, body, "Authorization", "Bearer reader").json()))
+          .containsExactly("0=secret", "1=403");
+      JsonNode refused = peer.post(LOOKUP, body, "Authorization", "Bearer writer").json();
+      assertThat(ready(refused)).containsExactly("0=403", "1=403");
+      assertThat(refused.get("new").asBoolean()).isTrue();
+    }
+  }
+}

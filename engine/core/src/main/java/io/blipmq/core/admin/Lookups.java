@@ -1,0 +1,141 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.JobId;
+import io.blipmq.api.JobStatus;
+import io.blipmq.api.Message;
+import io.blipmq.api.TopicName;
+import io.blipmq.core.explain.Explainer;
+import io.blipmq.core.explain.MessageFinder;
+import io.blipmq.core.lookup.Lookup;
+import io.blipmq.core.lookup.LookupResult;
+import io.blipmq.core.lookup.Waiters;
+import io.blipmq.core.lookup.Watch;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.subscription.MessageFilter;
+import io.blipmq.core.topic.Partition;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
+
+/** Answers lookups of jobs and keys, with one caller's permissions. Any thread. */
+public final class Lookups {
+  private final Registry registry;
+  private final MessageFinder finder;
+  private final Caller caller;
+  private final Waiters waiters;
+
+  Lookups(Registry registry, Explainer explainer, Caller caller) {
+    this.registry = registry;
+    this.finder = explainer.finder();
+    this.waiters = explainer.waiters();
+    this.caller = caller;
+  }
+
+  /** Opens a watch for one request. The caller must release it. */
+  public Watch watch() {
+    return waiters.open();
+  }
+
+  /** Opens a watch that an owner's requests share. The caller must release it. */
+  public Watch watch(String owner, String name) {
+    return waiters.open(owner, name);
+  }
+
+  /** Opens a watch for one job, with a listener. The caller must release it. */
+  public Watch watch(Lookup.OfJob job, Runnable listener) {
+    Watch watch = watch();
+    try {
+      watch.change(List.of(), Map.of("", job));
+    } catch (BlipException e) {
+      watch.release(listener);
+      throw e;
+    }
+    watch.listen(listener);
+    return watch;
+  }
+
+  /** Runs {@link Watch#poll} as this caller. May wait for the log. */
+  public void poll(Watch watch, BiPredicate<String, LookupResult> sink) {
+    watch.poll(this::resolve, sink);
+  }
+
+  /** Polls a watch for one job; returns the job's status if it has ended. May wait for the log. */
+  public Optional<JobStatus> pollJob(Watch watch) {
+    List<JobStatus> ended = new ArrayList<>(1);
+    poll(
+        watch,
+        (ref, result) -> {
+          if (result instanceof LookupResult.Refused refused) {
+            throw refused.reason();
+          }
+          return ended.add(((LookupResult.Status) result).status());
+        });
+    return ended.stream().findFirst();
+  }
+
+  /** Returns a job's current status. May wait for the log. */
+  public JobStatus status(Lookup.OfJob job) {
+    return status(job, (partition, offset) -> {});
+  }
+
+  private JobStatus status(Lookup.OfJob job, ObjLongConsumer<Partition> located) {
+    return new JobLookup(registry, finder, caller, job.topic(), JobId.parse(job.id()), located)
+        .status(job.group());
+  }
+
+  /** Blocks until a job has ended or the timeout has passed. */
+  JobStatus await(Lookup.OfJob job, Duration timeout) throws InterruptedException {
+    long began = registry.services().nanos();
+    Semaphore signals = new Semaphore(0);
+    Runnable listener = signals::release;
+    Watch watch = watch(job, listener);
+    try {
+      while (true) {
+        Optional<JobStatus> ended = pollJob(watch);
+        long left =
+            Math.max(0, TimeUnit.NANOSECONDS.convert(timeout))
+                - (registry.services().nanos() - began);
+        if (ended.isPresent() || left <= 0) {
+          return ended.orElseGet(() -> status(job));
+        }
+        // A closed broker signals nobody.
+        if (!signals.tryAcquire(
+            Math.min(left, TimeUnit.SECONDS.toNanos(1)), TimeUnit.NANOSECONDS)) {
+          registry.refuseIfClosed();
+        }
+      }
+    } finally {
+      watch.release(listener);
+    }
+  }
+
+  private Optional<LookupResult> resolve(Lookup lookup, ObjLongConsumer<Partition> located) {
+    try {
+      return switch (lookup) {
+        case Lookup.OfJob job ->
+            Optional.of(new LookupResult.Status(job.id(), status(job, located)));
+        case Lookup.OfKey key -> newest(key);
+      };
+    } catch (BlipException.NotPermitted | BlipException.InvalidRequest e) {
+      return Optional.of(new LookupResult.Refused(e));
+    }
+  }
+
+  private Optional<LookupResult> newest(Lookup.OfKey wanted) {
+    caller.checkSubscribe(TopicName.check(wanted.topic()));
+    Predicate<Message> filter = MessageFilter.parse(wanted.filter());
+    return Optional.ofNullable(registry.topics().find(wanted.topic()))
+        .flatMap(topic -> finder.withKey(topic, wanted.from(), wanted.key(), filter))
+        .map(found ->
+            new LookupResult.Found(
+                wanted.topic(), found.partition().index(), found.offset(), found.message()));
+  }
+}
