@@ -242,7 +242,7 @@ final class AdminRequests {
 
   /** Waits for a job's end. It joins the queue only for a poll, so other requests pass it. */
   private final class JobWait extends Mailbox.Letter implements Work {
-    private final Runnable listener = () -> connection.mailbox().postOnce(this);
+    private final Runnable listener = this::signaled;
     private final long correlationId;
     private final Lookup.OfJob job;
     private final Watch watch;
@@ -258,6 +258,10 @@ final class AdminRequests {
           new Lookup.OfJob(in.require("topic"), in.require("id"), in.text("group").orElse(""));
       this.watch = admin().lookups().watch(job, listener);
       this.timer = connection.executor().schedule(this::expire, millis, TimeUnit.MILLISECONDS);
+    }
+
+    private void signaled() {
+      connection.mailbox().postOnce(this);
     }
 
     private void expire() {
