@@ -7,7 +7,10 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Broker;
+import io.blipmq.core.keyspace.Keyspace;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.journal.SimulationActions;
+import io.blipmq.journal.SimulationClients;
 import io.blipmq.journal.SimulationGroup;
 import io.blipmq.journal.SimulationPublisher;
 import io.blipmq.journal.SimulationTime;
@@ -22,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * Promises}.
  */
 final class ClusterSimulation implements SimulationWorld {
-  private static final String[] TOPICS = {"a", "b/one", "b/two", "parts"};
+  private static final String[] TOPICS = {"m/a", "m/b/one", "m/b/two", "m/parts"};
   private static final int ROUNDS_IN_THE_END = 400;
   private static final int MAX_ROUNDS = 100_000;
 
@@ -44,9 +48,20 @@ final class ClusterSimulation implements SimulationWorld {
   private final SimulatedRaft raft;
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final int steps;
+  private final SimulationActions actions;
+  private final SimulationClients clients;
+
+  /** The topics of the publisher and the groups; empty if the seed leaves those clients out. */
+  private final List<String> topics;
+
+  private @Nullable Keyspace keyspace;
   private int life;
   private long highestTerm;
   private boolean overlapped;
+  private boolean finished;
+
+  /** Whether the clients have gone back to a cut-off leader, whose answers may be outdated. */
+  private boolean outdated;
 
   /** Where the clients are, and its broker; null while they look for one. */
   private @Nullable SimulatedNode leader;
@@ -54,7 +69,7 @@ final class ClusterSimulation implements SimulationWorld {
   private @Nullable Broker broker;
 
   ClusterSimulation(long seed) {
-    random = new Random(seed);
+    random = new Random(new SplittableRandom(~seed).nextLong());
     steps = 200 + random.nextInt(3_000);
     time = new SimulationTime(random);
     fibers = new Fibers(random, time);
@@ -65,12 +80,15 @@ final class ClusterSimulation implements SimulationWorld {
       nodes.add(new SimulatedNode(member, members, raft, fibers, time, random));
     }
     publisher = new SimulationPublisher(this, random);
-    groups.add(new SimulationGroup(this, "a", "first", random));
-    groups.add(new SimulationGroup(this, "a", "second", random));
-    groups.add(new SimulationGroup(this, "b/+", "all", random));
-    groups.add(new SimulationGroup(this, "parts", "first", random));
-    groups.add(new SimulationGroup(this, "#", "log", random));
-    groups.add(new SimulationGroup(this, "$dlq/#", SimulationGroup.UNDERTAKER, random));
+    boolean messages = random.nextBoolean();
+    topics = messages ? List.of(TOPICS) : List.of();
+    actions = new SimulationActions(random);
+    clients = new SimulationClients(this, random, !messages);
+    if (messages) {
+      groups.addAll(SimulationGroup.all(this, random, actions));
+      addMessageActions();
+    }
+    addActions();
   }
 
   void run() {
@@ -78,7 +96,7 @@ final class ClusterSimulation implements SimulationWorld {
     for (int i = 0; i < steps; i++) {
       step(random.nextInt(1_000));
     }
-    if (random.nextInt(4) == 0) {
+    if (!topics.isEmpty() && random.nextInt(3) == 0) {
       overlap();
     }
     drain();
@@ -90,7 +108,7 @@ final class ClusterSimulation implements SimulationWorld {
     // Each of them has all of it.
     for (SimulatedNode ignored : nodes) {
       SimulatedNode led = findLeader();
-      for (String topic : TOPICS) {
+      for (String topic : topics) {
         readLate(topic);
       }
       led.crash(true);
@@ -123,7 +141,7 @@ final class ClusterSimulation implements SimulationWorld {
     } else if (dice < 720) {
       settle(random.nextInt(30));
     } else if (broker != null) {
-      use(random.nextInt(100));
+      use();
     }
   }
 
@@ -139,13 +157,13 @@ final class ClusterSimulation implements SimulationWorld {
     SimulatedNode next = awaitBrokerAmong(nodes.stream().filter(node -> node != cutOff).toList());
     connect(next);
     for (int i = 0; i < 20; i++) {
-      publisher.publish(TOPICS[random.nextInt(TOPICS.length)]);
+      publisher.publish(anyTopic());
       settle(random.nextInt(30));
     }
     next.crash(false);
     followLeader();
     for (int i = 0; i < 60 && broker != null; i++) {
-      use(random.nextInt(100));
+      use();
       settle(random.nextInt(30));
       followLeader();
     }
@@ -182,29 +200,35 @@ final class ClusterSimulation implements SimulationWorld {
     }
   }
 
-  private void use(int dice) {
-    SimulationGroup group = groups.get(random.nextInt(groups.size()));
-    if (dice < 40) {
-      publisher.publish(TOPICS[random.nextInt(TOPICS.length)]);
-    } else if (dice < 65) {
-      group.receive();
-    } else if (dice < 85) {
-      group.settle();
-    } else if (dice < 90) {
-      group.join();
-    } else if (dice < 93) {
-      group.leave();
-    } else if (dice < 95) {
-      group.seek();
-    } else if (dice < 97) {
-      group.pause(random.nextInt(3) == 0);
-    } else if (dice < 98) {
-      group.delete();
-    } else if (dice < 99) {
-      deleteTopic(TOPICS[random.nextInt(TOPICS.length)]);
-      makeTopics();
-      groups.forEach(SimulationGroup::reopen);
+  private void use() {
+    actions.step();
+    if (!outdated && isNow(life)) {
+      clients.afterStep();
     }
+  }
+
+  private void addActions() {
+    if (!clients.isEmpty()) {
+      actions.always(
+          50,
+          () -> {
+            if (!outdated) {
+              clients.step();
+            }
+          });
+    }
+  }
+
+  private void addMessageActions() {
+    actions.always(25, () -> publisher.publish(anyTopic()));
+
+    actions.add(
+        1,
+        () -> {
+          removeTopic(anyTopic());
+          makeTopics();
+          groups.forEach(SimulationGroup::reopen);
+        });
   }
 
   /** Clients lose their broker, and find the next one. */
@@ -230,8 +254,9 @@ final class ClusterSimulation implements SimulationWorld {
   }
 
   private void connect(SimulatedNode node) {
-    promises.overlaps(node.brokerTerm() < highestTerm);
-    overlapped |= node.brokerTerm() < highestTerm;
+    outdated = node.brokerTerm() < highestTerm;
+    promises.overlaps(outdated);
+    overlapped |= outdated;
     highestTerm = Math.max(highestTerm, node.brokerTerm());
     leader = node;
     broker = node.broker().orElseThrow();
@@ -239,14 +264,18 @@ final class ClusterSimulation implements SimulationWorld {
     makeTopics();
     groups.forEach(SimulationGroup::restarted);
     publisher.restarted();
+    keyspace = null;
+    if (!outdated && !finished) {
+      clients.restarted(false);
+    }
   }
 
   private void makeTopics() {
-    for (String topic : TOPICS) {
+    for (String topic : topics) {
       if (!hasTopic(topic)) {
         attempt(() -> {
           SimulationTrace.say("create %s", topic);
-          int partitions = topic.equals("parts") ? 3 : 1;
+          int partitions = topic.equals("m/parts") ? 3 : 1;
           broker().admin().create(topic, TopicOptions.defaults().withPartitions(partitions));
           promises.topicMade(topic, Long.MAX_VALUE);
         });
@@ -254,11 +283,15 @@ final class ClusterSimulation implements SimulationWorld {
     }
   }
 
-  private boolean hasTopic(String topic) {
-    return broker().awakeTopics().stream().anyMatch(one -> one.name().equals(topic));
+  private String anyTopic() {
+    return topics.get(random.nextInt(topics.size()));
   }
 
-  private void deleteTopic(String topic) {
+  private boolean hasTopic(String topic) {
+    return broker().hasTopic(topic);
+  }
+
+  private void removeTopic(String topic) {
     if (!hasTopic(topic)) {
       return;
     }
@@ -284,7 +317,9 @@ final class ClusterSimulation implements SimulationWorld {
             });
   }
 
-  private void advance(Duration by) {
+  @Override
+  public void advance(Duration by) {
+    SimulationTrace.say("advance %s", by);
     time.advance(by);
     nodes.forEach(SimulatedNode::runTimers);
   }
@@ -293,11 +328,7 @@ final class ClusterSimulation implements SimulationWorld {
   private void settle(int rounds) {
     boolean more = true;
     for (int i = 0; i < rounds && more; i++) {
-      more = fibers.step();
-      more |= raft.settle();
-      for (SimulatedNode node : nodes) {
-        more |= node.settle();
-      }
+      more = stepWriting();
     }
     if (more && rounds == MAX_ROUNDS) {
       throw new AssertionError("the nodes never come to rest");
@@ -328,6 +359,9 @@ final class ClusterSimulation implements SimulationWorld {
   /** In the end everything that is owed comes. */
   private void drain() {
     SimulationTrace.say("the end: all that is owed");
+    findLeader();
+    clients.finish();
+    finished = true;
     findLeader();
     groups.forEach(SimulationGroup::drainAlone);
     int quiet = 0;
@@ -373,6 +407,34 @@ final class ClusterSimulation implements SimulationWorld {
   @Override
   public Broker broker() {
     return Optional.ofNullable(broker).orElseThrow();
+  }
+
+  @Override
+  public Keyspace keyspace() {
+    if (keyspace == null) {
+      keyspace = Keyspace.open(broker(), Duration.ofDays(1), false);
+    }
+    return keyspace;
+  }
+
+  @Override
+  public boolean stepReading() {
+    return leader.stepReading();
+  }
+
+  @Override
+  public boolean stepWriting() {
+    boolean more = fibers.step();
+    more |= raft.settle();
+    for (SimulatedNode node : nodes) {
+      more |= node.settle();
+    }
+    return more;
+  }
+
+  @Override
+  public boolean hasRoom() {
+    return isNow(life) && broker().budget().bytesUntilShort() > 0;
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.blipmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.journal.SimulationThread;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -20,9 +21,6 @@ final class ClusterSimulationTest {
   private static final int HISTORIES = Boolean.getBoolean("blipmq.campaign") ? 10_000 : 200;
   private static final int MAX_FAILURES = 100;
 
-  /** The seed with which an overlap of leaders was first seen. */
-  private static final long FIRST_OVERLAP = 3401;
-
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
   private final AtomicInteger overlaps = new AtomicInteger();
 
@@ -32,11 +30,9 @@ final class ClusterSimulationTest {
     Long only = Long.getLong("blipmq.seed");
     long from = Long.getLong("blipmq.seeds", 0);
     LongStream seeds =
-        only == null
-            ? LongStream.concat(
-                LongStream.range(from, from + HISTORIES), LongStream.of(FIRST_OVERLAP))
-            : LongStream.of(only);
-    seeds.parallel().filter(ignored -> failures.size() < MAX_FAILURES).forEach(this::run);
+        only == null ? LongStream.range(from, from + HISTORIES) : LongStream.of(only);
+    SimulationThread.runAll(() ->
+        seeds.parallel().filter(ignored -> failures.size() < MAX_FAILURES).forEach(this::run));
     if (!failures.isEmpty()) {
       String all = failures.stream().map(Throwable::getMessage).collect(Collectors.joining("\n"));
       throw new AssertionError(all, failures.peek());

@@ -10,6 +10,7 @@ import io.blipmq.journal.JournalConfig;
 import io.blipmq.journal.SimulationDisk;
 import io.blipmq.journal.SimulationTime;
 import io.blipmq.journal.SimulationTrace;
+import io.blipmq.journal.SimulationWorld;
 import io.blipmq.journal.SteppedJournal;
 import io.blipmq.testkit.Configs;
 import java.nio.file.Path;
@@ -57,7 +58,9 @@ final class SimulatedNode {
         JournalConfig.of(unused, new io.blipmq.api.FsyncPolicy.None())
             .withSegmentBytes(8_192)
             .withNanos(time::nanos);
-    brokerConfig = Configs.with(BrokerConfig.defaults(4 << 20), "historyMessages", 50);
+    brokerConfig =
+        Configs.with(BrokerConfig.defaults(4 << 20), "historyMessages", 50)
+            .withDedupWindow(SimulationWorld.DEDUP_WINDOW);
     disk = new SimulationDisk(random);
   }
 
@@ -203,6 +206,11 @@ final class SimulatedNode {
       case 1 -> now.stepSync();
       default -> now.stepWriter();
     };
+  }
+
+  /** Reads one page; returns false if no read waits. */
+  boolean stepReading() {
+    return journal != null && journal.stepReading();
   }
 
   /** Its disk does all that waits. */

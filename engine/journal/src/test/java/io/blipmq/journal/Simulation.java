@@ -8,6 +8,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Broker;
+import io.blipmq.core.keyspace.Keyspace;
 import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.testkit.Ending;
@@ -19,6 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 // style: all that can happen, in one place
 /**
@@ -27,7 +30,7 @@ import java.util.Random;
  * {@link Promises}.
  */
 final class Simulation implements SimulationWorld {
-  private static final String[] TOPICS = {"a", "b/one", "b/two", "parts", "short"};
+  private static final String[] TOPICS = {"m/a", "m/b/one", "m/b/two", "m/parts", "m/short"};
   private static final int SHORT_KEEPS = 40;
   private static final int ROUNDS_IN_THE_END = 400;
   private static final int SECONDS_TO_MAKE_SPACE = 20;
@@ -40,7 +43,20 @@ final class Simulation implements SimulationWorld {
   private final SimulationPublisher publisher;
   private final List<SimulationGroup> groups = new ArrayList<>();
   private SimulationDisk disk;
+  private final SimulationActions actions;
+  private final SimulationClients clients;
+
+  /** The topics of the publisher and the groups; empty if the seed leaves those clients out. */
+  private final List<String> topics;
+
+  private @Nullable Keyspace keyspace;
   private int life;
+
+  /** Whether a power cut has come since the clients last had a broker. */
+  private boolean powerCut;
+
+  /** Whether this broker has had a faulty disk, or has been short of space or memory. */
+  private boolean troubled;
 
   /** Set by {@link #start}. */
   @SuppressWarnings("NullAway.Init")
@@ -51,19 +67,22 @@ final class Simulation implements SimulationWorld {
 
   Simulation(SimulationPlan plan, long seed) {
     this.plan = plan;
-    random = new Random(seed);
+    SimulationTrace.say("%s", plan);
+    random = new Random(new SplittableRandom(~seed).nextLong());
     time = new SimulationTime(random);
     clock = new SimulationClock(time, seed);
     promises = new Promises(plan.worth(), true);
     disk = new SimulationDisk(random);
     publisher = new SimulationPublisher(this, random);
-    groups.add(new SimulationGroup(this, "a", "first", random));
-    groups.add(new SimulationGroup(this, "a", "second", random));
-    groups.add(new SimulationGroup(this, "b/+", "all", random));
-    groups.add(new SimulationGroup(this, "parts", "first", random));
-    groups.add(new SimulationGroup(this, "#", "log", random));
-    groups.add(new SimulationGroup(this, "$dlq/#", SimulationGroup.UNDERTAKER, random));
-    SimulationTrace.say("%s", plan);
+    boolean messages = random.nextBoolean();
+    topics = messages ? List.of(TOPICS) : List.of();
+    actions = new SimulationActions(random);
+    clients = new SimulationClients(this, random, !messages);
+    if (messages) {
+      groups.addAll(SimulationGroup.all(this, random, actions));
+      addMessageActions();
+    }
+    addActions();
   }
 
   /**
@@ -117,6 +136,7 @@ final class Simulation implements SimulationWorld {
       try {
         broker = Broker.open(plan.broker(), Optional.of(journal), time.environment());
         SimulationTrace.say("life %d: %s", life, broker.recovered());
+        troubled = !calm && !plan.calm();
         settleIn();
         return !disk.ended();
       } catch (BlipException e) {
@@ -138,11 +158,15 @@ final class Simulation implements SimulationWorld {
     if (disk.ended()) {
       return;
     }
-    for (String topic : TOPICS) {
+    for (String topic : topics) {
       attempt(() -> makeTopic(topic));
     }
     groups.forEach(SimulationGroup::restarted);
     publisher.restarted();
+    keyspace = null;
+    time.advance(Duration.ofMillis(1));
+    clients.restarted(powerCut && plan.worth() != Durability.SYNCED);
+    powerCut = false;
   }
 
   /** Does something that a failing or full disk may prevent; whether it was done. */
@@ -164,7 +188,11 @@ final class Simulation implements SimulationWorld {
 
   private void live(int steps, boolean last) {
     for (int i = 0; i < steps && !disk.ended(); i++) {
-      step(random.nextInt(100));
+      actions.step();
+      if (!disk.ended()) {
+        noteTrouble();
+        clients.afterStep();
+      }
       if (plan.calm()) {
         clock.step(this::recordJump);
       }
@@ -174,53 +202,43 @@ final class Simulation implements SimulationWorld {
     }
   }
 
-  private void step(int dice) {
-    SimulationGroup group = groups.get(random.nextInt(groups.size()));
-    if (dice < 25) {
-      publisher.publish(TOPICS[random.nextInt(TOPICS.length)]);
-    } else if (dice < 40) {
-      group.receive();
-    } else if (dice < 52) {
-      group.settle();
-    } else if (dice < 55) {
-      group.join();
-    } else if (dice < 57) {
-      group.leave();
-    } else if (dice < 62) {
-      advance(Duration.ofMillis(random.nextInt(random.nextInt(4) == 0 ? 60_000 : 500)));
-    } else if (dice < 72) {
-      journal.stepEventLoop();
-    } else if (dice < 82) {
-      journal.stepWriter();
-    } else if (dice < 86) {
-      journal.stepSync();
-    } else if (dice < 96) {
-      journal.stepReading();
-    } else if (dice < 97) {
-      pump();
-      readLate(TOPICS[random.nextInt(TOPICS.length)]);
-    } else if (dice < 98) {
-      if (random.nextBoolean()) {
-        group.seek();
-      } else {
-        group.pause(random.nextInt(3) == 0);
-      }
-    } else if (dice < 99) {
-      group.delete();
-    } else {
-      String topic = TOPICS[random.nextInt(TOPICS.length)];
-      if (random.nextBoolean()) {
-        purge(topic);
-        return;
-      }
-      attempt(() -> deleteTopic(topic));
-      attempt(() -> makeTopic(topic));
-      groups.forEach(SimulationGroup::reopen);
+  private void addActions() {
+    actions.always(4, () -> advance(Duration.ofMillis(random.nextInt(500))));
+    actions.add(2, () -> advance(Duration.ofMillis(random.nextInt(60_000))));
+    actions.add(10, () -> journal.stepEventLoop());
+    actions.always(10, this::stepWriting);
+    actions.add(4, () -> journal.stepSync());
+    actions.always(10, this::stepReading);
+    if (!clients.isEmpty()) {
+      actions.always(50, clients::step);
     }
   }
 
+  private void addMessageActions() {
+    actions.always(25, () -> publisher.publish(anyTopic()));
+
+    actions.add(
+        1,
+        () -> {
+          pump();
+          readLate(anyTopic());
+        });
+    actions.add(1, () -> purge(anyTopic()));
+    actions.add(1, () -> recreate(anyTopic()));
+  }
+
+  private void recreate(String topic) {
+    attempt(() -> removeTopic(topic));
+    attempt(() -> makeTopic(topic));
+    groups.forEach(SimulationGroup::reopen);
+  }
+
+  private String anyTopic() {
+    return topics.get(random.nextInt(topics.size()));
+  }
+
   private boolean hasTopic(String topic) {
-    return broker.awakeTopics().stream().anyMatch(one -> one.name().equals(topic));
+    return broker().hasTopic(topic);
   }
 
   private void makeTopic(String topic) {
@@ -228,8 +246,8 @@ final class Simulation implements SimulationWorld {
       return;
     }
     SimulationTrace.say("create %s", topic);
-    boolean retained = topic.equals("short");
-    TopicOptions options = TopicOptions.defaults().withPartitions(topic.equals("parts") ? 3 : 1);
+    boolean retained = topic.equals("m/short");
+    TopicOptions options = TopicOptions.defaults().withPartitions(topic.equals("m/parts") ? 3 : 1);
     broker
         .admin()
         .create(
@@ -263,7 +281,7 @@ final class Simulation implements SimulationWorld {
         });
   }
 
-  private void deleteTopic(String topic) {
+  private void removeTopic(String topic) {
     if (!hasTopic(topic)) {
       return;
     }
@@ -280,7 +298,8 @@ final class Simulation implements SimulationWorld {
     }
   }
 
-  void advance(Duration by) {
+  @Override
+  public void advance(Duration by) {
     SimulationTrace.say("advance %s", by);
     time.advance(by);
     broker.runTimers();
@@ -297,7 +316,7 @@ final class Simulation implements SimulationWorld {
   }
 
   /** All that waits for the journal is done. */
-  private void pump() {
+  void pump() {
     boolean more = true;
     while (more) {
       more = journal.stepWriter();
@@ -340,6 +359,7 @@ final class Simulation implements SimulationWorld {
   private void ended(Ending how) {
     SimulationTrace.say("the end of life %d: %s", life, how);
     promises.ended(how);
+    powerCut |= how == Ending.POWER;
     disk = how == Ending.POWER ? disk.afterPowerCut() : disk.afterProcessEnd();
   }
 
@@ -376,7 +396,8 @@ final class Simulation implements SimulationWorld {
   private void drain() {
     SimulationTrace.say("the end: all that is owed");
     pump();
-    for (String topic : TOPICS) {
+    clients.finish();
+    for (String topic : topics) {
       readLate(topic);
     }
     groups.forEach(SimulationGroup::drainAlone);
@@ -404,7 +425,7 @@ final class Simulation implements SimulationWorld {
    * unless the last two checkpoints, which always stay, leave none.
    */
   private void checkSpace() {
-    deleteTopic("short");
+    removeTopic("m/short");
     for (int i = 0; i < SECONDS_TO_MAKE_SPACE; i++) {
       advance(Duration.ofSeconds(1));
       pump();
@@ -427,6 +448,51 @@ final class Simulation implements SimulationWorld {
   @Override
   public Broker broker() {
     return broker;
+  }
+
+  @Override
+  public Keyspace keyspace() {
+    if (keyspace == null) {
+      keyspace = Keyspace.open(broker(), Duration.ofDays(1), false);
+    }
+    return keyspace;
+  }
+
+  Journal journal() {
+    return journal;
+  }
+
+  SimulationDisk disk() {
+    return disk;
+  }
+
+  SimulationPlan plan() {
+    return plan;
+  }
+
+  @Override
+  public boolean stepReading() {
+    return journal.stepReading();
+  }
+
+  @Override
+  public boolean stepWriting() {
+    return journal.stepWriter();
+  }
+
+  @Override
+  public boolean hasRoom() {
+    noteTrouble();
+    return !troubled;
+  }
+
+  private void noteTrouble() {
+    troubled =
+        troubled
+            || disk.ended()
+            || !journal.health().reason().isEmpty()
+            || broker.budget().bytesUntilShort() <= 0
+            || broker.budget().isStateShort();
   }
 
   @Override

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A named subscription and its consumers. */
@@ -71,6 +72,28 @@ public final class SimulationGroup {
     }
     options = chosen;
     owed = open();
+  }
+
+  /** Creates the groups of a history, and registers their actions. */
+  public static List<SimulationGroup> all(
+      SimulationWorld world, Random random, SimulationActions actions) {
+    List<SimulationGroup> groups =
+        List.of(
+            new SimulationGroup(world, "m/a", "first", random),
+            new SimulationGroup(world, "m/a", "second", random),
+            new SimulationGroup(world, "m/b/+", "all", random),
+            new SimulationGroup(world, "m/parts", "first", random),
+            new SimulationGroup(world, "m/#", "log", random),
+            new SimulationGroup(world, "$dlq/m/#", UNDERTAKER, random));
+    Supplier<SimulationGroup> any = () -> groups.get(random.nextInt(groups.size()));
+    actions.always(15, () -> any.get().receive());
+    actions.always(12, () -> any.get().settle());
+    actions.add(3, () -> any.get().join());
+    actions.add(2, () -> any.get().leave());
+    actions.add(1, () -> any.get().seek());
+    actions.add(1, () -> any.get().pause(random.nextInt(3) == 0));
+    actions.add(1, () -> any.get().delete());
+    return groups;
   }
 
   private GroupPromises open() {

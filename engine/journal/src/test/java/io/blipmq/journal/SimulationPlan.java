@@ -40,7 +40,7 @@ record SimulationPlan(
         POLICIES[random.nextInt(POLICIES.length)],
         4_096L << random.nextInt(2),
         random.nextInt(5) == 0 ? 0 : 98_304L << random.nextInt(4),
-        131_072L << random.nextInt(6),
+        131_072L << random.nextInt(8),
         1 + random.nextInt(4),
         50 + random.nextInt(random.nextInt(3) == 0 ? 2_000 : 400),
         random.nextInt(4) == 0 ? 1 + random.nextInt(20) : 0,
@@ -75,6 +75,7 @@ record SimulationPlan(
   }
 
   BrokerConfig broker() {
-    return Configs.with(BrokerConfig.defaults(memoryBytes), "historyMessages", 50);
+    return Configs.with(BrokerConfig.defaults(memoryBytes), "historyMessages", 50)
+        .withDedupWindow(SimulationWorld.DEDUP_WINDOW);
   }
 }

@@ -21,7 +21,7 @@ final class SimulationTest {
   private static final boolean CAMPAIGN = Boolean.getBoolean("blipmq.campaign");
   private static final int HISTORIES = CAMPAIGN ? 100_000 : 300;
   private static final int BRIEF_HISTORIES = CAMPAIGN ? 200 : 2;
-  private static final int MAX_FAILURES = 100;
+  private static final int MAX_FAILURES = Integer.getInteger("blipmq.failures", 100);
   private static final int PROGRESS = 1_000;
 
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
@@ -49,11 +49,12 @@ final class SimulationTest {
 
   private void forEachSeed(int many, LongConsumer history) {
     AtomicLong done = new AtomicLong();
-    seeds(many)
-        .parallel()
-        .filter(_ -> failures.size() < MAX_FAILURES)
-        .peek(_ -> progress(done.incrementAndGet()))
-        .forEach(history);
+    SimulationThread.runAll(() ->
+        seeds(many)
+            .parallel()
+            .filter(_ -> failures.size() < MAX_FAILURES)
+            .peek(_ -> progress(done.incrementAndGet()))
+            .forEach(history));
     if (!failures.isEmpty()) {
       String all = failures.stream().map(Throwable::getMessage).collect(Collectors.joining("\n"));
       throw new AssertionError(all, failures.peek());

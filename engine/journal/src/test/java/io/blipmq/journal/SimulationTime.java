@@ -15,9 +15,12 @@ public final class SimulationTime {
   private long errorMillis;
 
   private boolean jumping;
+  private long changedMillis;
+  private final int limitDivisor;
 
   public SimulationTime(RandomGenerator random) {
     this.random = random;
+    limitDivisor = 1 << (random.nextBoolean() ? 0 : 7 + random.nextInt(5));
   }
 
   public long nanos() {
@@ -39,6 +42,11 @@ public final class SimulationTime {
     return jumping;
   }
 
+  /** Returns whether the wall clock was set at or after a true time. */
+  public boolean changedSince(long trueMillis) {
+    return changedMillis >= trueMillis;
+  }
+
   long errorMillis() {
     return errorMillis;
   }
@@ -46,6 +54,7 @@ public final class SimulationTime {
   /** Sets the wall clock so far ahead of the true time. */
   void setError(long aheadMillis) {
     jumping = true;
+    changedMillis = millis;
     errorMillis = aheadMillis;
   }
 
@@ -62,6 +71,6 @@ public final class SimulationTime {
   /** With timers that run when the simulation says so. */
   public Environment environment() {
     return new Environment(
-        this::nanos, () -> Instant.ofEpochMilli(wallMillis()), random, true, true);
+        this::nanos, () -> Instant.ofEpochMilli(wallMillis()), random, true, true, limitDivisor);
   }
 }

@@ -1,17 +1,49 @@
 package io.blipmq.journal;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.api.Message;
+import io.blipmq.api.Routing;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.BrokerAccess;
+import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.keyspace.Keyspace;
+import io.blipmq.core.registry.RecordedFuture;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.testkit.Promises;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Where simulated publishers and groups find the broker of the moment. One thread. */
+// style: everything in which a single broker and a cluster differ for their clients
+/** Gives simulated clients the current broker, and lets them wait for it. One thread. */
 public interface SimulationWorld {
+  Duration DEDUP_WINDOW = Duration.ofSeconds(20);
+
   Broker broker();
+
+  Keyspace keyspace();
+
+  /** Moves the time, and runs the timers. */
+  void advance(Duration by);
+
+  /** Serves one read of the broker's journal; returns false if none waits. */
+  boolean stepReading();
+
+  /** Does some of the work that stores records; returns false if there is none. */
+  boolean stepWriting();
+
+  /** Returns whether this broker has had no disk fault, and no shortage of space or memory. */
+  boolean hasRoom();
 
   Promises promises();
 
@@ -30,6 +62,134 @@ public interface SimulationWorld {
 
   /** Does something that may be refused; whether it was done. */
   boolean attempt(Runnable action);
+
+  default BrokerAccess access() {
+    return broker().access(LocalCaller.BROKER);
+  }
+
+  /** Runs a client's calls; returns false if the broker refused one or did not answer. */
+  default boolean call(Runnable calls) {
+    try {
+      calls.run();
+      return true;
+    } catch (BlipException e) {
+      SimulationTrace.say("refused: %s", e.getMessage());
+      if (isNow(life()) && !isExcused(e)) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private boolean isExcused(BlipException refusal) {
+    return switch (refusal) {
+      case BlipException.TimedOut _, BlipException.ShuttingDown _, BlipException.QueueFull _ ->
+          true;
+      case BlipException.StorageFull _ -> !hasRoom();
+      case BlipException.StorageFailed _ ->
+          !hasRoom() || broker().mostDurable() == Durability.REPLICATED;
+      default -> false;
+    };
+  }
+
+  /** Fails the history, unless the broker has ended and its answer could not have arrived. */
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation is not among this module's libraries
+  default void check(boolean holds, String format, @Nullable Object... arguments) {
+    if (!holds) {
+      requireAlive();
+      throw new AssertionError(format.formatted(arguments));
+    }
+  }
+
+  private void requireAlive() {
+    if (!isNow(life())) {
+      throw new BlipException.TimedOut("the broker has ended");
+    }
+  }
+
+  /** Works, without moving the time, until a condition holds; false if the work runs out first. */
+  default boolean runUntil(BooleanSupplier condition) {
+    while (!condition.getAsBoolean()) {
+      boolean worked = stepReading() || SimulationThread.current().runTask() || stepWriting();
+      requireAlive();
+      if (!worked) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  default void finishReads() {
+    boolean more = true;
+    while (more) {
+      more = stepReading();
+    }
+  }
+
+  /** Waits for an answer; throws the refusal, or a timeout if no answer comes. */
+  default void await(Future<?> answer) {
+    if (!runUntil(answer::isDone)) {
+      throw new BlipException.TimedOut("the broker does not answer");
+    }
+    requireAlive();
+    if (answer.state() == Future.State.FAILED) {
+      throw answer.exceptionNow() instanceof BlipException refusal
+          ? refusal
+          : new IllegalStateException(answer.exceptionNow());
+    }
+  }
+
+  default void awaitRecorded(Consumer<RecordedFuture> change) {
+    var recorded = new RecordedFuture();
+    change.accept(recorded);
+    await(recorded);
+  }
+
+  /** Waits until all changes so far would survive a power cut. */
+  default void sync() {
+    SimulationTrace.say("sync");
+    runUntil(() -> false);
+    publish(
+        broker().topic("sync"),
+        Message.builder("").createdMillis(time().wallMillis()).build(),
+        Durability.SYNCED,
+        _ -> {});
+  }
+
+  /** Publishes a message, waits for its confirmation, and returns its offset. */
+  default long publish(
+      BrokerTopic topic, Message message, Durability atLeast, LongConsumer placed) {
+    var offset = new CompletableFuture<Long>();
+    topic.publish(
+        new Publication(
+            List.of(message), atLeast, Publication.DEADLINE_NANOS, 0, 0, Routing.byKey()),
+        new PublishListener() {
+          @Override
+          public void placed(long firstOffset, int count) {
+            placed.accept(firstOffset);
+          }
+
+          @Override
+          public void confirmed(int partition, long first, int count, Durability durability) {
+            offset.complete(first);
+          }
+
+          @Override
+          public void refused(ErrorCode code, String text) {
+            offset.completeExceptionally(BlipException.of(code, text));
+          }
+        });
+    await(offset);
+    return offset.resultNow();
+  }
+
+  /** Deletes a topic if it exists, without waiting. */
+  default void deleteTopic(String topic) {
+    if (broker().hasTopic(topic)) {
+      SimulationTrace.say("delete %s", topic);
+      broker().admin().delete(topic);
+    }
+  }
 
   /** How a publish ended: one of the two. */
   @FunctionalInterface

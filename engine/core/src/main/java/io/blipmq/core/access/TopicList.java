@@ -3,6 +3,7 @@ package io.blipmq.core.access;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.access.ListSides.Run;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.subscription.Leases;
 import io.blipmq.core.subscription.Subscription;
@@ -251,7 +252,7 @@ public final class TopicList {
     ListPage last = page;
     long count = last == null ? ListPage.FIRST_COUNT : last.nextCount();
     long from = Math.max(0, offset + 1 - count);
-    reading = CompletableFuture.supplyAsync(() -> read(from, offset), Thread::startVirtualThread);
+    reading = CompletableFuture.supplyAsync(() -> read(from, offset), Blocking::start);
   }
 
   private @Nullable BlipException read(long from, long last) {

@@ -1,6 +1,7 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.AppendWatch;
@@ -86,7 +87,7 @@ public final class TopicLog {
    * @throws NotInMemory on any other thread, at the first message that only the journal has
    */
   public void scan(long from, long to, MessageScan.Visitor visitor) {
-    if (Thread.currentThread().isVirtual()) {
+    if (Blocking.isCheap()) {
       var ignored = MessageScan.run(partition, from, to, visitor);
       return;
     }

@@ -2,6 +2,7 @@ package io.blipmq.core.explain;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.Chunk;
@@ -47,6 +48,7 @@ final class StoredMessage {
             page.complete(Optional.empty());
           }
         });
+    Blocking.beforeWaiting(page);
     return page.completeOnTimeout(Optional.empty(), PATIENCE_SECONDS, TimeUnit.SECONDS).join();
   }
 }

@@ -4,6 +4,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.subscription.ConsumerState;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -73,7 +74,7 @@ final class Watches {
   /** Notifies on another thread, because the caller may hold the engine's locks. */
   private void signalled() {
     if (scheduled.compareAndSet(false, true)) {
-      Thread.startVirtualThread(this::tell);
+      Blocking.start(this::tell);
     }
   }
 

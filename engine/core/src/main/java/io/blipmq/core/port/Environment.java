@@ -15,17 +15,35 @@ import java.util.random.RandomGenerator;
  *     has a thread for them
  * @param inStep whether both clocks run at the same rate, so that a difference means that the wall
  *     clock has jumped
+ * @param limitDivisor shrinks the engine's fixed limits, so that a short simulation reaches them
  */
 public record Environment(
     LongSupplier nanos,
     InstantSource wall,
     RandomGenerator random,
     boolean manual,
-    boolean inStep) {
+    boolean inStep,
+    int limitDivisor) {
+
+  /** Creates an environment with the usual limits. */
+  public Environment(
+      LongSupplier nanos,
+      InstantSource wall,
+      RandomGenerator random,
+      boolean manual,
+      boolean inStep) {
+    this(nanos, wall, random, manual, inStep, 1);
+  }
+
   /** Creates an environment for a test whose clocks run independently; jumps are not detected. */
   public Environment(
       LongSupplier nanos, InstantSource wall, RandomGenerator random, boolean manual) {
     this(nanos, wall, random, manual, false);
+  }
+
+  /** Returns the value to use for a fixed limit, which must be at least 2. */
+  public int limit(int usual) {
+    return limitDivisor == 1 ? usual : Math.max(2, usual / limitDivisor);
   }
 
   /** Returns the environment with the machine's real clocks. */

@@ -2,7 +2,7 @@ package io.blipmq.core.registry;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
-import io.blipmq.core.port.LogThread;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState;
 import java.util.concurrent.CompletableFuture;
@@ -53,9 +53,7 @@ public final class RecordedFuture extends CompletableFuture<Void>
 
   /** Waits for any future that the engine completes. */
   public static void await(CompletableFuture<?> future) {
-    if (!future.isDone()) {
-      LogThread.checkMayWait();
-    }
+    Blocking.beforeWaiting(future);
     try {
       future.join();
     } catch (CompletionException e) {

@@ -2,8 +2,8 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.LogThread;
 import io.blipmq.core.port.MessageLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -112,9 +112,7 @@ public final class MessageScan {
   private LogPage read(long end, long place) {
     Answer answer = new Answer();
     partition.read(at, end, place, PAGE_BYTES, answer);
-    if (!answer.isDone()) {
-      LogThread.checkMayWait();
-    }
+    Blocking.beforeWaiting(answer);
     try {
       return answer.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {

@@ -1,0 +1,44 @@
+package io.blipmq.core.port;
+
+import java.util.concurrent.Future;
+
+/**
+ * The places where the engine depends on another thread. A simulation runs the engine and its log
+ * on one thread, so it takes over here. Any thread.
+ */
+public final class Blocking {
+  private Blocking() {}
+
+  /** Implemented by a thread that does the work of all other threads itself. */
+  public interface OnlyThread {
+    /** Runs the log until the future is done; throws if it cannot complete. */
+    void complete(Future<?> future);
+
+    /** Runs a task after the current call into the engine has returned. */
+    void later(Runnable task);
+  }
+
+  /** Prepares the current thread to wait for the log; see {@link LogThread#checkMayWait}. */
+  public static void beforeWaiting(Future<?> future) {
+    if (!future.isDone()) {
+      LogThread.checkMayWait();
+      if (Thread.currentThread() instanceof OnlyThread thread) {
+        thread.complete(future);
+      }
+    }
+  }
+
+  /** Returns whether waiting costs the current thread's other work nothing. */
+  public static boolean isCheap() {
+    return Thread.currentThread().isVirtual() || Thread.currentThread() instanceof OnlyThread;
+  }
+
+  /** Starts a task that may wait for the log. */
+  public static void start(Runnable task) {
+    if (Thread.currentThread() instanceof OnlyThread thread) {
+      thread.later(task);
+    } else {
+      Thread.startVirtualThread(task);
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package io.blipmq.journal;
+
+import io.blipmq.journal.workload.JobWorkload;
+import io.blipmq.journal.workload.ListWorkload;
+import io.blipmq.journal.workload.ScheduleWorkload;
+import io.blipmq.journal.workload.StreamWorkload;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+
+/** The workloads that a seed has chosen. A single broker and a cluster run the same ones. */
+public final class SimulationClients {
+  private final SimulationWorld world;
+  private final SimulationActions actions;
+  private final List<SimulationWorkload> workloads = new ArrayList<>();
+
+  /** Chooses workloads; a history without other clients always gets jobs. */
+  public SimulationClients(SimulationWorld world, Random random, boolean alone) {
+    this.world = world;
+    actions = new SimulationActions(random);
+    SimulationThread.current().begin(world);
+    actions.always(1, () -> world.advance(Duration.ofMillis(random.nextInt(3_000))));
+    if (alone || random.nextInt(3) == 0) {
+      add(new JobWorkload(world, random));
+    }
+    if (random.nextInt(5) == 0) {
+      add(new ListWorkload(world, random));
+    }
+    if (random.nextInt(5) == 0) {
+      add(new StreamWorkload(world, random));
+    }
+    if (random.nextInt(6) == 0) {
+      add(new ScheduleWorkload(world, random));
+    }
+  }
+
+  public void add(SimulationWorkload workload) {
+    workloads.add(workload);
+    workload.addActions(actions);
+  }
+
+  public boolean isEmpty() {
+    return workloads.isEmpty();
+  }
+
+  public void step() {
+    world.call(actions::step);
+  }
+
+  public void restarted(boolean lossy) {
+    workloads.forEach(one -> world.call(() -> one.restarted(lossy)));
+  }
+
+  public void afterStep() {
+    workloads.forEach(one -> world.call(one::afterStep));
+  }
+
+  public void finish() {
+    workloads.forEach(one -> world.call(one::finish));
+  }
+}

@@ -1,0 +1,183 @@
+package io.blipmq.journal.workload;
+
+import io.blipmq.api.Explanation;
+import io.blipmq.api.JobStatus;
+import io.blipmq.api.JobStatus.State;
+import io.blipmq.api.KeptResults;
+import io.blipmq.core.access.Receipt;
+import io.blipmq.core.subscription.Lease;
+import io.blipmq.journal.SimulationTrace;
+import io.blipmq.journal.SimulationWorld;
+import java.util.List;
+import java.util.Random;
+
+/** Compares the broker's statuses, results, deliveries and explanations with the model. */
+record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
+  // ---- truth
+
+  /** Checks a job's status by one of its ids, and narrows the model to the answer. */
+  void status(ModelJob job) {
+    if (job.ids.isEmpty()) {
+      return;
+    }
+    String id = job.ids.get(random.nextInt(job.ids.size()));
+    queue.refresh(job);
+    JobStatus status =
+        world.broker().admin().jobStatus(job.topic, id, random.nextBoolean() ? "" : JobQueue.GROUP);
+    SimulationTrace.say("status of %s by %s: %s", job, id, status);
+    evidence(job, status);
+    if (job.untracked) {
+      return;
+    }
+    if (job.copies.isEmpty()) {
+      world.check(
+          isTrueWithoutOffset(job, status), "%s is not in its topic, but reads %s", job, status);
+    } else {
+      stored(job, status);
+    }
+  }
+
+  /** Checks what holds for every job, even if its topic is gone. */
+  private void evidence(ModelJob job, JobStatus status) {
+    status
+        .result()
+        .ifPresent(result ->
+            world.check(
+                result.text().equals(job.result()), "%s returns the %s", job, result.text()));
+    world.check(
+        status.state() != State.DONE || job.acknowledged || job.replied,
+        "%s reads done, but no worker has finished it",
+        job);
+    world.check(
+        !status.detail().contains("error of") || status.detail().contains(job.error()),
+        "%s has another job's error: %s",
+        job,
+        status);
+    if (status.state() == State.DONE && status.result().isEmpty() && job.resultOffset >= 0) {
+      String results = KeptResults.topic(job.topic);
+      world.check(
+          !world.broker().hasTopic(results)
+              || job.resultOffset < queue.partition(results, 0).first(),
+          "%s reads done without its result, which is stored",
+          job);
+    }
+  }
+
+  private boolean isTrueWithoutOffset(ModelJob job, JobStatus status) {
+    boolean mayBeGone = !job.stored || job.mayBeCanceled || queue.hasExpired(job);
+    return switch (status.state()) {
+      case SCHEDULED -> job.message.isDelayed() && !job.forbidden;
+      case UNKNOWN, DROPPED -> mayBeGone;
+      case DONE -> job.replied;
+      case WAITING, RUNNING, RETRYING, DEAD -> false;
+    };
+  }
+
+  private void stored(ModelJob job, JobStatus status) {
+    State state = status.state();
+    List<JobCopy> copies = job.ambiguous ? job.copies : List.of(job.copies.getLast());
+    boolean forgotten =
+        (state == State.UNKNOWN || (state == State.DONE && job.replied))
+            && copies.stream().anyMatch(copy -> !copy.isOpen() && isGone(copy));
+    if (forgotten) {
+      return;
+    }
+    world.check(
+        copies.stream()
+            .flatMap(copy -> copy.possible.stream())
+            .anyMatch(phase -> phase.shows(state)),
+        "%s reads %s",
+        job,
+        status);
+    JobCopy copy = copies.getFirst();
+    // A doomed job can read dropped before its group has come to it.
+    if (!job.ambiguous && !(copy.doomed && state == State.DROPPED)) {
+      copy.possible.removeIf(phase -> !phase.shows(state));
+      world.check(
+          state != State.RETRYING || status.attempts() >= copy.minFailures,
+          "%s has failed %d times, but reads %d attempts",
+          job,
+          copy.minFailures,
+          status.attempts());
+    }
+  }
+
+  /** The manual allows {@code unknown} for a job that is gone from its topic's history. */
+  private boolean isGone(JobCopy copy) {
+    return copy.offset < queue.partition(copy).firstKept();
+  }
+
+  /** Checks that a job may be delivered now, and returns its copy. */
+  JobCopy delivery(ModelJob job, Lease lease, Receipt receipt) {
+    JobCopy copy =
+        job.copies.stream()
+            .filter(one -> one.partition == lease.partition() && one.offset == lease.offset())
+            .reduce((_, later) -> later)
+            .orElse(null);
+    world.check(copy != null && copy.may(Phase.READY), "%s was delivered", job);
+    world.check(!queue.paused, "%s was delivered by a paused group", job);
+    world.check(
+        job.resent || !queue.hasExpired(job, JobQueue.SLACK_MILLIS),
+        "%s was delivered after its TTL",
+        job);
+    world.check(
+        world.time().millis() + JobQueue.SLACK_MILLIS >= copy.earliestRetryMillis,
+        "%s was retried early",
+        job);
+    world.check(
+        lease.attempt() > copy.minFailures,
+        "%s has failed %d times, but this is attempt %d",
+        job,
+        copy.minFailures,
+        lease.attempt());
+    for (JobCopy earlier : copy.lane.subList(0, copy.lane.indexOf(copy))) {
+      boolean together =
+          earlier.holder != null && earlier.holder.receipt.owner() == receipt.owner();
+      world.check(
+          !earlier.isOpen() || together, "%s overtook %s of the same key", job, earlier.job);
+    }
+    return copy;
+  }
+
+  // ---- progress
+
+  /** Checks what a free worker got, after the broker has had every chance to wake it. */
+  void progress(List<Lease> leases) {
+    if (!world.hasRoom()) {
+      return;
+    }
+    JobCopy owed = queue.deliverable();
+    if (leases.isEmpty()) {
+      world.check(
+          owed == null,
+          "a free worker gets nothing, although %s is ready",
+          owed == null ? null : owed.job);
+      if (random.nextInt(4) == 0) {
+        explanation();
+      }
+    } else if (owed != null) {
+      world.check(
+          queue.topics.indexOf(leases.getFirst().topic()) <= queue.topics.indexOf(owed.job.topic),
+          "a less urgent job overtook %s",
+          owed.job);
+    }
+  }
+
+  /** Checks the reason that {@code explain} gives for an idle worker. */
+  private void explanation() {
+    Explanation.Finding cause =
+        world.broker().admin().explain(queue.pattern, JobQueue.GROUP).findings().getFirst();
+    String code = cause.code();
+    world.check(
+        code.equals("group-paused") == queue.paused,
+        "paused is %s, but explain says %s",
+        queue.paused,
+        cause);
+    if (queue.copies.stream().anyMatch(JobCopy::isOpen)) {
+      world.check(!code.equals("group-up-to-date"), "jobs are open, but explain says %s", cause);
+    } else if (!queue.paused && queue.copies.stream().noneMatch(JobCopy::mayBeOpen)) {
+      world.check(
+          code.equals("group-up-to-date"), "all jobs have ended, but explain says %s", cause);
+    }
+  }
+}

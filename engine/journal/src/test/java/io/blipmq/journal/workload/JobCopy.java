@@ -1,0 +1,124 @@
+package io.blipmq.journal.workload;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A job at one offset, with the phases that it may be in. Times named {@code earliest…} are true
+ * times, and those named {@code latest…} are monotonic, so both hold when the clock jumps.
+ */
+final class JobCopy {
+  final ModelJob job;
+  final int partition;
+  final long offset;
+
+  /** The copies with the same key in this partition, in order, including this one. */
+  final List<JobCopy> lane;
+
+  final Set<Phase> possible = EnumSet.noneOf(Phase.class);
+
+  /** The phases that a crash can restore: all since the last confirmation. */
+  private final Set<Phase> recoverable = EnumSet.noneOf(Phase.class);
+
+  private final Set<Phase> ever = EnumSet.noneOf(Phase.class);
+  private int version;
+  private int confirmedVersion;
+
+  /** The delivery that holds the job if it is held; null if that is uncertain. */
+  JobWorkers.@Nullable Grant holder;
+
+  long earliestExpiryMillis;
+  long latestExpiryMillis;
+
+  /** The true time until which this broker has extended the lease. */
+  long extendedMillis;
+
+  long earliestRetryMillis;
+  long latestRetryMillis;
+  int minFailures;
+  int maxFailures;
+  int maxLosses;
+
+  /** Whether the expiry of the current lease has been counted. */
+  boolean expiryCounted;
+
+  /** Whether a purge, the retention or its TTL may drop the job at any time. */
+  boolean doomed;
+
+  JobCopy(ModelJob job, int partition, long offset, List<JobCopy> lane) {
+    this.job = job;
+    this.partition = partition;
+    this.offset = offset;
+    this.lane = lane;
+    lane.add(this);
+  }
+
+  boolean is(Phase phase) {
+    return possible.size() == 1 && may(phase);
+  }
+
+  boolean may(Phase phase) {
+    return possible.contains(phase);
+  }
+
+  boolean mayBeOpen() {
+    return may(Phase.READY) || may(Phase.HELD) || may(Phase.DYING);
+  }
+
+  boolean isOpen() {
+    return possible.stream().allMatch(Phase::isOpen);
+  }
+
+  boolean mayHaveBeen(Phase phase) {
+    return ever.contains(phase);
+  }
+
+  /** Notes a change that has certainly happened in the broker's memory. */
+  void become(Phase phase) {
+    possible.clear();
+    allow(phase);
+  }
+
+  /** Notes a change that may have happened. */
+  void allow(Phase phase) {
+    version += possible.add(phase) ? 1 : 0;
+    recoverable.add(phase);
+    ever.add(phase);
+  }
+
+  void move(Phase from, Phase to) {
+    if (possible.remove(from)) {
+      allow(to);
+    }
+  }
+
+  /** Returns the action to run when the broker confirms the changes made so far. */
+  Runnable confirmation() {
+    int then = version;
+    return () -> {
+      if (version == then) {
+        confirmedVersion = then;
+        recoverable.retainAll(possible);
+      }
+    };
+  }
+
+  void restarted(boolean lossy) {
+    if (lossy || version != confirmedVersion) {
+      holder = null;
+      earliestExpiryMillis = 0;
+      earliestRetryMillis = 0;
+      minFailures = 0;
+    }
+    (lossy ? ever : recoverable).forEach(this::allow);
+    expiryCounted = false;
+    extendedMillis = 0;
+  }
+
+  @Override
+  public String toString() {
+    return partition + ":" + offset + possible + (doomed ? " doomed" : "");
+  }
+}

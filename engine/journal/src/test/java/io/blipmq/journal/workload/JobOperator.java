@@ -1,0 +1,175 @@
+package io.blipmq.journal.workload;
+
+import io.blipmq.api.DelayedMessage;
+import io.blipmq.api.DelayedQuery;
+import io.blipmq.api.StartPosition;
+import io.blipmq.core.admin.Administration;
+import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.journal.SimulationTrace;
+import io.blipmq.journal.SimulationWorld;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+
+/** Purges, seeks, pauses, resends, cancels, and deletes and creates the queue's parts. */
+record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Random random) {
+  private static final String GROUP = JobQueue.GROUP;
+
+  void addActions(JobWorkload.Actions actions) {
+    actions.add(1, rarely(2, this::purge));
+    actions.add(1, rarely(3, () -> seek(random.nextBoolean())));
+    actions.add(1, () -> pause(!queue.paused && random.nextInt(3) == 0));
+    actions.add(2, this::resend);
+    actions.add(1, rarely(3, () -> world.deleteTopic(DeadLetters.topic(anyTopic(), GROUP))));
+    actions.add(1, () -> changeDelayed(random.nextBoolean()));
+    actions.add(1, rarely(8, this::create));
+    actions.add(2, this::sync);
+  }
+
+  private Runnable rarely(int oneIn, Runnable action) {
+    return () -> {
+      if (random.nextInt(oneIn) == 0) {
+        action.run();
+      }
+    };
+  }
+
+  private Administration admin() {
+    return world.broker().admin();
+  }
+
+  private String anyTopic() {
+    return queue.topics.get(random.nextInt(queue.topics.size()));
+  }
+
+  /** Deletes the queue. Its results stay, and must not be taken for those of later jobs. */
+  void delete() {
+    queue.clear();
+    world.broker().deleteGroup(queue.pattern, GROUP);
+    queue.topics.forEach(world::deleteTopic);
+  }
+
+  void create() {
+    SimulationTrace.say("create the queue: %s", queue.plan);
+    delete();
+    world.advance(Duration.ofMillis(1));
+    for (String topic : queue.topics) {
+      admin().create(topic, queue.plan.topicOptions());
+      world.awaitRecorded(done -> world.broker().afterRecorded(topic, done));
+    }
+    world.awaitRecorded(done ->
+        world
+            .access()
+            .putGroup(
+                queue.pattern,
+                queue.options(),
+                Optional.of(queue.options().filter()),
+                queue.plan.settings(),
+                done));
+    world.sync();
+    queue.established = true;
+  }
+
+  /** Waits until the journal has everything, so that a crash must change no job. */
+  private void sync() {
+    List<Runnable> confirmations = queue.copies.stream().map(JobCopy::confirmation).toList();
+    world.sync();
+    if (world.hasRoom()) {
+      confirmations.forEach(Runnable::run);
+    }
+  }
+
+  void pause(boolean paused) {
+    if (paused != queue.paused) {
+      SimulationTrace.say("pause the queue: %s", paused);
+      queue.established = false;
+      var _ = paused ? admin().pause(queue.pattern, GROUP) : admin().resume(queue.pattern, GROUP);
+      queue.paused = paused;
+      world.sync();
+      queue.established = true;
+    }
+  }
+
+  private void purge() {
+    String topic = anyTopic();
+    List<Long> ends =
+        world.broker().topic(topic).partitions().stream()
+            .map(one -> Math.max(0, one.visible() - random.nextInt(8)))
+            .toList();
+    SimulationTrace.say("purge %s before %s", topic, ends);
+    admin().purge(topic, ends);
+    for (JobCopy copy : queue.copies) {
+      if (copy.job.topic.equals(topic) && copy.offset < ends.get(copy.partition)) {
+        copy.doomed = true;
+        copy.move(Phase.READY, Phase.DROPPED);
+      }
+    }
+  }
+
+  private void seek(boolean back) {
+    SimulationTrace.say("seek the queue, back: %s", back);
+    for (JobCopy copy : queue.copies) {
+      copy.holder = null;
+      copy.minFailures = 0;
+      copy.earliestRetryMillis = 0;
+      if (!back) {
+        List.of(Phase.READY, Phase.HELD, Phase.DYING)
+            .forEach(open -> copy.move(open, Phase.DROPPED));
+      } else if (queue.matches(copy.job)) {
+        replay(copy);
+      }
+    }
+    workers.groupMoved();
+    admin()
+        .seek(
+            queue.pattern, GROUP, back ? new StartPosition.Earliest() : new StartPosition.Latest());
+  }
+
+  private void replay(JobCopy copy) {
+    copy.job.ambiguous |= copy.mayHaveBeen(Phase.DEAD);
+    if (copy.offset >= queue.partition(copy).firstKept()) {
+      copy.become(Phase.READY);
+    } else {
+      List.of(Phase.HELD, Phase.DYING).forEach(open -> copy.move(open, Phase.READY));
+    }
+  }
+
+  private void resend() {
+    String topic = anyTopic();
+    if (!world.broker().hasTopic(DeadLetters.topic(topic, GROUP))) {
+      return;
+    }
+    SimulationTrace.say("resend the dead letters of %s", topic);
+    List<ModelJob> dead =
+        queue.jobs.stream()
+            .filter(job ->
+                job.topic.equals(topic)
+                    && job.copies.stream().anyMatch(copy -> copy.mayHaveBeen(Phase.DEAD)))
+            .toList();
+    dead.forEach(job -> job.resent = true);
+    if (!world.call(() -> admin().resendDeadLetters(topic, GROUP))) {
+      dead.forEach(job -> job.ambiguous = true);
+    }
+  }
+
+  /** Cancels a delayed job, or delivers it early. */
+  private void changeDelayed(boolean cancel) {
+    List<DelayedMessage> delayed = admin().delayed(DelayedQuery.all().withTopic(anyTopic()));
+    if (delayed.isEmpty()) {
+      return;
+    }
+    DelayedMessage chosen = delayed.get(random.nextInt(delayed.size()));
+    ModelJob job = queue.jobs.get(ModelJob.number(chosen.message()));
+    SimulationTrace.say("%s %s", cancel ? "cancel" : "deliver", job);
+    Administration waiting = world.broker().admin(LocalCaller.BROKER);
+    if (cancel) {
+      job.mayBeCanceled = true;
+      job.forbidden = waiting.cancelDelayed(chosen.id()) && world.hasRoom();
+    } else {
+      job.dueMillis = 0;
+      waiting.deliverDelayed(chosen.id());
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package io.blipmq.journal.workload;
+
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.journal.SimulationActions;
+import io.blipmq.journal.SimulationWorkload;
+import io.blipmq.journal.SimulationWorld;
+import java.time.Duration;
+import java.util.Random;
+
+/** A job queue with its producer, its workers and its operator. */
+public final class JobWorkload implements SimulationWorkload {
+  private static final int FINAL_ROUNDS = 6;
+
+  private final SimulationWorld world;
+  private final Random random;
+  private final JobQueue queue;
+  private final JobChecks checks;
+  private final JobWorkers workers;
+  private final JobOperator operator;
+
+  public JobWorkload(SimulationWorld world, Random random) {
+    this.world = world;
+    this.random = random;
+    queue = new JobQueue(world, QueuePlan.random(random));
+    checks = new JobChecks(queue, world, random);
+    workers = new JobWorkers(queue, checks, random);
+    operator = new JobOperator(queue, workers, world, random);
+  }
+
+  /** Registers actions that run only on an existing queue, and with an up-to-date model. */
+  final class Actions {
+    private final SimulationActions all;
+
+    private Actions(SimulationActions all) {
+      this.all = all;
+    }
+
+    void add(int weight, Runnable action) {
+      all.add(weight, () -> run(action));
+    }
+
+    void always(int weight, Runnable action) {
+      all.always(weight, () -> run(action));
+    }
+
+    private void run(Runnable action) {
+      if (!queue.established) {
+        operator.create();
+      }
+      queue.refresh();
+      action.run();
+    }
+  }
+
+  @Override
+  public void addActions(SimulationActions all) {
+    var actions = new Actions(all);
+    new JobProducer(queue, random).addActions(actions);
+    workers.addActions(actions);
+    operator.addActions(actions);
+    actions.add(
+        2,
+        () ->
+            queue.copies.stream()
+                .filter(copy -> copy.possible.size() > 1 && !copy.doomed)
+                .toList()
+                .forEach(copy -> checks.status(copy.job)));
+  }
+
+  @Override
+  public void restarted(boolean lossy) {
+    workers.restarted(lossy);
+    queue.restarted(lossy);
+    if (queue.established && random.nextBoolean()) {
+      queue.jobs.forEach(checks::status);
+    }
+  }
+
+  @Override
+  public void afterStep() {
+    if (queue.established && !queue.jobs.isEmpty()) {
+      checks.status(queue.jobs.get(random.nextInt(queue.jobs.size())));
+    }
+  }
+
+  @Override
+  public void finish() {
+    if (queue.established) {
+      world.call(this::drain);
+    }
+    operator.delete();
+    for (String topic : queue.topics) {
+      world.deleteTopic(DeadLetters.topic(topic, JobQueue.GROUP));
+    }
+  }
+
+  /** Waits out all leases, backoffs and delays. Every confirmed job must then have ended. */
+  private void drain() {
+    operator.pause(false);
+    for (int i = 0; i < FINAL_ROUNDS; i++) {
+      queue.refresh();
+      workers.drain();
+      long until =
+          queue.copies.stream()
+              .filter(JobCopy::mayBeOpen)
+              .mapToLong(copy -> Math.max(copy.latestExpiryMillis, copy.latestRetryMillis))
+              .max()
+              .orElse(0);
+      world.advance(
+          Duration.ofMillis(Math.max(0, until - queue.nowMillis()) + JobProducer.MAX_DELAY_MILLIS));
+    }
+    for (ModelJob job : queue.jobs) {
+      checks.status(job);
+      boolean owed = job.stored && !job.mayBeCanceled && !queue.hasExpired(job);
+      boolean ended = job.copies.isEmpty() ? !owed : job.copies.stream().noneMatch(JobCopy::isOpen);
+      world.check(ended || job.untracked || !world.hasRoom(), "%s never ends", job);
+    }
+  }
+}
