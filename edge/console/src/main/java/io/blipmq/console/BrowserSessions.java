@@ -91,6 +91,11 @@ final class BrowserSessions implements Authenticator {
   }
 
   @Override
+  public Optional<String> keyDigest(String name) {
+    return keys.keyDigest(name);
+  }
+
+  @Override
   public Optional<Principal> named(String name) {
     return keys.named(name);
   }

@@ -6,7 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.table.Table;
+import io.blipmq.core.table.Tables;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +51,56 @@ final class HttpEventsIT {
         "GET " + T + "/messages HTTP/1.0\r\nAccept: text/event-stream\r\n" + headers + "\r\n");
     assertThat(events.head()).contains("200 OK", "x-accel-buffering: no");
     return events;
+  }
+
+  private void retain(String topic, String value, String... more) {
+    var headers = Stream.concat(Stream.of("Blipmq-Header-Blip-Retain", "true"), Stream.of(more));
+    http.post(T + topic + "/messages", value, headers.toArray(String[]::new)).expect(200);
+  }
+
+  private RawHttp followRetained(String topic, String query) {
+    RawHttp events = RawHttp.connect(server.port(), 4_096);
+    events.send(
+        "GET "
+            + T
+            + topic
+            + "/messages?retained=true"
+            + query
+            + " HTTP/1.0\r\nAccept: text/event-stream\r\n\r\n");
+    assertThat(events.head()).contains("200 OK");
+    return events;
+  }
+
+  @Test
+  void aStreamCanBeginWithTheRetainedValuesThatItsFilterSelects() {
+    // Its creation time must come from the test's clock.
+    Message expired = Message.builder("expired").key("k").createdMillis(1).ttlMillis(10).build();
+    server.broker().table(Tables.RETAINED).put("t/a", expired, Table.NOBODY);
+    retain("%2Fb", "other key");
+    retain("%2Fc", "old", "Blipmq-Key", "k");
+    retain("%2Fc", "current", "Blipmq-Key", "k");
+    server.advanceWithoutTimers(Duration.ofSeconds(1));
+    try (RawHttp events = followRetained("%2F%23", "&filter=key%3D%3D'k'")) {
+      assertThat(events.until("\n\n")).contains("current", "\"offset\":1", "\"retained\":true");
+      retain("%2Fc", "next", "Blipmq-Key", "k");
+      assertThat(events.until("\n\n")).contains("next").doesNotContain("\"retained\"");
+    }
+    http.get(T + "/messages?retained=true&from=earliest", "Accept", "text/event-stream")
+        .expect(400);
+  }
+
+  @Test
+  void retainedValuesSpanSeveralPartsWithoutIds() {
+    for (int i = 10; i < 40; i++) {
+      retain("%2F" + i, "x".repeat(5_000));
+    }
+    try (RawHttp all = followRetained("%2F%23", "");
+        RawHttp one = followRetained("%2F10", "")) {
+      for (int i = 10; i < 40; i++) {
+        assertThat(all.until("\n\n")).startsWith("data: {\"topic\":\"t/" + i);
+      }
+      assertThat(one.until("\n\n")).startsWith("data: {\"topic\":\"t/10");
+    }
   }
 
   @Test

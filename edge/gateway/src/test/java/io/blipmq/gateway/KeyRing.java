@@ -58,6 +58,11 @@ final class KeyRing implements Authenticator {
   }
 
   @Override
+  public Optional<String> keyDigest(String name) {
+    return named(name).map(Principal::name);
+  }
+
+  @Override
   public Optional<Principal> named(String name) {
     return authenticate(name);
   }

@@ -90,6 +90,7 @@ final class OpenApiIT {
     delayed();
     schedules();
     call("stats", "get", "/api/v1/stats", http.get("/api/v1/stats"));
+    call("token", "post", "/api/v1/tokens", http.post("/api/v1/tokens", "{\"topics\":[\"t\"]}"));
     explain();
     operations();
     mqtt();

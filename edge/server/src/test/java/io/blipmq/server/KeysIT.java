@@ -63,6 +63,28 @@ final class KeysIT {
   }
 
   @Test
+  void aTokenSurvivesARestartButNotANewKeyOfTheSameName() throws Exception {
+    String read = "topics/commands%2F7/messages?wait=0s";
+    String token;
+    try (BlipServer server = start(root())) {
+      ApiClient sensor =
+          new ApiClient(server.port(), add(new ApiClient(server.port(), "root"), SENSOR));
+      token =
+          sensor
+              .call(200, "POST", "tokens", "{\"topics\":[\"commands/7\"]}")
+              .get("token")
+              .asString();
+    }
+    try (BlipServer server = start(root())) {
+      assertThat(new ApiClient(server.port(), token).get(read).get("messages")).isEmpty();
+      ApiClient root = new ApiClient(server.port(), "root");
+      root.call(204, "DELETE", "keys/sensor-7", "");
+      add(root, SENSOR);
+      new ApiClient(server.port(), token).call(401, "GET", read, "");
+    }
+  }
+
+  @Test
   void anAddedKeyMayWhatItWasGiven() throws Exception {
     try (BlipServer server = start(root())) {
       ApiClient root = new ApiClient(server.port(), "root");

@@ -1,8 +1,11 @@
 package io.blipmq.gateway.connection;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.Token;
 import java.util.Map;
 
 /**
@@ -37,6 +40,20 @@ public record Access(Principal principal, GatewayStats stats) {
               + ", as the overflow policies block and fail do, without permission to publish"
               + " there or to manage");
     }
+  }
+
+  /** Throws if the client has only a browser token. */
+  public void refuseToken(String action) {
+    if (principal.holdsToken()) {
+      throw refused(action);
+    }
+  }
+
+  /**
+   * Returns options with which a token's holder cannot hold publishers back. Others keep theirs.
+   */
+  public SubscribeOptions restrict(SubscribeOptions options) {
+    return principal.holdsToken() ? options.withOverflow(OverflowPolicy.DROP_OLDEST) : options;
   }
 
   /** Throws unless the client may manage the broker. */
@@ -116,11 +133,12 @@ public record Access(Principal principal, GatewayStats stats) {
 
   private BlipException refused(String what) {
     stats.countNotPermitted();
-    stats.incidents().log(DetailEvent.NOT_PERMITTED, principal.name(), what);
+    stats.incidents().log(DetailEvent.NOT_PERMITTED, principal.name(), Token.redact(what));
     String remedy =
         principal.isUser()
             ? "give the user that permission"
             : "use an API key with that permission";
-    return new BlipException.NotPermitted(principal.name() + " may not " + what + "; " + remedy);
+    String client = (principal.holdsToken() ? "a token of " : "") + principal.name();
+    return new BlipException.NotPermitted(client + " may not " + what + "; " + remedy);
   }
 }

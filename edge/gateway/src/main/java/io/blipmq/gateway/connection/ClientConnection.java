@@ -2,6 +2,7 @@ package io.blipmq.gateway.connection;
 
 import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.Token;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.unix.Errors.NativeIoException;
@@ -91,7 +92,7 @@ public final class ClientConnection {
 
   /** Notes why the connection is about to be closed. The first reason counts. Any thread. */
   public void closing(Cause cause, String detail) {
-    ending.compareAndSet(null, new Ending(cause, detail));
+    ending.compareAndSet(null, new Ending(cause, Token.redact(detail)));
   }
 
   /** Notes that an exception is about to close the connection, and logs it if it is a bug. */
@@ -143,7 +144,7 @@ public final class ClientConnection {
       Incidents.Action action, Cause cause, Supplier<Map<String, ?>> who, String detail) {
     Incidents target = incidents;
     if (target != null) {
-      target.report(action, cause, who, detail);
+      target.report(action, cause, who, Token.redact(detail));
     }
   }
 
@@ -164,7 +165,7 @@ public final class ClientConnection {
       pairs.put("principal", known.principal().name());
     }
     if (!known.client().isEmpty()) {
-      pairs.put("client", known.client());
+      pairs.put("client", Token.redact(known.client()));
     }
     return pairs;
   }

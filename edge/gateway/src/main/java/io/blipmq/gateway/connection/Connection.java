@@ -116,7 +116,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
   }
 
   /** Sets the principal. Call it in the task that checked the key, so a revocation finds it. */
-  final void actAs(Principal principal) {
+  protected final void actAs(Principal principal) {
     loggedIn = true;
     access = services.access(principal);
     client.introduced(protocol, principal, client.client());

@@ -3,6 +3,8 @@ package io.blipmq.gateway.http;
 import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.Token;
+import io.blipmq.gateway.connection.token.Tokens;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
@@ -27,9 +29,17 @@ public final class ApiKey {
       }
       return services.authenticator().anonymous();
     }
+    if (Token.isToken(key.get())) {
+      return new Tokens(services).verify(key.get());
+    }
     return services
         .authenticate(key.get())
         .orElseThrow(() -> new BlipException.Unauthenticated("invalid API key"));
+  }
+
+  /** Returns whether the request has a browser token in place of a key. */
+  static boolean isToken(HttpRequest head, Query query) {
+    return of(head, query).filter(Token::isToken).isPresent();
   }
 
   /**

@@ -10,6 +10,14 @@ public interface Endpoint {
    */
   void handle(Exchange exchange);
 
+  /** Marks an endpoint that accepts browser tokens. All other endpoints refuse them. */
+  record ForTokens(Endpoint endpoint) implements Endpoint {
+    @Override
+    public void handle(Exchange exchange) {
+      endpoint.handle(exchange);
+    }
+  }
+
   /** Wraps an endpoint so that it requires the permission to watch. */
   static Endpoint watching(Endpoint endpoint) {
     return exchange -> {

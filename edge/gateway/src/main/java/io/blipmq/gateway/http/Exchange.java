@@ -48,7 +48,8 @@ public final class Exchange {
     this.connection = connection;
     this.request = request;
     this.access = access;
-    this.login = LoginCookie.used(request.headers());
+    this.login =
+        access.principal().holdsToken() ? Optional.empty() : LoginCookie.used(request.headers());
   }
 
   public Request request() {

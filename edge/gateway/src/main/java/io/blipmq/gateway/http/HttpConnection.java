@@ -6,6 +6,7 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.Connection;
 import io.blipmq.gateway.connection.HandshakeTimeout;
+import io.blipmq.gateway.connection.token.TokenExpiry;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
@@ -129,6 +130,7 @@ final class HttpConnection extends Connection {
     requestAdmission = RequestAdmission.of(request, httpContext);
     if (requestAdmission instanceof RequestAdmission.Admitted admitted) {
       client().introduced("http", admitted.principal(), "");
+      TokenExpiry.watch(context().channel(), services());
     }
     watch().receiving(httpContext.config().requestTimeout().toMillis());
     state =

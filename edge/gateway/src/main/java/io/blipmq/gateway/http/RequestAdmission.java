@@ -107,7 +107,7 @@ sealed interface RequestAdmission {
     Principal principal =
         match.route().open()
             ? Principal.NOBODY
-            : principal(head, requestTarget.query(), httpContext.services());
+            : principal(match.route(), head, requestTarget.query(), httpContext.services());
     long announced = HttpUtil.getContentLength(head, 0L);
     int most = match.route().body() ? httpContext.config().maxBodyBytes() : 0;
     if (announced > most) {
@@ -119,9 +119,16 @@ sealed interface RequestAdmission {
   }
 
   /** Identifies a logged-in browser by its cookie, and any other client by its API key. */
-  private static Principal principal(HttpRequest head, Query query, GatewayServices services) {
+  private static Principal principal(
+      Routes.Route route, HttpRequest head, Query query, GatewayServices services) {
+    boolean token = ApiKey.isToken(head, query);
+    if (token && !(route.endpoint() instanceof Endpoint.ForTokens)) {
+      services.stats().countNotPermitted();
+      throw new BlipException.NotPermitted(
+          "a token only reads messages without a group; use an API key for this request");
+    }
     Optional<String> cookie = LoginCookie.used(head.headers());
-    if (cookie.isEmpty()) {
+    if (token || cookie.isEmpty()) {
       return ApiKey.principal(head, query, services);
     }
     Principal principal =

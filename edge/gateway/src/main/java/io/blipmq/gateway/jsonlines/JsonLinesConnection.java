@@ -10,6 +10,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.LiteralTopic;
 import io.blipmq.gateway.connection.ProtocolViolation;
 import io.blipmq.gateway.connection.StreamConnection;
 import io.netty.buffer.ByteBuf;
@@ -170,18 +171,27 @@ final class JsonLinesConnection extends StreamConnection {
     if (before == null) {
       services().refuseIfFull(feeds.size());
     }
-    BrokerTopic topic = subscribed(command.topic());
+    String name = LiteralTopic.name(command.topic());
+    // A token creates no topic.
+    BrokerTopic topic =
+        access().principal().holdsToken()
+            ? checkedBroker().filters().findTopic(name).orElse(null)
+            : subscribed(command.topic());
     if (before != null) {
       // Sends the old feed's remaining messages first, so that the client misses none.
       scheduler().finish(before);
       leave(before);
     }
-    long end = topic.endOffset(0);
+    long end = topic == null ? 0 : topic.endOffset(0);
     long start = end;
-    if (command.cache() && command.lastSeen() < end) {
+    if (topic != null && command.cache() && command.lastSeen() < end) {
       start = Math.min(end, Math.max(cacheStart(topic), command.lastSeen() + 1));
     }
-    feed(command.topic(), topic, start, end);
+    StartPosition from =
+        topic == null || topic.partitions().size() > 1
+            ? new StartPosition.Latest()
+            : new StartPosition.Offset(start);
+    feed(command.topic(), name, from, end);
     succeed();
   }
 
@@ -190,20 +200,17 @@ final class JsonLinesConnection extends StreamConnection {
     return Cached.start(this, singles, topic, most);
   }
 
-  private void feed(String text, BrokerTopic topic, long start, long end) {
-    long number = singles.join(topic.name());
+  private void feed(String text, String topic, StartPosition from, long end) {
+    // A token takes no message away from other subscribers.
+    long number = access().principal().holdsToken() ? SingleDeliveries.NOBODY : singles.join(topic);
     try {
       var wiring = new TopicFeed.Wiring(scheduler(), singles, this::subscriptionEnded);
-      TopicFeed feed = new TopicFeed(wiring, text, topic.name(), number, end);
-      StartPosition from =
-          topic.partitions().size() > 1
-              ? new StartPosition.Latest()
-              : new StartPosition.Offset(start);
-      subscribe(topic.name(), OPTIONS.from(from), feed);
+      TopicFeed feed = new TopicFeed(wiring, text, topic, number, end);
+      subscribe(topic, OPTIONS.from(from), feed);
       feed.start();
       feeds.put(text, feed);
     } catch (BlipException e) {
-      singles.leave(topic.name(), number);
+      singles.leave(topic, number);
       throw e;
     }
   }

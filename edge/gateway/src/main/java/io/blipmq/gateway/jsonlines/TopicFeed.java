@@ -74,6 +74,9 @@ final class TopicFeed extends Feed {
   }
 
   private boolean isMine(Message message, long offset) {
+    if (number == SingleDeliveries.NOBODY) {
+      return false;
+    }
     long to = SendCommand.recipient(message);
     return to < 0 ? singles.take(topic, -to) : to == number && offset >= end;
   }

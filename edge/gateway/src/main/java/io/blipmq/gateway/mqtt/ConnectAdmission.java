@@ -89,23 +89,17 @@ record ConnectAdmission(
     boolean five = connect.version() == PacketDescriptor.VERSION_5;
     refuseIfGoingDown(services);
     boolean assigned = connect.clientId().isEmpty();
-    if (assigned && !five && !connect.cleanStart()) {
-      // [MQTT-3.1.3-8] of 3.1.1
-      throw MalformedPacketException.of(
-          ReasonCode.CLIENT_IDENTIFIER_NOT_VALID, "a persistent session needs a client identifier");
-    }
-    if (connect.clientId().length() > MAX_CLIENT_ID) {
-      throw MalformedPacketException.of(
-          ReasonCode.CLIENT_IDENTIFIER_NOT_VALID,
-          "a client identifier of "
-              + connect.clientId().length()
-              + " characters; use at most "
-              + MAX_CLIENT_ID);
-    }
+    checkClientId(connect, five);
     checkWill(connect.will(), access);
     Peer.Terms terms = terms(connect);
     long asked = expiry(connect, five);
-    long expiry = context.sessions().atMost(asked);
+    if (!five && asked > 0) {
+      access.refuseToken("keep a session");
+    }
+    // A token's session is never stored. It has a private identifier, so it cannot displace
+    // another.
+    boolean token = access.principal().holdsToken();
+    long expiry = token ? 0 : context.sessions().atMost(asked);
     int keepAlive = five ? keepAlive(connect, context.config()) : connect.keepAliveSeconds();
     int bytes =
         CONNACK_BYTES
@@ -123,12 +117,28 @@ record ConnectAdmission(
               + " bytes");
     }
     return new ConnectAdmission(
-        assigned ? newClientId() : connect.clientId(),
+        assigned || token ? newClientId() : connect.clientId(),
         assigned,
         expiry,
         expiry < asked,
         keepAlive,
         terms);
+  }
+
+  private static void checkClientId(ClientPacket.Connect connect, boolean five) {
+    if (connect.clientId().isEmpty() && !five && !connect.cleanStart()) {
+      // [MQTT-3.1.3-8] of 3.1.1
+      throw MalformedPacketException.of(
+          ReasonCode.CLIENT_IDENTIFIER_NOT_VALID, "a persistent session needs a client identifier");
+    }
+    if (connect.clientId().length() > MAX_CLIENT_ID) {
+      throw MalformedPacketException.of(
+          ReasonCode.CLIENT_IDENTIFIER_NOT_VALID,
+          "a client identifier of "
+              + connect.clientId().length()
+              + " characters; use at most "
+              + MAX_CLIENT_ID);
+    }
   }
 
   /** Refuses a will that could never be published, while the client can still be told. */

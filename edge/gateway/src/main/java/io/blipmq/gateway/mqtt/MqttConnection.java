@@ -4,6 +4,10 @@ import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.StreamConnection;
+import io.blipmq.gateway.connection.auth.Login;
+import io.blipmq.gateway.connection.auth.Token;
+import io.blipmq.gateway.connection.token.TokenExpiry;
+import io.blipmq.gateway.connection.token.Tokens;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import io.blipmq.gateway.mqtt.packet.MalformedPacketException;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
@@ -89,7 +93,13 @@ final class MqttConnection extends StreamConnection {
     if (packet instanceof ClientPacket.Connect opening) {
       connect = opening;
       pause();
-      logIn(ConnectAdmission.login(opening, services(), client()), why -> admit(opening, why));
+      Login login = ConnectAdmission.login(opening, services(), client());
+      String key = login.key();
+      if (key != null && Token.isToken(key)) {
+        admit(opening, logInWithToken(key));
+      } else {
+        logIn(login, why -> admit(opening, why));
+      }
     } else {
       Objects.requireNonNull(open).packet(packet);
     }
@@ -104,6 +114,17 @@ final class MqttConnection extends StreamConnection {
   }
 
   // ---- the session
+
+  /** Returns the refusal, if any. */
+  private Optional<BlipException> logInWithToken(String token) {
+    try {
+      actAs(new Tokens(services()).verify(token));
+    } catch (BlipException.Unauthenticated e) {
+      return Optional.of(e);
+    }
+    TokenExpiry.watch(context().channel(), services());
+    return Optional.empty();
+  }
 
   /** Continues with CONNECT once the login has been checked. */
   private void admit(ClientPacket.Connect opening, Optional<BlipException> refusal) {

@@ -51,6 +51,11 @@ final class SubscribeFlow {
 
   /** Applies the options that a bridge's protocol level implies: No Local, Retain As Published. */
   private ClientPacket.Filter options(ClientPacket.Filter asked) {
+    if (peer.access().principal().holdsToken()) {
+      // A token settles nothing, so it gets QoS 0.
+      return new ClientPacket.Filter(
+          asked.filter(), 0, asked.noLocal(), asked.retainAsPublished(), asked.retainHandling());
+    }
     return peer.terms().bridge() && !TopicSyntax.isShared(asked.filter())
         ? new ClientPacket.Filter(asked.filter(), asked.qos(), true, true, 0)
         : asked;
@@ -80,6 +85,7 @@ final class SubscribeFlow {
 
   private int grant(GrantedSubscription granted, Reply reply) {
     if (granted.shared()) {
+      peer.access().refuseToken("join a group");
       peer.access().subscribe(granted.pattern());
     } else {
       peer.access().subscribeFiltered(granted.pattern());

@@ -129,6 +129,14 @@ public final class ApiKeys {
     return found;
   }
 
+  /** Returns the digest of the key with this name, if there is one. */
+  public Optional<Digest> digest(String name) {
+    return keys.stream()
+        .filter(key -> key.owner.name().equals(name))
+        .map(Owned::digest)
+        .findFirst();
+  }
+
   /** Returns the principals of all keys. */
   public List<Principal> all() {
     return keys.stream().map(Owned::owner).toList();

@@ -99,6 +99,18 @@ public final class Keys implements Authenticator {
   }
 
   @Override
+  public Optional<String> keyDigest(String name) {
+    return configured
+        .digest(name)
+        .or(() ->
+            added.entrySet().stream()
+                .filter(key -> key.getValue().name().equals(name))
+                .map(Map.Entry::getKey)
+                .findFirst())
+        .map(ApiKeys.Digest::toString);
+  }
+
+  @Override
   public Optional<Principal> named(String name) {
     return users.named(name, "").or(() -> configured.named(name)).or(() -> find(name));
   }
@@ -151,7 +163,9 @@ public final class Keys implements Authenticator {
     }
     if (added.size() >= MAX_KEYS) {
       throw new BlipException.QueueFull(
-          "the limit of " + MAX_KEYS + " API keys has been reached; revoke some");
+          "the limit of "
+              + MAX_KEYS
+              + " API keys has been reached; revoke some, and give browsers tokens instead");
     }
     byte[] bytes = new byte[RANDOM_BYTES];
     random.nextBytes(bytes);

@@ -1,6 +1,7 @@
 package io.blipmq.system.requests;
 
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The kinds of API key, and the effects that docs/configuration.md and docs/redis.md grant them.
@@ -15,10 +16,15 @@ enum Key {
   READER(false, true, false, false),
   WORKER(true, true, false, false),
   WATCHER(false, false, true, false),
-  MANAGER(false, false, true, true);
+  MANAGER(false, false, true, true),
+  /** A browser token of the administrator's key, for all topics. */
+  TOKEN(false, false, false, false);
 
   /** Every secret begins with this, so that an answer can be searched for all of them. */
   static final String SECRET_PREFIX = "api-key-of-";
+
+  /** The token of the running broker, which only that broker can sign. */
+  static final AtomicReference<String> ISSUED_TOKEN = new AtomicReference<>("");
 
   final boolean publish;
   final boolean subscribe;
@@ -33,6 +39,9 @@ enum Key {
   }
 
   boolean permits(Effect effect, Target target, Dialect dialect) {
+    if (this == TOKEN) {
+      return effect == Effect.SHOWS || effect == Effect.NAMES;
+    }
     return switch (effect) {
       case CREATES -> publish || subscribe || manage;
       case ADDS, RETYPES -> publish || manage;
@@ -51,7 +60,7 @@ enum Key {
   }
 
   String secret() {
-    return SECRET_PREFIX + label();
+    return this == TOKEN ? ISSUED_TOKEN.get() : SECRET_PREFIX + label();
   }
 
   /** Returns this key's entry in {@code BLIPMQ_AUTH_KEYS}. */

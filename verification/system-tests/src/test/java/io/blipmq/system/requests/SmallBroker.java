@@ -47,16 +47,18 @@ final class SmallBroker extends DaemonProcess {
     for (Key key : Key.values()) {
       anonymous.append(key.publish ? ";publish=" + key.label() + "/#" : "");
       anonymous.append(key.subscribe ? ";subscribe=" + key.label() + "/#" : "");
-      if (key != Key.ADMIN && key != Key.NOBODY) {
+      if (key != Key.ADMIN && key != Key.NOBODY && key != Key.TOKEN) {
         keys.add(key.entry());
       }
     }
     settings().put("BLIPMQ_AUTH_KEYS", keys.add(anonymous).toString());
   }
 
-  static SmallBroker start(Path folder) {
+  static SmallBroker start(Path folder) throws IOException {
     var broker = new SmallBroker(folder);
     broker.beginAndWait();
+    JsonNode issued = broker.require("POST", "/tokens", "{\"topics\":[\"#\"],\"ttl_ms\":\"24h\"}");
+    Key.ISSUED_TOKEN.set(issued.get("token").asString());
     return broker;
   }
 

@@ -44,6 +44,11 @@ public interface Authenticator {
     return users().named(name, clientId).or(() -> named(name));
   }
 
+  /** Returns a digest of the API key with this name, to which its tokens are bound. */
+  default Optional<String> keyDigest(String name) {
+    return Optional.empty();
+  }
+
   /** Returns the users who can log in with a password. */
   default Users users() {
     return Users.NONE;

@@ -36,6 +36,11 @@ record DerivedAuthenticator(
   }
 
   @Override
+  public Optional<String> keyDigest(String name) {
+    return keys.keyDigest(name);
+  }
+
+  @Override
   public Optional<Principal> named(String name) {
     return keys.named(name);
   }

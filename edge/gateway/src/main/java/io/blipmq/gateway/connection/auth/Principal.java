@@ -6,8 +6,10 @@ package io.blipmq.gateway.connection.auth;
  * @param name the name in logs; never the key itself
  * @param changes whether it may change anything at all
  * @param payloads whether it sees the payloads of messages that others have published
+ * @param expiresMillis when its {@link Token} expires, since 1970; 0 without a token
  */
-public record Principal(String name, Permissions permissions, boolean changes, boolean payloads) {
+public record Principal(
+    String name, Permissions permissions, boolean changes, boolean payloads, long expiresMillis) {
   /** Any client of a server that requires no key and permits everything. */
   public static final Principal ANYONE = new Principal("anyone", Permissions.ALL);
 
@@ -16,6 +18,17 @@ public record Principal(String name, Permissions permissions, boolean changes, b
 
   public Principal(String name, Permissions permissions) {
     this(name, permissions, true, true);
+  }
+
+  public Principal(String name, Permissions permissions, boolean changes, boolean payloads) {
+    this(name, permissions, changes, payloads, 0);
+  }
+
+  /**
+   * Whether the client has presented a browser token, which only permits reading without a group.
+   */
+  public boolean holdsToken() {
+    return expiresMillis != 0;
   }
 
   /** The prefix of the name of a user with a password. The names of API keys have no colon. */

@@ -73,7 +73,8 @@ public final class Api {
             without(
                 HttpMethod.DELETE, ROOT + "/retained/{topic}", managing(RetainedRequests::forget)),
             with(HttpMethod.POST, TOPIC + "/messages", publishing(new PublishEndpoint())),
-            get(TOPIC + "/messages", reading(messages::read)),
+            get(TOPIC + "/messages", new Endpoint.ForTokens(reading(messages::read))),
+            with(HttpMethod.POST, ROOT + "/tokens", TokenEndpoint::handle),
             get(TOPIC + "/messages/{id}", new JobEndpoint(config.maxWait())),
             with(HttpMethod.POST, ROOT + "/lookup", new LookupEndpoint(config.maxWait())),
             without(HttpMethod.POST, TOPIC + "/receive", reading(messages::receive)),

@@ -8,11 +8,13 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.ConsumerProgress;
+import io.blipmq.core.access.RetainedScan;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Exchange;
+import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Releasable;
 import io.blipmq.gateway.http.Values;
 import io.blipmq.wire.JsonWriter;
@@ -29,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * Streams a topic as server-sent events from an unnamed subscription, until the peer disconnects.
  * If the topic has one partition, an event's id is its offset, so that a reconnecting browser
  * resumes after the last event it saw. Used on the connection's event loop.
+ *
+ * <p>A stream that begins with the retained messages has no ids, so each reconnect gets the current
+ * values.
  *
  * <p>Nothing is polled while the socket is unwritable, so a peer that does not read costs only the
  * socket's buffer.
@@ -60,6 +65,9 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   /** Whether the peer was sent an event id before the topic's partition count was known. */
   private boolean provisionalId;
 
+  /** The retained messages that are still to be sent; null if there are none. */
+  private @Nullable RetainedScan retained;
+
   private boolean sending;
   private @Nullable Future<?> timer;
 
@@ -73,9 +81,16 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   static void begin(Exchange exchange, Duration heartbeat) {
     exchange.services().refuseIfGoingDown();
     String topic = exchange.request().path("topic");
-    boolean numbered = !TopicName.isPattern(topic);
-    SubscribeOptions options = FetchParameters.options(exchange.request().query());
-    Optional<String> last = exchange.request().header(LAST_EVENT_ID);
+    Query query = exchange.request().query();
+    boolean withRetained = query.flag("retained");
+    if (withRetained && !query.text("from").orElse("latest").equals("latest")) {
+      throw new BlipException.InvalidRequest(
+          "a stream with retained=true continues with new messages; omit from");
+    }
+    boolean numbered = !TopicName.isPattern(topic) && !withRetained;
+    SubscribeOptions options = exchange.access().restrict(FetchParameters.options(query));
+    Optional<String> last =
+        withRetained ? Optional.empty() : exchange.request().header(LAST_EVENT_ID);
     if (last.isPresent() && !last.get().isEmpty()) {
       if (!numbered) {
         throw new BlipException.InvalidRequest(
@@ -89,14 +104,19 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     }
     EventStream stream = new EventStream(exchange, numbered, heartbeat.toMillis());
     stream.provisionalId = last.filter("-1"::equals).isPresent();
-    stream.run(topic, options);
+    stream.run(topic, options, withRetained);
   }
 
-  private void run(String topic, SubscribeOptions options) {
+  private void run(String topic, SubscribeOptions options, boolean withRetained) {
     ConsumerState attached =
         Api.broker(exchange).subscribe(topic, options, () -> exchange.post(this));
     consumer = attached;
     exchange.hold(this);
+    if (withRetained) {
+      retained =
+          new RetainedScan(
+              Api.broker(exchange).filters(), attached, broker.clock(), () -> exchange.post(this));
+    }
     exchange.stream(TYPE);
     if (exchange.request().header("User-Agent").orElse("").startsWith("Mozilla/")) {
       // A browser would wait 3 seconds before it reconnects, much longer than an election takes.
@@ -163,6 +183,9 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
 
   /** Sends the available events; false if none are left. */
   private boolean sendPart() {
+    if (retained != null) {
+      return sendRetained(retained);
+    }
     int taken = consumer().poll(this, POLL_MESSAGES);
     if (taken > 0) {
       consumer().addCredit(taken, 0);
@@ -173,6 +196,29 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
       exchange.endStream();
     }
     return false;
+  }
+
+  /** Sends the next retained messages; false if the scan must wait. */
+  private boolean sendRetained(RetainedScan scan) {
+    boolean more = true;
+    for (int i = 0; more && i < POLL_MESSAGES && part.size() < PART_BYTES; i++) {
+      more = scan.step(this::writeRetained);
+    }
+    if (part.size() > 0) {
+      flush();
+    }
+    if (scan.isDone()) {
+      retained = null;
+      return true;
+    }
+    return more;
+  }
+
+  private void writeRetained(String topic, int partition, long offset, Message message) {
+    var place = new MessageJson.Place(topic, partition, offset, 1, QoS.AT_MOST_ONCE);
+    part.raw(DATA);
+    MessageJson.writeRetained(part, place, message, exchange.access().principal().payloads());
+    part.raw(LINE_END).raw(LINE_END);
   }
 
   @Override

@@ -48,7 +48,18 @@ final class MessageJson {
    */
   static void write(
       JsonWriter json, Place place, @Nullable String receipt, Message message, boolean payload) {
-    json.beginObject();
+    writeMembers(json.beginObject(), place, receipt, message, payload);
+    json.endObject();
+  }
+
+  /** Writes a topic's retained message, marked as such. */
+  static void writeRetained(JsonWriter json, Place place, Message message, boolean payload) {
+    writeMembers(json.beginObject(), place, null, message, payload);
+    json.name("retained").value(true).endObject();
+  }
+
+  private static void writeMembers(
+      JsonWriter json, Place place, @Nullable String receipt, Message message, boolean payload) {
     json.name("topic").value(place.topic());
     json.name("partition").value(place.partition());
     json.name("offset").value(place.offset());
@@ -62,7 +73,6 @@ final class MessageJson {
     if (payload || place.topic().startsWith("$SYS/")) {
       message.readPayload(json::payload);
     }
-    json.endObject();
   }
 
   /**

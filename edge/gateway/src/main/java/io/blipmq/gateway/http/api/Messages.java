@@ -20,6 +20,9 @@ record Messages(HttpConfig config, Receipts receipts) {
    * event stream, depending on what the client accepts.
    */
   void read(Exchange exchange) {
+    if (exchange.request().query().text("group").isPresent()) {
+      exchange.access().refuseToken("join a group");
+    }
     if (BrowseEndpoint.isMeant(exchange.request().query())) {
       BrowseEndpoint.answer(exchange);
       return;

@@ -5,6 +5,7 @@ import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Protocol;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.token.TokenExpiry;
 import io.blipmq.gateway.http.ApiKey;
 import io.blipmq.gateway.http.Problem;
 import io.blipmq.gateway.http.Query;
@@ -100,6 +101,7 @@ public final class WebSockets implements Upgrade {
       GatewayServices services) {
     Principal principal = ApiKey.principal(request, query, services);
     ClientConnection.of(ctx.channel()).introduced(protocol.protocol().name(), principal, "");
+    TokenExpiry.watch(ctx.channel(), services);
     return principal;
   }
 

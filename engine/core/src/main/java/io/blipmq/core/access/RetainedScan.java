@@ -1,0 +1,83 @@
+package io.blipmq.core.access;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.MessageFilter;
+import io.blipmq.core.table.RetainedStore;
+import io.blipmq.core.timer.EngineClock;
+import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Iterates over the retained messages for a consumer that started at the latest message and has not
+ * polled yet. One thread.
+ *
+ * <p>It skips a message that the consumer will receive anyway, so a client never gets an older
+ * value of a topic after a newer one.
+ */
+public final class RetainedScan {
+  /**
+   * Receives a retained message, whose offset is -1 if it was published before the broker started.
+   */
+  @FunctionalInterface
+  public interface Visitor {
+    void see(String topic, int partition, long offset, Message message);
+  }
+
+  private final FilterAccess access;
+  private final ConsumerProgress progress;
+  private final MessageFilter filter;
+  private final EngineClock clock;
+  private final Runnable ready;
+  private final Iterator<String> topics;
+  private @Nullable String awaited;
+
+  /** Begins a scan. {@code ready} runs on any thread when a waiting scan can continue. */
+  public RetainedScan(
+      FilterAccess access, ConsumerState consumer, EngineClock clock, Runnable ready) {
+    this.access = access;
+    this.progress = new ConsumerProgress(consumer);
+    this.filter = MessageFilter.parse(consumer.subscription().identity().filter());
+    this.clock = clock;
+    this.ready = ready;
+    this.topics = access.retainedTopics(consumer.subscription().pattern()).iterator();
+  }
+
+  public boolean isDone() {
+    return awaited == null && !topics.hasNext();
+  }
+
+  /** Visits or skips the next topic. Returns false if the scan is done or must wait. */
+  public boolean step(Visitor visitor) {
+    if (isDone()) {
+      return false;
+    }
+    String topic = awaited == null ? topics.next() : awaited;
+    awaited = null;
+    RetainedStore.Value value = access.retained(topic);
+    var live =
+        access
+            .findTopic(topic)
+            .flatMap(found -> progress.in(found, value.partition()))
+            .orElse(null);
+    if (live != null && value.offset() >= live.next() && value.offset() < live.end()) {
+      return true;
+    }
+    if (live != null && value.changing() && live.next() > value.offset() + 1) {
+      // The consumer may have started after a newer value that is about to be confirmed.
+      awaited = topic;
+      access.afterRetainedChanges(topic, value, ready);
+      return false;
+    }
+    Message message = value.confirmed();
+    if (message != null && !isExpired(message) && filter.test(message)) {
+      visitor.see(topic, value.partition(), value.offset(), message);
+    }
+    return true;
+  }
+
+  private boolean isExpired(Message message) {
+    return message.ttlMillis() > 0
+        && clock.ageMillis(message.createdMillis()) >= message.ttlMillis();
+  }
+}
