@@ -1,5 +1,6 @@
 package io.blipmq.core;
 
+import io.blipmq.api.PartitionStats;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.recovery.Checkpoint;
 import io.blipmq.core.recovery.EngineNeeds;
@@ -9,6 +10,7 @@ import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryPressure;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -20,7 +22,8 @@ final class Maintenance extends Timeout {
   private static final Logger LOG = Logger.of(Maintenance.class);
   private static final long FAILURE_LOG_PERIOD_NANOS = 60_000_000_000L;
   private static final long PERIOD_NANOS = 1_000_000_000;
-  private static final long RECLAIM_PERIOD_NANOS = 10_000_000;
+  private static final int RESULT_SHARE = 16;
+private static final long RECLAIM_PERIOD_NANOS = 10_000_000;
 
   private final Registry registry;
   private final Checkpoint checkpoint;
@@ -109,7 +112,20 @@ final class Maintenance extends Timeout {
     }
   }
 
-  /**
+  /** Without a journal, fresh results exist only in memory, so some bytes of them are spared. */
+private void releaseMessages(long sparedBytes) {
+long left = sparedBytes;
+for (BrokerTopic topic : registry.topics().all()) {
+long bytes = Long.MAX_VALUE;
+if (!registry.services().journaled() && topic.hasFreshResults()) {
+topic.tend(MemoryPressure.HIGH);
+bytes = topic.stats(List.of()).partitions().stream().mapToLong(PartitionStats::bytes).sum();
+}
+if (bytes <= left) { left -= bytes; } else { topic.tend(MemoryPressure.OUT); }
+}
+}
+
+/**
    * Releases memory at once, for publishers that found the budget full. One thread does the work
    * while the others wait. It skips the work if the last run has just ended and little memory has
    * been taken since.
@@ -121,9 +137,7 @@ final class Maintenance extends Timeout {
       long now = registry.services().nanos();
       boolean grown = budget.usedBytes() - lastUsedBytes >= budget.limitBytes() / 16;
       if (grown || now - lastReclaimNanos >= RECLAIM_PERIOD_NANOS) {
-        for (BrokerTopic topic : registry.topics().all()) {
-          topic.tend(MemoryPressure.OUT);
-        }
+        releaseMessages(budget.limitBytes() / RESULT_SHARE);
         lastUsedBytes = budget.usedBytes();
         lastReclaimNanos = registry.services().nanos();
       }

@@ -242,8 +242,8 @@ public final class Journal implements MessageLog {
   }
 
   /** Returns the error with which an append would be refused for lack of space, if any. */
-  public Optional<BlipException> refusal(LogRecord record) {
-    return space.refuse(record, 0, RecordEncoder.bytes(record));
+  public Optional<BlipException> refusal(LogRecord record, boolean results) {
+    return space.refuse(record, 0, RecordEncoder.bytes(record), results);
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.segment.Checkpoints;
 import io.blipmq.journal.segment.LogSegments;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Enforces the log's disk space limit, and decides when a checkpoint is due. Thread-safe; checking
@@ -19,7 +20,14 @@ final class SpaceLimit {
   /** History is evicted if the log would otherwise use more than this share of its space. */
   private static final double MAX_SHARE_WITH_HISTORY = 0.75;
 
-  private final long maxBytes;
+  /** For this many reclaim rounds, about a minute, the results of a full log are spared. */
+private static final int RESULT_ROUNDS = 60;
+
+/** They may take a sixteenth of the limit, which leaves half of the margin for newer results. */
+private static final int RESULT_SHARE = 16;
+
+private final AtomicInteger resultRounds = new AtomicInteger();
+private final long maxBytes;
   private final int historyPercent;
   private final long segmentBytes;
   private final LogSegments log;
@@ -43,7 +51,7 @@ final class SpaceLimit {
   }
 
   /** Returns the reason to refuse a record, if any. Only records with messages are refused. */
-  Optional<BlipException> refuse(LogRecord record, long waitingBytes, long payload) {
+  Optional<BlipException> refuse(LogRecord record, long waitingBytes, long payload, boolean results) {
     boolean stored = record instanceof LogRecord.Release;
     if (!stored && !carriesMessages(record)) {
       return Optional.empty();
@@ -51,16 +59,19 @@ final class SpaceLimit {
     if (reserve.isSpent()) {
       return Optional.of(new BlipException.StorageFull(onlyReserve()));
     }
-    return stored ? Optional.empty() : refuse(waitingBytes, payload, limit(record));
+    if (results && maxBytes > 0 && (refuses() || log.usedBytes() + waitingBytes + payload > maxBytes)) {
+resultRounds.set(RESULT_ROUNDS);
+}
+return stored ? Optional.empty() : refuse(waitingBytes, payload, limit(record, results));
   }
 
   /**
    * Resent dead letters may exceed the limit by an eighth, or by two segments if that is more. Dead
-   * letters can fill the journal, and their space is freed only after they have been copied.
+   * letters can fill the journal, and their space is freed only after they have been copied. Results share that margin, because their jobs are settled only after them.
    */
-  private long limit(LogRecord record) {
+  private long limit(LogRecord record, boolean results) {
     boolean resent = record instanceof LogRecord.Publish publish && publish.isResent();
-    long margin = resent ? Math.max(maxBytes / 8, 2 * segmentBytes) : 0;
+    long margin = resent || results ? Math.max(maxBytes / 8, 2 * segmentBytes) : 0;
     return maxBytes + Math.min(margin, Long.MAX_VALUE - maxBytes);
   }
 
@@ -160,6 +171,7 @@ final class SpaceLimit {
   void found(long unneeded, long history) {
     unneededBytes = unneeded;
     historyBytes = history;
+resultRounds.updateAndGet(left -> Math.max(0, left - 1));
   }
 
   /**
@@ -172,7 +184,8 @@ final class SpaceLimit {
     long onDisk = freeBytes > Long.MAX_VALUE - used ? Long.MAX_VALUE : used + freeBytes;
     double space = maxBytes == 0 ? onDisk : Math.min(maxBytes, onDisk);
     double room = space * MAX_SHARE_WITH_HISTORY - (used - historyBytes);
-    return (long) Math.max(0, Math.min(space / 100 * historyPercent, room));
+    long spared = resultRounds.get() > 0 ? maxBytes / RESULT_SHARE : 0;
+return (long) Math.max(spared, Math.min(space / 100 * historyPercent, room));
   }
 
   long sinceCheckpointBytes() {

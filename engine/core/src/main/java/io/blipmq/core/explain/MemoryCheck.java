@@ -19,9 +19,8 @@ record MemoryCheck(EngineView engine) implements Check {
     MemoryBudget budget = engine.services().budget();
     long used = budget.usedBytes();
     long limit = budget.limitBytes();
-    String why =
-        "Topics and subscriptions use %s of the %s allowed."
-            .formatted(Amounts.bytes(used), Amounts.bytes(limit));
+    if (used <= limit - limit / 10) { return; }
+String why = new MemoryExplainer(engine).summary();
     if (used > limit - limit / 50) {
       found.accept(
           new Finding(
@@ -30,7 +29,7 @@ record MemoryCheck(EngineView engine) implements Check {
               "Memory is full, and publishers are refused",
               why,
               REMEDY));
-    } else if (used > limit - limit / 10) {
+    } else {
       found.accept(
           new Finding("memory-short", Severity.WARNING, "Memory is almost full", why, REMEDY));
     }

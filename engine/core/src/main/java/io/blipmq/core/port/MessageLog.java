@@ -102,9 +102,12 @@ public interface MessageLog extends AutoCloseable {
      * BlipException.StorageFailed}, …
      */
     void failed(BlipException reason);
-  }
 
-  /** Receives the outcome of a read. Called exactly once; must not block. */
+/** Returns whether the record holds small results of jobs. A worker stores those before it can settle, so they may exceed the log's limit by a margin. */
+default boolean holdsResults() { return false; }
+}
+
+/** Receives the outcome of a read. Called exactly once; must not block. */
   interface PageListener {
     /**
      * Receives the page. If the log has no messages in the range, the page is empty and its {@code

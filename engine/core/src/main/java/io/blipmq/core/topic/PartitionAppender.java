@@ -47,7 +47,10 @@ final class PartitionAppender {
   private static final long NEVER_FITS = -6;
   private static final long NOT_TRIED = -7;
 
-  private final Partition partition;
+  /** Larger results would use up the log's margin for everybody. */
+private static final long SMALL_RESULT_BYTES = 64 << 10;
+
+private final Partition partition;
   private final BrokerTopic topic;
   private final EngineServices services;
   private final ReentrantLock lock;
@@ -86,8 +89,8 @@ final class PartitionAppender {
   void publish(Publication publication, PublishListener publisher) {
     PublishListener listener = reportingStamps(publisher);
     long cost = publication.memoryBytes();
-    if (!services.takeMemory(cost)) {
-      listener.refused(
+    boolean results = topic.noteResults(publication);
+if (!services.takeMemory(cost) && !(results && services.budget().tryTakeMargin(cost))) { listener.refused(
           ErrorCode.QUEUE_FULL,
           "the broker's memory limit of "
               + services.budget().limitBytes()
@@ -108,8 +111,8 @@ final class PartitionAppender {
   boolean tryPublish(Publication publication, PublishListener publisher) {
     PublishListener listener = reportingStamps(publisher);
     long cost = publication.memoryBytes();
-    if (!services.takeMemory(cost)) {
-      return false;
+    topic.noteResults(publication);
+if (!services.takeMemory(cost)) { return false;
     }
     long outcome = NOT_TRIED;
     lock.lock();
@@ -424,6 +427,11 @@ final class PartitionAppender {
     }
 
     @Override
+public boolean holdsResults() {
+return topic.areResults(publication) && publication.memoryBytes() <= publication.count() * SMALL_RESULT_BYTES;
+}
+
+@Override
     public void appended(Durability durability) {
       if (lock.isHeldByCurrentThread()) {
         answeredAtOnce.add(() -> appended(durability));
