@@ -94,9 +94,17 @@ final class OpenApiIT {
     explain();
     operations();
     mqtt();
+    lookup();
     call("topic", "delete", "/api/v1/topics/{topic}", http.send("DELETE", T + "?dry_run=true", ""));
     call("topic", "delete", "/api/v1/topics/{topic}", http.send("DELETE", T, ""));
     assertThat(called).isEqualTo(described());
+  }
+
+  private void lookup() {
+    http.post(T + "/messages", "x", "Blipmq-Key", "k").expect(200);
+    String items =
+        "{'items':[{'topic':'t','key':'k'},{'topic':'u','id':'0:0'},{'topic':'t','id':'?'}]}";
+    call("lookup", "post", "/api/v1/lookup", http.post("/api/v1/lookup", items.replace('\'', '"')));
   }
 
   @Test

@@ -30,7 +30,9 @@ class FullBrokerTest {
     List<Job> jobs = new ArrayList<>();
     for (int bytes : List.of(50_000, 500)) {
       try {
-        while (true) { jobs.add(blip.enqueue("t", Message.builder(new byte[bytes]).keepResult().build())); }
+        while (true) {
+          jobs.add(blip.enqueue("t", Message.builder(new byte[bytes]).keepResult().build()));
+        }
       } catch (BlipException.QueueFull | BlipException.StorageFull full) {
         assertThat(full).hasMessageContaining("raise");
       }
@@ -38,7 +40,8 @@ class FullBrokerTest {
     return jobs;
   }
 
-  private static Durability finish(BlipMQ blip, Consumer worker, String result) throws InterruptedException {
+  private static Durability finish(BlipMQ blip, Consumer worker, String result)
+      throws InterruptedException {
     Delivery job = worker.receive();
     Durability durability = blip.reply(job, Message.of(result)).join().durability();
     worker.ack(job);
@@ -49,23 +52,27 @@ class FullBrokerTest {
   void aFullJournalStoresSmallResultsAndKeepsLargeOnesInMemory() throws InterruptedException {
     EmbeddedOptions options = EmbeddedOptions.journaled(folder).withMaxJournalBytes(16 << 20);
     String id;
-    try (BlipMQ blip = BlipMQ.open(options); Consumer worker = blip.subscribe("t", GROUP)) {
+    try (BlipMQ blip = BlipMQ.open(options);
+        Consumer worker = blip.subscribe("t", GROUP)) {
       List<Job> jobs = fill(blip);
       id = jobs.getFirst().id();
       assertThat(finish(blip, worker, RESULT.repeat(10))).isNotEqualTo(Durability.MEMORY);
       assertThat(finish(blip, worker, RESULT.repeat(200))).isEqualTo(Durability.MEMORY);
       assertThat(jobs.get(1).status().result()).isPresent();
       assertThat(fill(blip)).isEmpty();
-      assertThatThrownBy(() -> blip.topic("results/t").publish(Message.of(RESULT))).isInstanceOf(BlipException.StorageFull.class);
+      assertThatThrownBy(() -> blip.topic("results/t").publish(Message.of(RESULT)))
+          .isInstanceOf(BlipException.StorageFull.class);
     }
     try (BlipMQ blip = BlipMQ.open(options)) {
-      assertThat(blip.job("t", id).status().result().map(Message::text)).hasValue(RESULT.repeat(10));
+      assertThat(blip.job("t", id).status().result().map(Message::text))
+          .hasValue(RESULT.repeat(10));
     }
   }
 
   @Test
   void fullMemoryKeepsResultsWhileProducersRefillIt() throws InterruptedException {
-    try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.inMemory().withMemoryLimitBytes(8 << 20)); Consumer worker = blip.subscribe("t", GROUP)) {
+    try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.inMemory().withMemoryLimitBytes(8 << 20));
+        Consumer worker = blip.subscribe("t", GROUP)) {
       List<Job> jobs = fill(blip).subList(0, 100);
       assertThat(blip.admin().explain().toString()).contains("memory-full", "Topic t holds");
       for (int i = 0; i < jobs.size(); i++) {
@@ -73,7 +80,8 @@ class FullBrokerTest {
         fill(blip);
       }
       for (int i = 0; i < jobs.size(); i++) {
-        assertThat(jobs.get(i).await(Duration.ZERO).result().map(Message::text)).hasValue(RESULT + i);
+        assertThat(jobs.get(i).await(Duration.ZERO).result().map(Message::text))
+            .hasValue(RESULT + i);
       }
     }
   }

@@ -191,27 +191,35 @@ public final class Requester implements AutoCloseable {
   }
 
   /** Publishes a job's result; only to memory if the journal is full. */
-static CompletableFuture<Confirmation> publishResult(Topic topic, Message result) {
-var outcome = new CompletableFuture<Confirmation>();
-var ignored = topic.publishAsync(result).whenComplete((confirmed, failure) -> {
-if (failure == null) { outcome.complete(confirmed); }
-else if (failure instanceof BlipException.StorageFull || failure.getCause() instanceof BlipException.StorageFull) {
-// This thread may be an event loop or the journal's, and publishing can block.
-Thread.startVirtualThread(() -> publishToMemory(topic, result, outcome));
-} else { outcome.completeExceptionally(failure); }
-});
-return outcome;
-}
+  static CompletableFuture<Confirmation> publishResult(Topic topic, Message result) {
+    var outcome = new CompletableFuture<Confirmation>();
+    var ignored =
+        topic
+            .publishAsync(result)
+            .whenComplete((confirmed, failure) -> {
+              if (failure == null) {
+                outcome.complete(confirmed);
+              } else if (failure instanceof BlipException.StorageFull
+                  || failure.getCause() instanceof BlipException.StorageFull) {
+                // This thread may be an event loop or the journal's, and publishing can block.
+                Thread.startVirtualThread(() -> publishToMemory(topic, result, outcome));
+              } else {
+                outcome.completeExceptionally(failure);
+              }
+            });
+    return outcome;
+  }
 
-private static void publishToMemory(Topic topic, Message result, CompletableFuture<Confirmation> outcome) {
-try {
-outcome.complete(topic.publish(result.toBuilder().qos(QoS.AT_MOST_ONCE).build()));
-} catch (InterruptedException | RuntimeException e) {
-outcome.completeExceptionally(e);
-}
-}
+  private static void publishToMemory(
+      Topic topic, Message result, CompletableFuture<Confirmation> outcome) {
+    try {
+      outcome.complete(topic.publish(result.toBuilder().qos(QoS.AT_MOST_ONCE).build()));
+    } catch (InterruptedException | RuntimeException e) {
+      outcome.completeExceptionally(e);
+    }
+  }
 
-/** Builds the reply to a request; see {@link BlipMQ#reply}. */
+  /** Builds the reply to a request; see {@link BlipMQ#reply}. */
   static Message answer(Message request, Message answer) {
     Message.Builder message = answer.withoutGeneratedId().toBuilder();
     String correlation = request.headers().getOrNull(CORRELATION_DATA);

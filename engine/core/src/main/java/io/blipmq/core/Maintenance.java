@@ -23,7 +23,7 @@ final class Maintenance extends Timeout {
   private static final long FAILURE_LOG_PERIOD_NANOS = 60_000_000_000L;
   private static final long PERIOD_NANOS = 1_000_000_000;
   private static final int RESULT_SHARE = 16;
-private static final long RECLAIM_PERIOD_NANOS = 10_000_000;
+  private static final long RECLAIM_PERIOD_NANOS = 10_000_000;
 
   private final Registry registry;
   private final Checkpoint checkpoint;
@@ -113,19 +113,23 @@ private static final long RECLAIM_PERIOD_NANOS = 10_000_000;
   }
 
   /** Without a journal, fresh results exist only in memory, so some bytes of them are spared. */
-private void releaseMessages(long sparedBytes) {
-long left = sparedBytes;
-for (BrokerTopic topic : registry.topics().all()) {
-long bytes = Long.MAX_VALUE;
-if (!registry.services().journaled() && topic.hasFreshResults()) {
-topic.tend(MemoryPressure.HIGH);
-bytes = topic.stats(List.of()).partitions().stream().mapToLong(PartitionStats::bytes).sum();
-}
-if (bytes <= left) { left -= bytes; } else { topic.tend(MemoryPressure.OUT); }
-}
-}
+  private void releaseMessages(long sparedBytes) {
+    long left = sparedBytes;
+    for (BrokerTopic topic : registry.topics().all()) {
+      long bytes = Long.MAX_VALUE;
+      if (!registry.services().journaled() && topic.hasFreshResults()) {
+        topic.tend(MemoryPressure.HIGH);
+        bytes = topic.stats(List.of()).partitions().stream().mapToLong(PartitionStats::bytes).sum();
+      }
+      if (bytes <= left) {
+        left -= bytes;
+      } else {
+        topic.tend(MemoryPressure.OUT);
+      }
+    }
+  }
 
-/**
+  /**
    * Releases memory at once, for publishers that found the budget full. One thread does the work
    * while the others wait. It skips the work if the last run has just ended and little memory has
    * been taken since.

@@ -76,7 +76,8 @@ final class AppendQueue {
                         .formatted(outstandingBytes, limitBytes)
                     + " use a faster disk or another fsync policy"));
       }
-      Optional<BlipException> full = space.refuse(record, outstandingBytes, payload, listener.holdsResults());
+      Optional<BlipException> full =
+          space.refuse(record, outstandingBytes, payload, listener.holdsResults());
       if (full.isPresent()) {
         return full;
       }

@@ -21,13 +21,13 @@ final class SpaceLimit {
   private static final double MAX_SHARE_WITH_HISTORY = 0.75;
 
   /** For this many reclaim rounds, about a minute, the results of a full log are spared. */
-private static final int RESULT_ROUNDS = 60;
+  private static final int RESULT_ROUNDS = 60;
 
-/** They may take a sixteenth of the limit, which leaves half of the margin for newer results. */
-private static final int RESULT_SHARE = 16;
+  /** They may take a sixteenth of the limit, which leaves half of the margin for newer results. */
+  private static final int RESULT_SHARE = 16;
 
-private final AtomicInteger resultRounds = new AtomicInteger();
-private final long maxBytes;
+  private final AtomicInteger resultRounds = new AtomicInteger();
+  private final long maxBytes;
   private final int historyPercent;
   private final long segmentBytes;
   private final LogSegments log;
@@ -51,7 +51,8 @@ private final long maxBytes;
   }
 
   /** Returns the reason to refuse a record, if any. Only records with messages are refused. */
-  Optional<BlipException> refuse(LogRecord record, long waitingBytes, long payload, boolean results) {
+  Optional<BlipException> refuse(
+      LogRecord record, long waitingBytes, long payload, boolean results) {
     boolean stored = record instanceof LogRecord.Release;
     if (!stored && !carriesMessages(record)) {
       return Optional.empty();
@@ -59,15 +60,18 @@ private final long maxBytes;
     if (reserve.isSpent()) {
       return Optional.of(new BlipException.StorageFull(onlyReserve()));
     }
-    if (results && maxBytes > 0 && (refuses() || log.usedBytes() + waitingBytes + payload > maxBytes)) {
-resultRounds.set(RESULT_ROUNDS);
-}
-return stored ? Optional.empty() : refuse(waitingBytes, payload, limit(record, results));
+    if (results
+        && maxBytes > 0
+        && (refuses() || log.usedBytes() + waitingBytes + payload > maxBytes)) {
+      resultRounds.set(RESULT_ROUNDS);
+    }
+    return stored ? Optional.empty() : refuse(waitingBytes, payload, limit(record, results));
   }
 
   /**
    * Resent dead letters may exceed the limit by an eighth, or by two segments if that is more. Dead
-   * letters can fill the journal, and their space is freed only after they have been copied. Results share that margin, because their jobs are settled only after them.
+   * letters can fill the journal, and their space is freed only after they have been copied.
+   * Results share that margin, because their jobs are settled only after them.
    */
   private long limit(LogRecord record, boolean results) {
     boolean resent = record instanceof LogRecord.Publish publish && publish.isResent();
@@ -171,7 +175,7 @@ return stored ? Optional.empty() : refuse(waitingBytes, payload, limit(record, r
   void found(long unneeded, long history) {
     unneededBytes = unneeded;
     historyBytes = history;
-resultRounds.updateAndGet(left -> Math.max(0, left - 1));
+    resultRounds.updateAndGet(left -> Math.max(0, left - 1));
   }
 
   /**
@@ -185,7 +189,7 @@ resultRounds.updateAndGet(left -> Math.max(0, left - 1));
     double space = maxBytes == 0 ? onDisk : Math.min(maxBytes, onDisk);
     double room = space * MAX_SHARE_WITH_HISTORY - (used - historyBytes);
     long spared = resultRounds.get() > 0 ? maxBytes / RESULT_SHARE : 0;
-return (long) Math.max(spared, Math.min(space / 100 * historyPercent, room));
+    return (long) Math.max(spared, Math.min(space / 100 * historyPercent, room));
   }
 
   long sinceCheckpointBytes() {

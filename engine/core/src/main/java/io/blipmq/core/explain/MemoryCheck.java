@@ -19,8 +19,10 @@ record MemoryCheck(EngineView engine) implements Check {
     MemoryBudget budget = engine.services().budget();
     long used = budget.usedBytes();
     long limit = budget.limitBytes();
-    if (used <= limit - limit / 10) { return; }
-String why = new MemoryExplainer(engine).summary();
+    if (used <= limit - limit / 10) {
+      return;
+    }
+    String why = new MemoryExplainer(engine).summary();
     if (used > limit - limit / 50) {
       found.accept(
           new Finding(

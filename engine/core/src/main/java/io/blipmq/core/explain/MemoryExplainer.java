@@ -12,7 +12,7 @@ import java.util.List;
 /** Explains what uses the memory. */
 record MemoryExplainer(EngineView engine) {
   private static final int MAX_HOLDERS = 20;
-private static final int MAX_SUMMARIZED = 3;
+  private static final int MAX_SUMMARIZED = 3;
 
   private record User(long bytes, Finding finding) {}
 
@@ -43,22 +43,26 @@ private static final int MAX_SUMMARIZED = 3;
   }
 
   /** Describes the total, its parts, and the largest holders in a few sentences. */
-String summary() {
-List<Finding> found = explain();
-StringBuilder text = new StringBuilder();
-found.stream().limit(1 + MAX_SUMMARIZED).forEach(one -> text.append(one.title()).append(". "));
-text.append(found.getFirst().why());
-BrokerTopic mostDelayed = null;
-for (BrokerTopic topic : engine.topics()) {
-if (topic.delayed() > (mostDelayed == null ? 0 : mostDelayed.delayed())) { mostDelayed = topic; }
-}
-if (mostDelayed != null) {
-text.append(" Topic %s has the most delayed messages: %d.".formatted(mostDelayed.name(), mostDelayed.delayed()));
-}
-return text.toString();
-}
+  String summary() {
+    List<Finding> found = explain();
+    StringBuilder text = new StringBuilder();
+    found.stream().limit(1 + MAX_SUMMARIZED).forEach(one -> text.append(one.title()).append(". "));
+    text.append(found.getFirst().why());
+    BrokerTopic mostDelayed = null;
+    for (BrokerTopic topic : engine.topics()) {
+      if (topic.delayed() > (mostDelayed == null ? 0 : mostDelayed.delayed())) {
+        mostDelayed = topic;
+      }
+    }
+    if (mostDelayed != null) {
+      text.append(
+          " Topic %s has the most delayed messages: %d."
+              .formatted(mostDelayed.name(), mostDelayed.delayed()));
+    }
+    return text.toString();
+  }
 
-private Finding all(long kept, long held) {
+  private Finding all(long kept, long held) {
     MemoryBudget budget = engine.services().budget();
     long used = budget.usedBytes();
     long state = budget.stateBytes();

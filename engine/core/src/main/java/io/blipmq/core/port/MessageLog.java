@@ -103,11 +103,16 @@ public interface MessageLog extends AutoCloseable {
      */
     void failed(BlipException reason);
 
-/** Returns whether the record holds small results of jobs. A worker stores those before it can settle, so they may exceed the log's limit by a margin. */
-default boolean holdsResults() { return false; }
-}
+    /**
+     * Returns whether the record holds small results of jobs. A worker stores those before it can
+     * settle, so they may exceed the log's limit by a margin.
+     */
+    default boolean holdsResults() {
+      return false;
+    }
+  }
 
-/** Receives the outcome of a read. Called exactly once; must not block. */
+  /** Receives the outcome of a read. Called exactly once; must not block. */
   interface PageListener {
     /**
      * Receives the page. If the log has no messages in the range, the page is empty and its {@code

@@ -38,8 +38,8 @@ public final class BrokerTopic implements TopicEntry {
 
   private static final long FRESH_RESULT_NANOS = Duration.ofMinutes(1).toNanos();
 
-private final int id;
-private final boolean forResults;
+  private final int id;
+  private final boolean forResults;
   private final String name;
   private final long firstOffset;
   private final TopicRules rules;
@@ -53,7 +53,7 @@ private final boolean forResults;
   private volatile TopicSettings settings = TopicSettings.unchanged();
   private volatile long defaultTtlMillis;
   private volatile boolean deleted;
-private volatile long freshUntilNanos;
+  private volatile long freshUntilNanos;
   private volatile @Nullable ScheduledDeletion deletion;
 
   private volatile TopicOrigin origin;
@@ -70,8 +70,8 @@ private volatile long freshUntilNanos;
     this.dedupMillis = created.dedupMillis();
     this.rules = rules;
     this.services = rules.services();
-this.forResults = name.startsWith(KeptResults.PREFIX);
-this.freshUntilNanos = forResults ? services.nanos() : 0;
+    this.forResults = name.startsWith(KeptResults.PREFIX);
+    this.freshUntilNanos = forResults ? services.nanos() : 0;
     this.options = created.options();
     this.defaultTtlMillis = ttlMillis(options);
     this.publishers = new PublisherCount(id);
@@ -404,28 +404,35 @@ this.freshUntilNanos = forResults ? services.nanos() : 0;
     return Math.floorMod(roundRobin.getAndIncrement(), partitions.size());
   }
 
-  /** Returns whether messages are results of jobs: replies to an existing queue's jobs, or keyed messages that are only history, as Celery stores them. */
-boolean areResults(Publication publication) {
-if (!forResults) { return false; }
-Message first = publication.messages().getFirst();
-return first.headers().getOrNull(Requester.CORRELATION_DATA) != null
-? rules.exists().test(name.substring(KeptResults.PREFIX.length()))
-: first.keyOrNull() != null && !isSubscribed() && !retentionConfigured();
-}
+  /**
+   * Returns whether messages are results of jobs: replies to an existing queue's jobs, or keyed
+   * messages that are only history, as Celery stores them.
+   */
+  boolean areResults(Publication publication) {
+    if (!forResults) {
+      return false;
+    }
+    Message first = publication.messages().getFirst();
+    return first.headers().getOrNull(Requester.CORRELATION_DATA) != null
+        ? rules.exists().test(name.substring(KeptResults.PREFIX.length()))
+        : first.keyOrNull() != null && !isSubscribed() && !retentionConfigured();
+  }
 
-/** Like {@link #areResults}, and remembers them for {@link #hasFreshResults}. */
-boolean noteResults(Publication publication) {
-boolean results = areResults(publication);
-if (results) { freshUntilNanos = services.nanos() + FRESH_RESULT_NANOS; }
-return results;
-}
+  /** Like {@link #areResults}, and remembers them for {@link #hasFreshResults}. */
+  boolean noteResults(Publication publication) {
+    boolean results = areResults(publication);
+    if (results) {
+      freshUntilNanos = services.nanos() + FRESH_RESULT_NANOS;
+    }
+    return results;
+  }
 
-/** Whether the topic has received a result so recently that its caller may not have read it. */
-public boolean hasFreshResults() {
-return forResults && freshUntilNanos - services.nanos() > 0;
-}
+  /** Whether the topic has received a result so recently that its caller may not have read it. */
+  public boolean hasFreshResults() {
+    return forResults && freshUntilNanos - services.nanos() > 0;
+  }
 
-/** Whether this is a dead-letter topic. */
+  /** Whether this is a dead-letter topic. */
   public boolean hasDeadLetters() {
     return name.startsWith(DEAD_LETTERS);
   }

@@ -48,9 +48,9 @@ final class PartitionAppender {
   private static final long NOT_TRIED = -7;
 
   /** Larger results would use up the log's margin for everybody. */
-private static final long SMALL_RESULT_BYTES = 64 << 10;
+  private static final long SMALL_RESULT_BYTES = 64 << 10;
 
-private final Partition partition;
+  private final Partition partition;
   private final BrokerTopic topic;
   private final EngineServices services;
   private final ReentrantLock lock;
@@ -90,7 +90,8 @@ private final Partition partition;
     PublishListener listener = reportingStamps(publisher);
     long cost = publication.memoryBytes();
     boolean results = topic.noteResults(publication);
-if (!services.takeMemory(cost) && !(results && services.budget().tryTakeMargin(cost))) { listener.refused(
+    if (!services.takeMemory(cost) && !(results && services.budget().tryTakeMargin(cost))) {
+      listener.refused(
           ErrorCode.QUEUE_FULL,
           "the broker's memory limit of "
               + services.budget().limitBytes()
@@ -112,7 +113,8 @@ if (!services.takeMemory(cost) && !(results && services.budget().tryTakeMargin(c
     PublishListener listener = reportingStamps(publisher);
     long cost = publication.memoryBytes();
     topic.noteResults(publication);
-if (!services.takeMemory(cost)) { return false;
+    if (!services.takeMemory(cost)) {
+      return false;
     }
     long outcome = NOT_TRIED;
     lock.lock();
@@ -427,11 +429,12 @@ if (!services.takeMemory(cost)) { return false;
     }
 
     @Override
-public boolean holdsResults() {
-return topic.areResults(publication) && publication.memoryBytes() <= publication.count() * SMALL_RESULT_BYTES;
-}
+    public boolean holdsResults() {
+      return topic.areResults(publication)
+          && publication.memoryBytes() <= publication.count() * SMALL_RESULT_BYTES;
+    }
 
-@Override
+    @Override
     public void appended(Durability durability) {
       if (lock.isHeldByCurrentThread()) {
         answeredAtOnce.add(() -> appended(durability));
