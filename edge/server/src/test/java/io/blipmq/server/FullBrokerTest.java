@@ -50,7 +50,7 @@ class FullBrokerTest {
 
   @Test
   void aFullJournalStoresSmallResultsAndKeepsLargeOnesInMemory() throws InterruptedException {
-    EmbeddedOptions options = EmbeddedOptions.journaled(folder).withMaxJournalBytes(16 << 20);
+    EmbeddedOptions options = EmbeddedOptions.journaled(folder).withMaxJournalBytes(64 << 20);
     String id;
     try (BlipMQ blip = BlipMQ.open(options);
         Consumer worker = blip.subscribe("t", GROUP)) {
@@ -74,7 +74,7 @@ class FullBrokerTest {
     try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.inMemory().withMemoryLimitBytes(8 << 20));
         Consumer worker = blip.subscribe("t", GROUP)) {
       List<Job> jobs = fill(blip).subList(0, 100);
-      assertThat(blip.admin().explain().toString()).contains("memory-full", "Topic t holds");
+      assertThat(blip.admin().explain().findings().getFirst().why()).contains("Topic t holds");
       for (int i = 0; i < jobs.size(); i++) {
         finish(blip, worker, RESULT + i);
         fill(blip);

@@ -189,7 +189,7 @@ final class SpaceLimit {
     double space = maxBytes == 0 ? onDisk : Math.min(maxBytes, onDisk);
     double room = space * MAX_SHARE_WITH_HISTORY - (used - historyBytes);
     long spared = resultRounds.get() > 0 ? maxBytes / RESULT_SHARE : 0;
-    return (long) Math.max(spared, Math.min(space / 100 * historyPercent, room));
+    return Math.max(spared, (long) Math.min(space / 100 * historyPercent, room));
   }
 
   long sinceCheckpointBytes() {
