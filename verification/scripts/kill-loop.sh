@@ -3,7 +3,8 @@
 # publishers and groups, acknowledgements, redeliveries, dead letters that are sent back and fail
 # again, topics and groups created and deleted, Redis lists and transactions, HTTP and Redis workers,
 # small segments, checkpoints). It checks from outside that what was confirmed is delivered, what was
-# settled or deleted does not come back, order holds, and no running job starts a second time.
+# settled or deleted does not come back, order holds, no running job starts a second time, and each
+# job's status and result match what its worker did.
 #
 #   verification/scripts/kill-loop.sh [rounds [seed]]        200 rounds unless told otherwise
 #

@@ -353,7 +353,8 @@ final class ClusterSimulation implements SimulationWorld {
       }
       advance(Duration.ofSeconds(1));
     }
-    throw new AssertionError("nobody leads, or a node stays behind, though all see each other");
+    throw new AssertionError(
+        "nobody leads, or a node stays behind, though all see each other: " + nodes);
   }
 
   /** In the end everything that is owed comes. */

@@ -223,6 +223,11 @@ final class SimulatedNode {
     return now.stepReading() || wrote;
   }
 
+  @Override
+  public String toString() {
+    return name + (node == null ? " is down" : " " + node.standing() + " " + problem());
+  }
+
   void runTimers() {
     if (broker != null) {
       broker.runTimers();

@@ -68,14 +68,19 @@ final class HttpJobs implements KillLoopJobs.Protocol {
     send(node, "POST", TOPIC + "/ack", "{\"receipts\":[\"" + job.receipt() + "\"]}");
   }
 
-  private String send(String node, String method, String path, String body) throws IOException {
-    HttpRequest request =
+  /** Sends a request below {@code /topics/}, with headers as pairs of name and value. */
+  String send(String node, String method, String path, String body, String... headers)
+      throws IOException {
+    HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create("http://" + node + "/api/v1/topics/" + path))
             .method(method, HttpRequest.BodyPublishers.ofString(body))
-            .timeout(TIMEOUT)
-            .build();
+            .timeout(TIMEOUT);
+    if (headers.length > 0) {
+      request.headers(headers);
+    }
     try {
-      HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+      HttpResponse<String> response =
+          http.send(request.build(), HttpResponse.BodyHandlers.ofString());
       if (response.statusCode() == 400) {
         throw new AssertionError(method + " " + path + " is refused: " + response.body());
       }

@@ -12,6 +12,7 @@ final class KillLoopWorkers {
   private final long seed;
   private final List<KillLoopJobs> queues = new ArrayList<>();
   private Optional<KillLoopTransactions> transactions = Optional.empty();
+  private Optional<KillLoopOutcomes> outcomes = Optional.empty();
 
   KillLoopWorkers(KillLoopLoad load, long seed) {
     this.load = load;
@@ -24,6 +25,9 @@ final class KillLoopWorkers {
     queues.add(new KillLoopJobs(load, nodes, http));
     queues.add(new KillLoopJobs(load, nodes, new StreamJobs(http)));
     queues.forEach(queue -> queue.begin(seed));
+    var checker = new KillLoopOutcomes(load, nodes, http, seed);
+    outcomes = Optional.of(checker);
+    var _ = load.start(checker::run);
     var client = new KillLoopTransactions(load, nodes);
     transactions = Optional.of(client);
     var _ = load.start(() -> client.run(http));
@@ -32,11 +36,13 @@ final class KillLoopWorkers {
   /** Fails unless every confirmed job gets finished. */
   void drain() {
     queues.forEach(KillLoopJobs::drain);
+    outcomes.ifPresent(KillLoopOutcomes::drain);
     transactions.ifPresent(KillLoopTransactions::drain);
   }
 
   String summary() {
     return queues.stream().map(queue -> queue.summary() + ", ").collect(joining())
+        + outcomes.map(one -> one.summary() + ", ").orElse("")
         + transactions.map(KillLoopTransactions::summary).orElse("");
   }
 }

@@ -165,6 +165,9 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
 
   /** Checks the reason that {@code explain} gives for an idle worker. */
   private void explanation() {
+    // The lag includes jobs that are not stored yet.
+    world.sync();
+    queue.refresh();
     Explanation.Finding cause =
         world.broker().admin().explain(queue.pattern, JobQueue.GROUP).findings().getFirst();
     String code = cause.code();
