@@ -1,5 +1,6 @@
 package io.blipmq.core.keyspace;
 
+import io.blipmq.core.access.LeaseHolders;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
@@ -123,7 +124,7 @@ final class ListQueues extends Timeout {
     GroupAccess group = access.openGroup(name, GROUP, new StartPosition.Earliest());
     BrokerTopic topic = broker.findTopic(name).orElse(found);
     Leases leases =
-        group.leases(new Leases.Terms("Redis clients", keys.ackDeadline, views::revoke));
+        group.leases(new Leases.Terms(LeaseHolders.REDIS, keys.ackDeadline, views::revoke));
     TopicList list = TopicList.open(topic, group, leases, sides, broker.budget());
     queue = new ListQueue(topic, group, leases, list);
     queue.newestFirst = has(name, NEWEST_FIRST);
