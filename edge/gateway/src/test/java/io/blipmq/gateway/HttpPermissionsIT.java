@@ -199,15 +199,15 @@ final class HttpPermissionsIT {
   }
 
   @Test
-void aReaderSeesTheFilterOfItsGroup() {
-String group = T + "out%2Fa/groups/g";
-http.send("PUT", group, "", SOME).expect(204);
-assertThat(http.get(group, SOME).json().has("filter")).isFalse();
-http.send("PUT", group, "{\"filter\":\"key == 'eu'\"}", SOME).expect(204);
-assertThat(http.get(group, SOME).json().get("filter").asString()).isEqualTo("key == 'eu'");
-}
+  void aReaderSeesTheFilterOfItsGroup() {
+    String group = T + "out%2Fa/groups/g";
+    http.send("PUT", group, "", SOME).expect(204);
+    assertThat(http.get(group, SOME).json().has("filter")).isFalse();
+    http.send("PUT", group, "{\"filter\":\"key == 'eu'\"}", SOME).expect(204);
+    assertThat(http.get(group, SOME).json().get("filter").asString()).isEqualTo("key == 'eu'");
+  }
 
-@Test
+  @Test
   void whoMayReadAGroupMayMakeAndMoveIt() {
     http.send("PUT", T + "out%2Fa/groups/g", "", SOME).expect(204);
     http.post(T + "out%2Fa/groups/g/seek", "{\"from\":\"earliest\"}", SOME).expect(204);

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.table.Table;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -226,6 +227,26 @@ final class StreamDeliveryIT {
     assertThat(redis.xpending("s", "g").getTotal()).isEqualTo(2);
     broker.advance(Duration.ofMinutes(2));
     assertThat(redis.xpending("s", "g").getTotal()).isZero();
+  }
+
+  @ParameterizedTest(name = "from a release without marks: {0}")
+  @ValueSource(booleans = {false, true})
+  void xackSettlesWhatAnotherProtocolsGroupMayHaveDelivered(boolean upgraded) throws IOException {
+    redis.xgroupDestroy("s", "g");
+    broker.engine.subscribe("s", SubscribeOptions.group("g"), () -> {}).close();
+    StreamEntryID before = add("s", "before");
+    if (upgraded) {
+      var _ = next("ann");
+      Table marks = broker.engine.table("redis/delivered");
+      marks.entries().keySet().forEach(row -> marks.remove(row, Table.NOBODY));
+    }
+    restart(HOUR);
+    StreamEntryID after = add("s", "after");
+    restart(HOUR);
+
+    assertThat(redis.xack("s", "g", after)).isZero();
+    assertThat(redis.xack("s", "g", before)).isEqualTo(upgraded ? 1 : 0);
+    assertThat(text(next("bob"))).isEqualTo(upgraded ? "after" : "before");
   }
 
   @Test

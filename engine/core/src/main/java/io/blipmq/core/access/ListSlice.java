@@ -24,23 +24,27 @@ public final class ListSlice {
       return to - from;
     }
 
-boolean isCloseTo(Span other) {
-return descending == other.descending && Math.max(other.from - to, from - other.to) <= MAX_GAP;
-}
+    boolean isCloseTo(Span other) {
+      return descending == other.descending
+          && Math.max(other.from - to, from - other.to) <= MAX_GAP;
+    }
 
-/** Returns both spans with the gap between them. */
-Span through(Span other) {
-return new Span(Math.min(from, other.from), Math.max(to, other.to), descending);
-}
+    /** Returns both spans with the gap between them. */
+    Span through(Span other) {
+      return new Span(Math.min(from, other.from), Math.max(to, other.to), descending);
+    }
   }
 
-  /** A scan reads across a gap of up to this many offsets and bytes, instead of beginning a new read. */
-private static final int MAX_GAP = 1_024;
+  /**
+   * A scan reads across a gap of up to this many offsets and bytes, instead of beginning a new
+   * read.
+   */
+  private static final int MAX_GAP = 1_024;
 
-private static final int MAX_GAP_BYTES = 256 << 10;
-private static final int MAX_SPANS_PER_READ = 4_096;
+  private static final int MAX_GAP_BYTES = 256 << 10;
+  private static final int MAX_SPANS_PER_READ = 4_096;
 
-private final Partition partition;
+  private final Partition partition;
   private final List<Span> spans;
   private final long size;
 
@@ -117,63 +121,66 @@ private final Partition partition;
   /** Visits the values that have not expired. Blocks on the journal unless they are in memory. */
   public void scan(boolean fromLeft, Visitor visitor) {
     Scan scan = new Scan(fromLeft, visitor);
-while (!scan.stopped && scan.index < spans.size()) {
-scan.read();
-}
-}
+    while (!scan.stopped && scan.index < spans.size()) {
+      scan.read();
+    }
+  }
 
-/** One pass over the spans, which reads close neighbors from the journal together. */
-private final class Scan {
-private final boolean fromLeft;
-private final List<Span> ordered;
-private final Visitor visitor;
+  /** One pass over the spans, which reads close neighbors from the journal together. */
+  private final class Scan {
+    private final boolean fromLeft;
+    private final List<Span> ordered;
+    private final Visitor visitor;
 
-/** The span that is being read, or that follows the gap that is being read. */
-private int index;
+    /** The span that is being read, or that follows the gap that is being read. */
+    private int index;
 
-private long gapBytes;
-private boolean stopped;
+    private long gapBytes;
+    private boolean stopped;
 
-Scan(boolean fromLeft, Visitor visitor) {
-this.fromLeft = fromLeft;
-this.ordered = fromLeft ? spans : spans.reversed();
-this.visitor = visitor;
-}
+    Scan(boolean fromLeft, Visitor visitor) {
+      this.fromLeft = fromLeft;
+      this.ordered = fromLeft ? spans : spans.reversed();
+      this.visitor = visitor;
+    }
 
-void read() {
-Span all = ordered.get(index);
-int limit = partition.placeInMemory(all.from).isPresent() ? 0 : Math.min(ordered.size(), index + MAX_SPANS_PER_READ);
-int end = index + 1;
-for (; end < limit && all.isCloseTo(ordered.get(end)); end++) {
-all = all.through(ordered.get(end));
-}
-gapBytes = 0;
-if (all.descending == fromLeft) {
-scanBackwards(all, this::see);
-} else {
-var ignored = MessageScan.run(partition, all.from, all.to, this::see);
-}
-if (gapBytes <= MAX_GAP_BYTES) {
-index = end;
-}
-}
+    void read() {
+      Span all = ordered.get(index);
+      int limit =
+          partition.placeInMemory(all.from).isPresent()
+              ? 0
+              : Math.min(ordered.size(), index + MAX_SPANS_PER_READ);
+      int end = index + 1;
+      for (; end < limit && all.isCloseTo(ordered.get(end)); end++) {
+        all = all.through(ordered.get(end));
+      }
+      gapBytes = 0;
+      if (all.descending == fromLeft) {
+        scanBackwards(all, this::see);
+      } else {
+        var ignored = MessageScan.run(partition, all.from, all.to, this::see);
+      }
+      if (gapBytes <= MAX_GAP_BYTES) {
+        index = end;
+      }
+    }
 
-private boolean see(long offset, Message message) {
-Span span = ordered.get(index);
-while (span.descending == fromLeft ? offset < span.from : offset >= span.to) {
-span = ordered.get(++index);
-gapBytes = 0;
-}
-if (offset < span.from || offset >= span.to) {
-gapBytes += message.size();
-return gapBytes <= MAX_GAP_BYTES;
-}
-stopped = !partition.topic().isExpired(message) && !visitor.see(offset, message);
-return !stopped;
-}
-}
+    private boolean see(long offset, Message message) {
+      Span span = ordered.get(index);
+      while (span.descending == fromLeft ? offset < span.from : offset >= span.to) {
+        span = ordered.get(++index);
+        gapBytes = 0;
+      }
+      if (offset < span.from || offset >= span.to) {
+        gapBytes += message.size();
+        return gapBytes <= MAX_GAP_BYTES;
+      }
+      stopped = !partition.topic().isExpired(message) && !visitor.see(offset, message);
+      return !stopped;
+    }
+  }
 
-private void scanBackwards(Span span, MessageScan.Visitor visitor) {
+  private void scanBackwards(Span span, MessageScan.Visitor visitor) {
     long count = ListPage.FIRST_COUNT;
     for (long to = span.to; to > span.from; ) {
       ListPage page = ListPage.read(partition, Math.max(span.from, to - count), to);

@@ -41,7 +41,8 @@ public final class Receipts {
   private final int run = random.nextInt();
   private final AtomicInteger requests = new AtomicInteger();
   private final AtomicInteger owners = new AtomicInteger();
-  private final Leases.Terms terms = new Leases.Terms(LeaseHolders.HTTP, Duration.ZERO, this::revoked);
+  private final Leases.Terms terms =
+      new Leases.Terms(LeaseHolders.HTTP, Duration.ZERO, this::revoked);
 
   /** The latest deliveries that went back to their group, the oldest first. Guarded by itself. */
   private final SequencedSet<Delivery> returned = new LinkedHashSet<>();

@@ -1,12 +1,12 @@
 package io.blipmq.core.keyspace;
 
-import io.blipmq.core.access.LeaseHolders;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.GroupAccess;
+import io.blipmq.core.access.LeaseHolders;
 import io.blipmq.core.access.TopicList;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.subscription.DeadLetters;

@@ -108,12 +108,12 @@ final class SubscriptionRequests {
     String group = exchange.request().path("group");
     exchange.request().query().allow(List.of());
     GroupSettings settings = Api.admin(exchange).groupSettings(pattern, group);
-Optional<String> filter = Api.broker(exchange).groupFilter(pattern, group);
+    Optional<String> filter = Api.broker(exchange).groupFilter(pattern, group);
     exchange.answer(
         Response.json(json -> {
           json.beginObject().name("pattern").value(pattern).name("group").value(group);
           GroupJson.writeSettings(json, settings);
-filter.ifPresent(text -> json.name("filter").value(text));
+          filter.ifPresent(text -> json.name("filter").value(text));
           json.endObject();
         }));
   }
