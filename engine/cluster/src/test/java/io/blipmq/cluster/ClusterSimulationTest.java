@@ -45,7 +45,7 @@ final class ClusterSimulationTest {
   private void run(long seed) {
     try {
       var simulation = new ClusterSimulation(seed);
-      simulation.run();
+      SimulationThread.history(simulation::run);
       overlaps.addAndGet(simulation.hasOverlapped() ? 1 : 0);
     } catch (RuntimeException | AssertionError e) {
       String failure = "-Dblipmq.seed=" + seed + ": " + e.getMessage();

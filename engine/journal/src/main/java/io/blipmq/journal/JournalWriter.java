@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.DiskFailures;
@@ -292,6 +293,7 @@ final class JournalWriter implements Runnable {
         listener.appended(durability);
       } catch (RuntimeException | Error e) {
         LOG.error("event=journal_listener_failed told=stored", e);
+        Blocking.survived(e);
       }
     }
   }
@@ -304,6 +306,7 @@ final class JournalWriter implements Runnable {
           listener.failed(reason);
         } catch (RuntimeException | Error e) {
           LOG.error("event=journal_listener_failed told=refused", e);
+          Blocking.survived(e);
         }
       }
     }

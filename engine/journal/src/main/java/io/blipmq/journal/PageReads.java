@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
@@ -75,6 +76,7 @@ final class PageReads {
       answer.run();
     } catch (RuntimeException | Error e) {
       LOG.error("event=journal_listener_failed told=page", e);
+      Blocking.survived(e);
     }
   }
 }

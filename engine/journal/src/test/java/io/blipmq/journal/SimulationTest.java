@@ -83,7 +83,9 @@ final class SimulationTest {
   /** Runs one history; returns the operations of its first life, 0 if it failed. */
   private long run(SimulationPlan plan, long seed, long endAfter) {
     try {
-      return new Simulation(plan, seed).run(endAfter);
+      var operations = new AtomicLong();
+      SimulationThread.history(() -> operations.set(new Simulation(plan, seed).run(endAfter)));
+      return operations.get();
     } catch (RuntimeException | AssertionError e) {
       String where = endAfter < 0 ? "" : ", end after operation " + endAfter;
       String failure = "-Dblipmq.seed=" + seed + where + ", " + plan + ": " + e.getMessage();

@@ -8,11 +8,13 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
 
 /** Runs histories, one at a time. Where the engine would wait, this thread steps the log. */
 public final class SimulationThread extends ForkJoinWorkerThread implements Blocking.OnlyThread {
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private SimulationWorld world;
+  private @Nullable Throwable survived;
 
   private SimulationThread(ForkJoinPool pool) {
     super(pool);
@@ -30,6 +32,20 @@ public final class SimulationThread extends ForkJoinWorkerThread implements Bloc
       throw new AssertionError(e);
     } finally {
       pool.shutdownNow();
+    }
+  }
+
+  /** Runs a history, and fails it if the engine has caught a failure of a timer or a listener. */
+  public static void history(Runnable history) {
+    SimulationThread thread = current();
+    thread.survived = null;
+    try {
+      history.run();
+    } catch (RuntimeException | AssertionError e) {
+      thread.survived(e);
+    }
+    if (thread.survived != null) {
+      throw new AssertionError(thread.survived.getMessage(), thread.survived);
     }
   }
 
@@ -54,6 +70,12 @@ public final class SimulationThread extends ForkJoinWorkerThread implements Bloc
   @Override
   public void complete(Future<?> future) {
     world.await(future);
+  }
+
+  @Override
+  public void survived(Throwable failure) {
+    SimulationTrace.say("failure: %s", failure);
+    survived = survived == null ? failure : survived;
   }
 
   @Override

@@ -16,6 +16,9 @@ public final class Blocking {
 
     /** Runs a task after the current call into the engine has returned. */
     void later(Runnable task);
+
+    /** Receives a failure that the engine has survived. */
+    void survived(Throwable failure);
   }
 
   /** Prepares the current thread to wait for the log; see {@link LogThread#checkMayWait}. */
@@ -31,6 +34,13 @@ public final class Blocking {
   /** Returns whether waiting costs the current thread's other work nothing. */
   public static boolean isCheap() {
     return Thread.currentThread().isVirtual() || Thread.currentThread() instanceof OnlyThread;
+  }
+
+  /** Reports an unexpected failure that a broker only logs, but that must fail a simulation. */
+  public static void survived(Throwable failure) {
+    if (Thread.currentThread() instanceof OnlyThread thread) {
+      thread.survived(failure);
+    }
   }
 
   /** Starts a task that may wait for the log. */

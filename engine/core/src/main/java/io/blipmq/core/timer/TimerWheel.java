@@ -1,6 +1,7 @@
 package io.blipmq.core.timer;
 
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.port.Blocking;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -93,6 +94,7 @@ public final class TimerWheel {
         timeout.fire();
       } catch (RuntimeException e) {
         LOG.error("event=timer_failed a timer task failed; other timers are not affected", e);
+        Blocking.survived(e);
       }
     }
   }

@@ -90,8 +90,8 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
         job,
         status);
     JobCopy copy = copies.getFirst();
-    // A doomed job can read dropped before its group has come to it.
-    if (!job.ambiguous && !(copy.doomed && state == State.DROPPED)) {
+    // A doomed or filtered job can read dropped before its group has come to it.
+    if (!job.ambiguous && !((copy.doomed || job.filterChanged) && state == State.DROPPED)) {
       copy.possible.removeIf(phase -> !phase.shows(state));
       world.check(
           state != State.RETRYING || status.attempts() >= copy.minFailures,

@@ -2,7 +2,9 @@ package io.blipmq.journal.workload;
 
 import io.blipmq.api.DelayedMessage;
 import io.blipmq.api.DelayedQuery;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.subscription.DeadLetters;
@@ -25,6 +27,8 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
     actions.add(1, rarely(3, () -> world.deleteTopic(DeadLetters.topic(anyTopic(), GROUP))));
     actions.add(1, () -> changeDelayed(random.nextBoolean()));
     actions.add(1, rarely(8, this::create));
+    actions.add(1, rarely(8, this::startGroupLate));
+    actions.add(1, rarely(6, this::changeFilter));
     actions.add(2, this::sync);
   }
 
@@ -59,17 +63,60 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
       admin().create(topic, queue.plan.topicOptions());
       world.awaitRecorded(done -> world.broker().afterRecorded(topic, done));
     }
+    putGroup(queue.options());
+  }
+
+  private void putGroup(SubscribeOptions options) {
+    queue.established = false;
     world.awaitRecorded(done ->
         world
             .access()
             .putGroup(
                 queue.pattern,
-                queue.options(),
-                Optional.of(queue.options().filter()),
+                options,
+                Optional.of(options.filter()),
                 queue.plan.settings(),
+                done));
+    // Only a request without settings can remove a filter.
+    world.awaitRecorded(done ->
+        world
+            .access()
+            .putGroup(
+                queue.pattern,
+                options,
+                Optional.of(options.filter()),
+                GroupSettings.unchanged(),
                 done));
     world.sync();
     queue.established = true;
+  }
+
+  private void changeFilter() {
+    queue.filtered = !queue.filtered;
+    SimulationTrace.say("filter the queue: %s", queue.filtered);
+    queue.jobs.forEach(job -> job.filterChanged = !job.isEuropean());
+    for (JobCopy copy : queue.copies) {
+      if (copy.job.filterChanged && copy.mayHaveBeen(Phase.EXCLUDED)) {
+        copy.allow(Phase.READY);
+      }
+    }
+    putGroup(queue.options());
+  }
+
+  /** Replaces the group with one that begins after all present jobs. */
+  private void startGroupLate() {
+    world.sync();
+    queue.refresh();
+    SimulationTrace.say("give the queue a new group");
+    queue.established = false;
+    queue.paused = false;
+    world.broker().deleteGroup(queue.pattern, GROUP);
+    for (JobCopy copy : queue.copies) {
+      copy.possible.removeIf(Phase::isOpen);
+      copy.allow(Phase.EXCLUDED);
+      copy.job.ambiguous |= copy.mayHaveBeen(Phase.DEAD);
+    }
+    putGroup(queue.options().from(new StartPosition.Latest()));
   }
 
   /** Waits until the journal has everything, so that a crash must change no job. */
@@ -117,7 +164,7 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
       if (!back) {
         List.of(Phase.READY, Phase.HELD, Phase.DYING)
             .forEach(open -> copy.move(open, Phase.DROPPED));
-      } else if (queue.matches(copy.job)) {
+      } else if (queue.matches(copy.job) || copy.job.filterChanged) {
         replay(copy);
       }
     }

@@ -40,22 +40,24 @@ final class JobQueue {
   boolean established;
 
   boolean paused;
+  boolean filtered;
 
   JobQueue(SimulationWorld world, QueuePlan plan) {
     this.world = world;
     this.plan = plan;
+    filtered = plan.filtered();
     pattern = plan.priorities() ? "jobs/+" : "jobs";
     topics = plan.priorities() ? List.of("jobs/urgent", "jobs/normal") : List.of("jobs");
   }
 
   SubscribeOptions options() {
     SubscribeOptions options =
-        SubscribeOptions.group(GROUP).withFilter(plan.filtered() ? "header.region == 'eu'" : "");
+        SubscribeOptions.group(GROUP).withFilter(filtered ? "header.region == 'eu'" : "");
     return plan.priorities() ? options.withPriority(topics.toArray(String[]::new)) : options;
   }
 
   boolean matches(ModelJob job) {
-    return !plan.filtered() || "eu".equals(job.message.headers().getOrNull("region"));
+    return !filtered || job.isEuropean();
   }
 
   Partition partition(String topic, int index) {
@@ -142,7 +144,8 @@ final class JobQueue {
   /** Only retention, TTL and the filter can remove a job before the model has seen it. */
   private void missed(long count) {
     for (ModelJob job : count > 0 ? jobs : List.<ModelJob>of()) {
-      boolean removable = plan.retention() > 0 || job.message.ttlMillis() > 0 || !matches(job);
+      boolean removable =
+          plan.retention() > 0 || job.message.ttlMillis() > 0 || !matches(job) || job.filterChanged;
       job.untracked |= removable && (job.copies.isEmpty() || job.resent);
     }
   }
@@ -159,7 +162,7 @@ final class JobQueue {
             .map(key -> lanes.computeIfAbsent(job.topic + partition + key, _ -> new ArrayList<>()))
             .orElseGet(ArrayList::new);
     var copy = new JobCopy(job, partition, offset, lane);
-    copy.become(matches(job) ? Phase.READY : Phase.EXCLUDED);
+    copy.become(matches(job) || job.filterChanged ? Phase.READY : Phase.EXCLUDED);
     job.ambiguous |= job.copies.stream().anyMatch(earlier -> !earlier.is(Phase.DEAD));
     job.copies.add(copy);
     copies.add(copy);
@@ -181,6 +184,9 @@ final class JobQueue {
       copy.allow(Phase.DEAD);
       // A job whose dead letter is refused waits for the longest backoff.
       mayReturn(copy, plan.backoffMillis(Integer.MAX_VALUE));
+    }
+    if (copy.job.filterChanged && copy.may(Phase.READY)) {
+      copy.allow(Phase.EXCLUDED);
     }
     if (copy.doomed && copy.may(Phase.READY)) {
       copy.allow(Phase.DROPPED);

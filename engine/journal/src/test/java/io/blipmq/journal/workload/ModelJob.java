@@ -34,6 +34,9 @@ final class ModelJob {
   /** Whether a copy may have come and gone unseen, or the job's topic was deleted. */
   boolean untracked;
 
+  /** Whether only one of the filters that the group has had since matches the job. */
+  boolean filterChanged;
+
   boolean acknowledged;
   boolean replied;
   boolean resent;
@@ -52,6 +55,10 @@ final class ModelJob {
 
   static int number(Message message) {
     return Integer.parseInt(message.headers().get(NUMBER).orElseThrow());
+  }
+
+  boolean isEuropean() {
+    return "eu".equals(message.headers().getOrNull("region"));
   }
 
   String result() {
