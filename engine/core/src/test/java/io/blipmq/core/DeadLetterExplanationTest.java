@@ -84,7 +84,7 @@ class DeadLetterExplanationTest {
     reject("t", "t", GROUP, 2_100);
     engine = engine.restart();
 
-    assertThat(message(0).code()).isEqualTo("message-settled");
+    assertThat(message(0).code()).isEqualTo("message-delivered");
     assertThat(message(2).why())
         .isEqualTo("A consumer rejected it. It is in $dlq/t/g. Its dead letter is 0:1.");
     assertThat(message(2).actions()).containsExactly(new Action.ResendDeadLetter("t", "g", 1));

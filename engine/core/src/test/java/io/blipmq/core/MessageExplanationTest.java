@@ -245,12 +245,12 @@ final class MessageExplanationTest {
   }
 
   @Test
-  void howAMessageWasSettledBeforeARestartIsNotKnown() {
+  void howAMessageWasSettledBeforeARestartIsKnown() {
     Engine engine = Engine.journaled();
     var reader = engine.reader("t", GROUP);
     engine.publish("t", "m");
     reader.ackAll(reader.poll());
-    assertThat(explain(engine.restart(), 0).code()).isEqualTo("message-settled");
+    assertThat(explain(engine.restart(), 0).code()).isEqualTo("message-delivered");
   }
 
   @Test

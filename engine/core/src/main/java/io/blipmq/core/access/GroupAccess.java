@@ -3,6 +3,7 @@ package io.blipmq.core.access;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.StartPosition;
+import io.blipmq.core.port.Outcome;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Leases;
@@ -97,6 +98,11 @@ public final class GroupAccess {
   /** Settles a range, whoever holds its messages; returns how many were not settled before. */
   public long discard(long from, long to) {
     return group.discard(partition, from, to);
+  }
+
+  /** Acknowledges an offset, whoever holds its message; returns 1 unless it was settled before. */
+  public long acknowledge(long offset) {
+    return group.discard(partition, offset, offset + 1, Outcome.ACKNOWLEDGED);
   }
 
   /** Returns the offsets that are neither settled nor in flight, as ascending from/to pairs. */

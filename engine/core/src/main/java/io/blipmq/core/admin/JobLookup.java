@@ -191,7 +191,10 @@ record JobLookup(
       case REJECTED, RETRIES ->
           dead(group, partition, offset)
               .orElse(JobStatus.of(State.DEAD).withDetail("its dead letter is not stored"));
-      case UNRECORDED, FORGOTTEN ->
+      case FORGOTTEN ->
+          dead(group, partition, offset)
+              .orElse(unknown("it has ended, but the broker no longer knows how"));
+      case UNRECORDED ->
           dead(group, partition, offset)
               .orElseGet(() ->
                   message != null && !mayHaveFailed(group, partition, message)

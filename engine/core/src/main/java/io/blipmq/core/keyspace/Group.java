@@ -269,7 +269,7 @@ public final class Group {
       }
     }
     for (StreamId id : late) {
-      count += engine.discard(id.sequence(), id.sequence() + 1);
+      count += engine.acknowledge(id.sequence());
     }
     return count;
   }

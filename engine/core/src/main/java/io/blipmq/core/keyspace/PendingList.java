@@ -170,7 +170,7 @@ final class PendingList {
     if (lease == null) {
       forgetDeleted(one -> true, deleted.subMap(entry.offset(), entry.offset() + 1));
     } else if (leases.acknowledge(List.of(lease)) == 0) {
-      engine.discard(entry.offset(), entry.offset() + 1);
+      engine.acknowledge(entry.offset());
     }
   }
 

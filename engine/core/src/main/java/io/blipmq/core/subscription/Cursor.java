@@ -5,6 +5,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.outcome.Outcomes;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
@@ -57,16 +58,7 @@ public final class Cursor extends PartitionReader {
    */
   private long recoveredEnd;
 
-  /**
-   * The offset at which the cursor began or was last moved; {@link #beforeOrigin} is the reason for
-   * skipping the earlier ones.
-   */
-  private long origin;
-
-  private Outcome beforeOrigin = Outcome.BEFORE_START;
-
-  /** The offsets that the cursor has skipped; null if there are none. */
-  private @Nullable PassedOver passedOver;
+  private final Outcomes outcomes;
 
   /** The cursor has read or skipped every offset from this one up to its position. */
   private volatile long start;
@@ -101,7 +93,8 @@ public final class Cursor extends PartitionReader {
     this.taken = new UnackedMessages(this, subscription);
     this.settledOffsets = new SettledOffsets(readPosition.offset());
     this.start = readPosition.offset();
-    this.origin = readPosition.offset();
+    this.outcomes = new Outcomes(subscription.services().budget(), subscription.named());
+    outcomes.set(0, readPosition.offset(), Outcome.BEFORE_START);
     backlog.moveTo(readPosition);
   }
 
@@ -144,12 +137,18 @@ public final class Cursor extends PartitionReader {
 
   /** Returns the next settlement record for the journal. */
   LogRecord nextRecord() {
-    return settledOffsets.next(subscription.id(), topic.id(), partitionIndex);
+    return settledOffsets.next(subscription.id(), topic.id(), partitionIndex).with(outcomes.next());
+  }
+
+  /** Repeats the contents of the last record in the next one. */
+  void recordRefused() {
+    settledOffsets.wholeIsDue();
+    outcomes.refused();
   }
 
   /** Returns a record of all settled offsets, for a checkpoint. */
   LogRecord wholeRecord() {
-    return settledOffsets.whole(subscription.id(), topic.id(), partitionIndex);
+    return settledOffsets.whole(subscription.id(), topic.id(), partitionIndex).with(outcomes.all());
   }
 
   /**
@@ -202,16 +201,33 @@ public final class Cursor extends PartitionReader {
   // ---- what has been settled
 
   /**
-   * Settles a range of offsets; there is no other way to do so. An offset that is already settled
-   * keeps its outcome.
+   * Settles a range of offsets, and records how they ended. An offset that is already settled keeps
+   * its outcome, unless a delivery ends: a worker can finish a message that was purged.
    *
    * @param to exclusive
    */
   void end(long from, long to, Outcome outcome) {
-    if (outcome != Outcome.ACKNOWLEDGED
-        && outcome != Outcome.FILTERED
-        && !settledOffsets.contains(from, to)) {
-      passedOver(from, to, outcome);
+    if (outcome.endsDelivery() || (!keepsSettled && to <= backlog.position())) {
+      outcomes.set(from, to, outcome);
+    } else if (outcome != Outcome.FILTERED || subscription.named()) {
+      noteUnsettled(from, to, outcome);
+    }
+    markSettled(from, to);
+  }
+
+  /** Sets the outcome of those offsets of a range that are not settled yet. */
+  private void noteUnsettled(long from, long to, Outcome outcome) {
+    long first = settledOffsets.firstUnsettled(from);
+    while (first < to) {
+      long end = first + 1 == to ? to : Math.min(to, settledOffsets.nextSettled(first));
+      outcomes.set(first, end, outcome);
+      first = end == to ? to : settledOffsets.firstUnsettled(end);
+    }
+  }
+
+  private void markSettled(long from, long to) {
+    if (subscription.named()) {
+      partition.settled(from, to);
     }
     if (keepsSettled) {
       settledOffsets.add(from, to);
@@ -270,7 +286,7 @@ public final class Cursor extends PartitionReader {
     long count = taken.discard(from, to, outcome);
     long first = Math.max(from, backlog.position());
     long end = Math.min(to, partition.visible());
-    if (first < end) {
+    if (first < end && !settledOffsets.contains(first, end)) {
       count += settledOffsets.missing(first, end);
       AttemptStore attempts = subscription.attempts();
       if (attempts != null) {
@@ -327,37 +343,18 @@ public final class Cursor extends PartitionReader {
     tell(DropReason.EXPIRED, 1);
   }
 
-  /** Remembers why a range of offsets was not delivered. The end is exclusive. */
-  private void passedOver(long from, long to, Outcome reason) {
-    PassedOver all = passedOver;
-    if (all == null) {
-      all = new PassedOver();
-      passedOver = all;
-      subscription.services().budget().take(PassedOver.BYTES);
-    }
-    all.add(from, to, reason);
-  }
-
   /** Returns why a settled offset was not acknowledged; null if it was. */
   @Nullable Outcome whyPassedOver(long offset) {
-    PassedOver all = passedOver;
-    Outcome reason = all == null ? null : all.reason(offset);
-    if (reason != null) {
-      return reason;
-    }
-    if (offset < origin) {
-      return beforeOrigin;
-    }
-    return offset < recoveredEnd || (all != null && !all.isSureOf(offset))
-        ? Outcome.FORGOTTEN
-        : null;
+    Outcome outcome = outcomes.get(offset);
+    return outcome == Outcome.ACKNOWLEDGED ? null : outcome;
   }
 
   /**
    * Returns whether an offset is settled, given that it is not among the unacknowledged messages.
    */
   boolean isSettled(long offset) {
-    return subscription.durable() ? settledOffsets.contains(offset) : offset < backlog.position();
+    return settledOffsets.contains(offset)
+        || (!subscription.durable() && offset < backlog.position());
   }
 
   void countDropped(DropReason reason, long messages) {
@@ -442,17 +439,34 @@ public final class Cursor extends PartitionReader {
     partition.noteRead(this);
     long before = start;
     start = Long.MAX_VALUE;
-    forget();
+    skipBefore(readPosition.offset());
+    forgetUnsettled();
     settledOffsets = new SettledOffsets(readPosition.offset());
     backlog.moveTo(readPosition);
-    origin = readPosition.offset();
-    beforeOrigin = Outcome.SKIPPED;
+
     settledTo = readPosition.offset();
     start = Math.min(before, readPosition.offset());
     if (subscription.durable()) {
       subscription.changed(this);
     }
     subscription.look(this);
+  }
+
+  /** Records the outcomes of a seek. Settled messages before the history stay settled. */
+  private void skipBefore(long offset) {
+    if (!keepsSettled) {
+      taken.delivered().stream()
+          .filter(one -> one.offset < offset)
+          .forEach(one -> outcomes.set(one.offset, one.offset + 1, Outcome.SKIPPED));
+      taken.settleBefore(offset, true, Outcome.SKIPPED);
+    }
+    end(Math.min(offset, trackedFrom()), offset, Outcome.SKIPPED);
+    outcomes.clearFrom(Math.max(offset, partition.firstKept()));
+  }
+
+  /** Returns the offset from which the settled ranges tell whether an offset is settled. */
+  private long trackedFrom() {
+    return keepsSettled ? settledOffsets.floor() : backlog.position();
   }
 
   /** Returns all unsettled deliveries to the queue. */
@@ -463,11 +477,13 @@ public final class Cursor extends PartitionReader {
 
   /** Forgets all unsettled messages, and releases their memory. */
   void forget() {
+    forgetUnsettled();
+    outcomes.release();
+  }
+
+  private void forgetUnsettled() {
     taken.clear();
-    if (passedOver != null) {
-      passedOver = null;
-      subscription.services().budget().release(PassedOver.BYTES);
-    }
+
     backlog.close();
     countRanges(0);
     recoveredEnd = 0;
@@ -481,9 +497,11 @@ public final class Cursor extends PartitionReader {
   /** Applies a settlement record from the journal. {@link #recovered} follows the last one. */
   void recover(LogRecord.Settle record) {
     start = placed ? record.floor() : Math.min(start, record.floor());
+    long floor = Math.min(settledOffsets.floor(), record.floor());
     recoveredEnd = settledOffsets.recover(record);
+    outcomes.recover(record, floor, Math.max(recoveredEnd, partition.visible()));
     countRanges(settledOffsets.rangeCount());
-    beforeOrigin = Outcome.FORGOTTEN;
+
     settledTo = settledOffsets.floor();
     partition.skipTo(recoveredEnd);
     placed = false;
@@ -525,11 +543,12 @@ public final class Cursor extends PartitionReader {
 
   private void settleAllBefore(long offset, boolean inFlight, Outcome outcome) {
     taken.settleBefore(offset, inFlight, outcome);
-    long unread = backlog.position();
-    if (offset > unread) {
+    long from = trackedFrom();
+    noteUnsettled(from, offset, outcome);
+    if (offset > backlog.position()) {
       backlog.skipTo(offset);
     }
-    end(Math.min(offset, keepsSettled ? settledOffsets.floor() : unread), offset, outcome);
+    markSettled(Math.min(from, offset), offset);
     subscription.look(this);
   }
 
@@ -677,6 +696,9 @@ public final class Cursor extends PartitionReader {
       backlog.applyPolicies();
     }
     backlog.leaveMemory(memoryPressure);
+    if (outcomes.isLarge()) {
+      outcomes.trim(partition.firstKept());
+    }
     if (!recovering) {
       subscription.look(this);
     }

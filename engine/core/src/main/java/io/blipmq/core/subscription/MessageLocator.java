@@ -88,7 +88,9 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
 
   private MessageStatus settled() {
     Outcome reason = cursor.whyPassedOver(offset);
-    if (reason == null && message != null && !cursor.subscription.wants(cursor, message)) {
+    if ((reason == Outcome.UNRECORDED || (reason == null && !cursor.subscription.named()))
+        && message != null
+        && !cursor.subscription.wants(cursor, message)) {
       reason = Outcome.FILTERED;
     }
     return reason == null ? new MessageStatus.Acknowledged() : new MessageStatus.Passed(reason);

@@ -127,7 +127,7 @@ final class SettlementRecorder implements MessageLog.AppendListener {
           next.clear();
         } else if (why != null) {
           justFailed = true;
-          written.forEach(cursor -> cursor.settled().wholeIsDue());
+          written.forEach(Cursor::recordRefused);
           changed.addAll(written);
         }
       }

@@ -44,6 +44,7 @@ public final class MemoryBudget {
   private volatile long recoveredState;
 
   private final AtomicLong retained = new AtomicLong();
+  private final AtomicLong outcomes = new AtomicLong();
   private final AtomicLong used = new AtomicLong();
   private final AtomicLong state = new AtomicLong();
   private final AtomicLong stateRefusals = new AtomicLong();
@@ -226,6 +227,12 @@ public final class MemoryBudget {
   public void takeRetained(long bytes) {
     retained.addAndGet(bytes);
     takeState(bytes);
+  }
+
+  /** Charges or releases the memory of outcomes; returns how much of their share is left. */
+  public long takeForOutcomes(long bytes) {
+    take(bytes);
+    return configuredLimit / 8 - outcomes.addAndGet(bytes);
   }
 
   public MemoryPressure pressure() {
