@@ -49,6 +49,11 @@ final class ClusterFormat {
     reported = OptionalInt.of(lowest);
   }
 
+  /** Returns whether every member can read a format level. */
+  synchronized boolean allRead(int wanted) {
+    return level() >= wanted;
+  }
+
   private int level() {
     return Math.max(used, reported.orElse(newCluster ? FormatLevel.NEWEST : FormatLevel.OLDEST));
   }

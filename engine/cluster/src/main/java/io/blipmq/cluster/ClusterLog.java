@@ -11,6 +11,7 @@ import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
 import io.blipmq.journal.Journal;
+import io.blipmq.journal.format.FormatLevel;
 import io.blipmq.journal.format.MalformedRecordException;
 import io.blipmq.journal.format.NewerRecordException;
 import java.nio.ByteBuffer;
@@ -96,6 +97,7 @@ final class ClusterLog implements MessageLog {
     this.threads = threads;
     this.counters = counters;
     monitor = threads.monitor();
+    journal.compactOnlyIf(() -> format.allRead(FormatLevel.OUTCOMES));
     store = new LocalStore(journal, threads);
     proposals = new Proposals(threads);
     this.owner = owner;
@@ -255,7 +257,8 @@ final class ClusterLog implements MessageLog {
         stats.historyBytes(),
         stats.unneededBytes(),
         stats.sinceCheckpointBytes(),
-        true);
+        true,
+        stats.compactions());
   }
 
   /**

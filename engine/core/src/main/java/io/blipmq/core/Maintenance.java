@@ -4,6 +4,7 @@ import io.blipmq.api.PartitionStats;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.recovery.Checkpoint;
 import io.blipmq.core.recovery.EngineNeeds;
+import io.blipmq.core.recovery.LeaderNeeds;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.TopicRounds;
 import io.blipmq.core.timer.Timeout;
@@ -27,7 +28,7 @@ final class Maintenance extends Timeout {
 
   private final Registry registry;
   private final Checkpoint checkpoint;
-  private final EngineNeeds needs;
+  private final LeaderNeeds needs;
   private final ClockJumps jumps;
   private final Runnable noteActivity;
   private final long historyAgeMillis;
@@ -52,7 +53,7 @@ final class Maintenance extends Timeout {
       Runnable noteActivity) {
     this.registry = registry;
     this.checkpoint = checkpoint;
-    this.needs = needs;
+    this.needs = new LeaderNeeds(needs, registry);
     this.jumps = jumps;
     this.noteActivity = noteActivity;
     this.historyAgeMillis = registry.config().historyAge().toMillis();

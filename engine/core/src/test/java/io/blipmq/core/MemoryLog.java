@@ -289,7 +289,18 @@ final class MemoryLog implements MessageLog {
 
   @Override
   public LogStats stats() {
-    return new LogStats(0, 0, 0, 0, 0, 0, 0, 0, checkpointDue ? 1L << 30 : 0, checkpointDue);
+    return new LogStats(
+        0,
+        0,
+        0,
+        0,
+        0,
+        0,
+        0,
+        0,
+        checkpointDue ? 1L << 30 : 0,
+        checkpointDue,
+        LogStats.Compactions.NONE);
   }
 
   @Override

@@ -29,6 +29,7 @@ import io.blipmq.journal.segment.StoredSegment;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * The write-ahead log on a local disk. Any thread may append. Listeners are called in the order of
@@ -53,6 +54,7 @@ public final class Journal implements MessageLog {
   private final PageReads pageReads;
   private final Snapshots snapshots;
   private final Reclaimer reclaimer;
+  private final Compactor compactor;
   private final SpaceLimit space;
   private final Runnable writeHere;
 
@@ -103,7 +105,10 @@ public final class Journal implements MessageLog {
     reading = new ReadingThread(threaded);
     pageReads = new PageReads(config, context, reading);
     snapshots = new Snapshots(context, writer, config.nanos());
-    reclaimer = new Reclaimer(context, pageReads.indexes(), space, snapshots, this::syncFailed);
+    var remover =
+        new SegmentRemover(context, pageReads.indexes(), space, snapshots, this::syncFailed);
+    compactor = new Compactor(context, pageReads.indexes(), remover, reading, config.nanos());
+    reclaimer = new Reclaimer(context, pageReads.indexes(), space, remover, compactor, reading);
     thread = threaded ? Optional.of(new LogThread("blipmq-journal", writer)) : Optional.empty();
   }
 
@@ -253,7 +258,14 @@ public final class Journal implements MessageLog {
 
   @Override
   public void reclaim(LogNeeds needs) {
-    reclaimer.submit(needs, reading);
+    reclaimer.submit(needs);
+  }
+
+  /**
+   * Compacts only while a condition holds: other nodes of a cluster must be able to read the files.
+   */
+  public void compactOnlyIf(BooleanSupplier condition) {
+    compactor.allowOnlyIf(condition);
   }
 
   /**
@@ -313,8 +325,10 @@ public final class Journal implements MessageLog {
       state = State.CLOSED;
     }
     snapshots.close();
-    context.queue().close();
+    // The writer unlocks the folder when it ends, so no file may be replaced after that.
     reading.close();
+    compactor.close();
+    context.queue().close();
     if (before == State.OPENED) {
       closeUnused();
     } else if (thread.isEmpty()) {

@@ -9,6 +9,9 @@ final class JournalCounters {
   private final AtomicLong appends = new AtomicLong();
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong writes = new AtomicLong();
+  private final AtomicLong compactions = new AtomicLong();
+  private final AtomicLong copiedBytes = new AtomicLong();
+  private final AtomicLong freedBytes = new AtomicLong();
   private final SyncHistogram syncs = new SyncHistogram();
 
   /** Counts confirmed records. Writer only. */
@@ -20,6 +23,16 @@ final class JournalCounters {
   /** Counts a write call. Writer only. */
   void wrote() {
     writes.setRelease(writes.getPlain() + 1);
+  }
+
+  /** Counts bytes that a compaction has written, whether or not it completes. */
+  void copied(long copied) {
+    copiedBytes.addAndGet(copied);
+  }
+
+  void compacted(long freed) {
+    compactions.incrementAndGet();
+    freedBytes.addAndGet(freed);
   }
 
   void synced(long nanos) {
@@ -41,6 +54,7 @@ final class JournalCounters {
         space.historyBytes(),
         space.unneededBytes(),
         space.sinceCheckpointBytes(),
-        space.checkpointDue());
+        space.checkpointDue(),
+        new LogStats.Compactions(compactions.get(), copiedBytes.get(), freedBytes.get()));
   }
 }

@@ -36,6 +36,9 @@ final class LogReader {
   /** Whether a message at or after the end of the requested range has been seen. */
   private boolean beyond;
 
+  /** The segment that is being read. */
+  private long segmentId;
+
   LogReader(Disk disk, LogSegments segments, SegmentIndexes indexes, ReadDamage damage) {
     this.disk = disk;
     this.segments = segments;
@@ -74,6 +77,7 @@ final class LogReader {
     try (SegmentFile file = open(segment)) {
       SegmentReader records = reading.on(file, segment.end());
       damage.in(segment);
+      segmentId = segment.firstId();
       boolean more = true;
       while (more) {
         for (int i = 0; i < entries.positions().length; i++) {
@@ -110,7 +114,7 @@ final class LogReader {
         return next;
       }
       if (bytes == 0) {
-        long behind = records.find(at + 1, 1);
+        long behind = records.findInSegment(at + 1, segmentId);
         damage.found(records, at, behind < 0 ? records.size() : behind, next);
         at = behind;
         continue;

@@ -43,6 +43,22 @@ final class ReadingThread {
     task.refuse();
   }
 
+  /**
+   * Queues work that nobody waits for, and that closing may drop. It must not throw. Any thread.
+   */
+  void background(Runnable work) {
+    submit(
+        new Task() {
+          @Override
+          public void run() {
+            work.run();
+          }
+
+          @Override
+          public void refuse() {}
+        });
+  }
+
   private void run() {
     for (Task task = take(); task != null; task = take()) {
       task.run();

@@ -1,29 +1,31 @@
 package io.blipmq.journal;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogNeeds;
-import io.blipmq.journal.format.SegmentDescriptor;
-import io.blipmq.journal.segment.IndexWriter;
+import io.blipmq.journal.compaction.CompactionPolicy;
+import io.blipmq.journal.compaction.HistoryPolicy;
+import io.blipmq.journal.compaction.SegmentUsage;
 import io.blipmq.journal.segment.LogSegments;
-import io.blipmq.journal.segment.Reclaimed;
 import io.blipmq.journal.segment.SegmentIndexes;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes segments that are no longer needed: those before the second-to-last checkpoint whose
- * messages are all settled or removed. It also evicts history that takes too much space. One pass
- * is a <i>round</i>. For each kept segment it remembers the partitions that still need it (its
- * <i>pins</i>), and does not scan the segment again while they do. Reading thread only.
+ * messages are all settled or removed. It also starts compactions, and evicts history that takes
+ * too much space. One pass is a <i>round</i>. For each kept segment it remembers the partitions
+ * that still need it (its <i>pins</i>), and does not scan the segment again while they do. Reading
+ * thread only.
  */
 final class Reclaimer {
   private static final Logger LOG = Logger.of(Reclaimer.class);
@@ -37,9 +39,9 @@ final class Reclaimer {
   private final JournalContext context;
   private final SegmentIndexes indexes;
   private final SpaceLimit space;
-  private final Snapshots snapshots;
-  private final Consumer<IOException> syncFailed;
-  private final Reclaimed reclaimed;
+  private final SegmentRemover remover;
+  private final Compactor compactor;
+  private final ReadingThread thread;
 
   /** The pins of each segment, from its last scan. */
   private final Map<Long, Held> kept = new HashMap<>();
@@ -54,42 +56,26 @@ final class Reclaimer {
     static final Held BY_NOBODY = new Held(LogNeeds.Need.NONE, List.of());
   }
 
-  /** Calls {@code syncFailed} once, on the reading thread, if a sync fails. */
   Reclaimer(
       JournalContext context,
       SegmentIndexes indexes,
       SpaceLimit space,
-      Snapshots snapshots,
-      Consumer<IOException> syncFailed) {
+      SegmentRemover remover,
+      Compactor compactor,
+      ReadingThread thread) {
     this.context = context;
     this.indexes = indexes;
     this.space = space;
-    this.snapshots = snapshots;
-    this.syncFailed = syncFailed;
-    reclaimed = new Reclaimed(context.disk(), context.log());
+    this.remover = remover;
+    this.compactor = compactor;
+    this.thread = thread;
   }
 
   /** Schedules a round on the reading thread, unless one is already queued. */
-  void submit(LogNeeds needs, ReadingThread thread) {
-    if (waiting.getAndSet(needs) != null) {
-      return;
+  void submit(LogNeeds needs) {
+    if (waiting.getAndSet(needs) == null) {
+      thread.background(() -> run(Objects.requireNonNull(waiting.getAndSet(null))));
     }
-    thread.submit(
-        new ReadingThread.Task() {
-          @Override
-          public void run() {
-            LogNeeds latest = waiting.getAndSet(null);
-            if (latest != null) {
-              Reclaimer.this.run(latest);
-            }
-          }
-
-          @Override
-          public void refuse() {
-            // No caller waits for the round, and the next startup reclaims anyway.
-            waiting.set(null);
-          }
-        });
   }
 
   private void run(LogNeeds needs) {
@@ -110,109 +96,113 @@ final class Reclaimer {
 
   private void reclaim(LogNeeds needs, List<LogNeeds.Pin> pins) throws IOException {
     long fallback = context.checkpoints().fallback(context.syncer().syncedId());
-    reclaimed.forgetBefore(fallback);
-    List<Long> segments = context.log().sealed();
-    forgetOthers(segments);
-    List<Long> gone = new ArrayList<>();
-    List<Long> history = new ArrayList<>();
-    long unneeded = 0;
-    for (long id : segments) {
+    remover.tidy(fallback);
+    List<Long> ids = context.log().sealed();
+    forgetOthers(ids);
+    List<SegmentUsage> segments = new ArrayList<>();
+    List<Long> unneeded = new ArrayList<>();
+    for (long id : ids) {
       LogSegments.View segment = context.log().view(id);
       if (segment == null || segment.index() != null) {
         continue;
       }
       Held held = held(segment, needs);
-      switch (held.need()) {
-        case REQUIRED -> pins.addAll(held.pins());
-        case HISTORY, UNREAD_HISTORY -> history.add(id);
-        case NONE -> {
-          if (id < fallback) {
-            gone.add(id);
-          } else {
-            unneeded += context.log().bytes(id);
-          }
-        }
+      segments.add(new SegmentUsage(id, context.log().bytes(id), held.need()));
+      if (held.need() == LogNeeds.Need.REQUIRED) {
+        pins.addAll(held.pins());
+      } else if (held.need() == LogNeeds.Need.NONE && id < fallback) {
+        unneeded.add(id);
       }
     }
-    long historyBytes = history.stream().mapToLong(context.log()::bytes).sum();
-    space.found(unneeded, historyBytes);
-    evict(history, historyBytes - space.maxHistoryBytes(context.disk().freeBytes()), needs);
-    List<Long> free = snapshots.notHeld(gone, space.isShort());
-    if (!free.isEmpty() && sync()) {
-      // A snapshot may have been taken during the sync. The monitor prevents one during the
-      // deletion.
-      synchronized (snapshots) {
-        delete(snapshots.notHeld(free, space.isShort()));
-      }
+    deleteOnceStored(remover.notHeld(unneeded), needs);
+    long freeBytes = context.disk().freeBytes();
+    Optional<List<SegmentUsage>> surveyed =
+        space.isAmple(freeBytes) ? Optional.of(segments) : compactor.survey(segments, needs);
+    if (surveyed.isEmpty()) {
+      submit(needs);
+      return;
     }
+    weigh(pins, surveyed.get());
+    makeSpace(surveyed.get(), fallback, freeBytes, needs);
+  }
+
+  /** Tells each pin how much of its segment its topic needs. */
+  private static void weigh(List<LogNeeds.Pin> pins, List<SegmentUsage> segments) {
+    Map<Long, SegmentUsage> byId = new HashMap<>();
+    segments.forEach(one -> byId.put(one.id(), one));
+    pins.replaceAll(pin ->
+        pin.withTopicBytes(
+            Objects.requireNonNull(byId.get(pin.segment())).requiredBytes(pin.topic())));
+  }
+
+  /** Evicts the history that takes too much space, and starts a compaction if one is worthwhile. */
+  private void makeSpace(List<SegmentUsage> segments, long fallback, long freeBytes, LogNeeds needs)
+      throws IOException {
+    // Sparing quiet topics relies on compaction, and history must never fill the journal.
+    boolean stuck = isDiskFull() || (space.isShort() && compactor.isFailing());
+    long yieldingBytes =
+        CompactionPolicy.maxGarbageBytes(segments) + HistoryPolicy.sampledBytes(segments);
+    var history =
+        new HistoryPolicy(segments, stuck ? 0 : space.maxQuietBytes(freeBytes, yieldingBytes));
+    CompactionPolicy policy = space.compactionPolicy(freeBytes);
+    List<SegmentUsage> old = segments.stream().filter(one -> one.id() < fallback).toList();
+    space.found(
+        policy.garbageBytes(segments.subList(old.size(), segments.size())), history.bytes());
+    history.evict(space.maxHistoryBytes(freeBytes), context.log(), indexes, needs);
+    // Leave half of the free space to the writer.
+    long roomBytes = freeBytes / 2;
+    compactor.begin(
+        policy.choose(old, roomBytes).stream().map(SegmentUsage::id).toList(),
+        roomBytes,
+        needs,
+        replaced -> {
+          remember(replaced, Held.BY_NOBODY);
+          submit(needs);
+        });
+  }
+
+  private boolean isDiskFull() {
+    return context.reserve().isSpent()
+        || context.health().failure().orElse(null) instanceof BlipException.StorageFull;
   }
 
   /**
-   * Evicts {@code tooMuch} bytes of history: first messages that were read, and the oldest first.
-   * The segments are deleted in a later round, once the log has the engine's records of the
-   * eviction.
+   * Deletes segments once the log has the changes that made them unneeded. A full disk cannot wait
+   * for that, because storing them may take this space.
    */
-  private void evict(List<Long> history, long tooMuch, LogNeeds needs) throws IOException {
-    history.sort(
-        Comparator.comparing((Long id) -> kept.getOrDefault(id, Held.BY_NOBODY).need())
-            .thenComparing(Comparator.naturalOrder()));
-    long left = tooMuch;
-    for (long id : history) {
-      LogSegments.View segment = context.log().view(id);
-      if (left <= 0 || segment == null) {
-        return;
-      }
-      if (look(segment, needs).need() != LogNeeds.Need.REQUIRED) {
-        left -= context.log().bytes(id);
-        indexes.partitions(
-            segment,
-            (topic, partition, first, last) -> {
-              needs.evict(topic, partition, last);
-              return true;
-            });
-      }
-    }
-  }
-
-  /**
-   * Syncs the records that make segments unneeded: settlements, dead letters, and messages that
-   * consumers published in turn. A power cut must not lose those but keep the deletion.
-   */
-  private boolean sync() {
-    if (context.syncer().hasFailed()) {
-      return false;
-    }
-    try {
-      context.syncer().sync();
-      return true;
-    } catch (IOException e) {
-      syncFailed.accept(e);
-      return false;
-    }
-  }
-
-  private void delete(List<Long> segments) throws IOException {
+  private void deleteOnceStored(List<Long> segments, LogNeeds needs) {
     if (segments.isEmpty()) {
       return;
     }
-    // On a completely full disk, creating the Reclaimed marker file may need a free block.
-    IndexWriter.discard(context.disk(), segments.getFirst());
-    reclaimed.note(segments);
-    long freed = 0;
-    for (long id : segments) {
-      freed += context.log().bytes(id);
-      delete(id);
+    if (isDiskFull()) {
+      delete(segments, needs);
+      return;
     }
-    reclaimed.gone(segments);
-    context.disk().syncFolder();
-    LOG.info("event=journal_reclaimed segments={} bytes={}", segments.size(), freed);
+    needs.afterStored(stored -> {
+      if (stored) {
+        thread.background(() -> delete(segments, needs));
+      }
+    });
   }
 
-  private void delete(long id) throws IOException {
-    context.disk().delete(SegmentDescriptor.name(id));
-    IndexWriter.discard(context.disk(), id);
-    context.log().remove(id);
-    remember(id, Held.BY_NOBODY);
+  private void delete(List<Long> segments, LogNeeds needs) {
+    try {
+      if (!remover.sync()) {
+        return;
+      }
+      List<Long> unneeded = new ArrayList<>();
+      for (long id : segments) {
+        LogSegments.View segment = context.log().view(id);
+        if (segment != null
+            && !compactor.uses(id)
+            && look(segment, needs).need() == LogNeeds.Need.NONE) {
+          unneeded.add(id);
+        }
+      }
+      remover.delete(unneeded);
+    } catch (IOException | RuntimeException | Error e) {
+      LOG.error("event=journal_reclaim_failed folder={}", context.disk().place(), e);
+    }
   }
 
   /** Returns a segment's pins. Scans it again if the remembered ones no longer hold. */
@@ -243,7 +233,7 @@ final class Reclaimer {
             found.clear();
           }
           if (need == highest[0] && need != LogNeeds.Need.NONE && found.size() < max) {
-            found.add(new LogNeeds.Pin(id, topic, partition, first, last, bytes));
+            found.add(new LogNeeds.Pin(id, topic, partition, first, last, bytes, bytes));
           }
           return need != LogNeeds.Need.REQUIRED || found.size() < max;
         });

@@ -104,6 +104,8 @@ final class Snapshot implements LogSnapshot {
       refuseIfClosed();
       throw DiskFailures.notRead(disk, e);
     }
+    // If it was cancelled during the read, the bytes may be those of a compacted file.
+    refuseIfClosed();
     target.limit(limit);
   }
 

@@ -6,6 +6,7 @@ import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.LogSnapshot.StoredFile;
 import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.DiskFailures;
+import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.LogSegments;
 import io.blipmq.journal.segment.Reclaimed;
 import java.io.IOException;
@@ -28,7 +29,9 @@ final class Snapshots {
   private final LogSegments log;
   private final JournalWriter writer;
   private final LongSupplier nanos;
-  private final Map<StoredFile, byte[]> digests = new ConcurrentHashMap<>();
+
+  /** The cached checksums. Guarded by this. */
+  private Map<StoredFile, byte[]> digests = new ConcurrentHashMap<>();
 
   /** Guarded by this. */
   private final List<Snapshot> open = new ArrayList<>();
@@ -79,6 +82,13 @@ final class Snapshots {
       return segments;
     }
     return free;
+  }
+
+  /** Forgets the checksum of a segment whose file has been replaced. */
+  synchronized void replaced(long segment) {
+    // A cancelled snapshot may still add the old checksum to the old map.
+    digests = new ConcurrentHashMap<>(digests);
+    digests.keySet().removeIf(file -> file.name().equals(SegmentDescriptor.name(segment)));
   }
 
   private boolean isHeld(long segment) {

@@ -3,6 +3,7 @@ package io.blipmq.journal;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog.Health;
+import io.blipmq.journal.compaction.CompactionPolicy;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.segment.Checkpoints;
 import io.blipmq.journal.segment.LogSegments;
@@ -184,12 +185,51 @@ final class SpaceLimit {
    * @param freeBytes the disk's free space
    */
   long maxHistoryBytes(long freeBytes) {
+    return Math.max(
+        sparedBytes(),
+        Math.min(historyShareBytes(freeBytes), roomForHistory(freeBytes, historyBytes)));
+  }
+
+  private long sparedBytes() {
+    return resultRounds.get() > 0 ? maxBytes / RESULT_SHARE : 0;
+  }
+
+  /**
+   * Returns how many bytes of history the quiet topics may keep beside the busy ones.
+   *
+   * @param yieldingBytes the bytes that eviction, deletion and compaction could free
+   */
+  long maxQuietBytes(long freeBytes, long yieldingBytes) {
+    return Math.min(
+        historyShareBytes(freeBytes) / 8,
+        Math.max(sparedBytes(), roomForHistory(freeBytes, yieldingBytes)));
+  }
+
+  private long historyShareBytes(long freeBytes) {
+    return (long) (capacityBytes(freeBytes) / 100.0 * historyPercent);
+  }
+
+  private long roomForHistory(long freeBytes, long yieldingBytes) {
+    return (long)
+        Math.max(
+            0,
+            capacityBytes(freeBytes) * MAX_SHARE_WITH_HISTORY - (log.usedBytes() - yieldingBytes));
+  }
+
+  private long capacityBytes(long freeBytes) {
     long used = log.usedBytes();
     long onDisk = freeBytes > Long.MAX_VALUE - used ? Long.MAX_VALUE : used + freeBytes;
-    double space = maxBytes == 0 ? onDisk : Math.min(maxBytes, onDisk);
-    double room = space * MAX_SHARE_WITH_HISTORY - (used - historyBytes);
-    long spared = resultRounds.get() > 0 ? maxBytes / RESULT_SHARE : 0;
-    return Math.max(spared, (long) Math.min(space / 100 * historyPercent, room));
+    return maxBytes == 0 ? onDisk : Math.min(maxBytes, onDisk);
+  }
+
+  CompactionPolicy compactionPolicy(long freeBytes) {
+    return new CompactionPolicy(segmentBytes, log.usedBytes(), capacityBytes(freeBytes));
+  }
+
+  /** Returns whether the log is too small to need an eviction or a compaction. */
+  boolean isAmple(long freeBytes) {
+    return log.usedBytes()
+        <= Math.min(historyShareBytes(freeBytes), compactionPolicy(freeBytes).toleratedBytes());
   }
 
   long sinceCheckpointBytes() {
@@ -206,6 +246,13 @@ final class SpaceLimit {
         maxBytes == 0 ? USUAL_CHECKPOINT_BYTES : Math.min(USUAL_CHECKPOINT_BYTES, maxBytes / 8);
     long min = MIN_CHECKPOINT_SEGMENTS * segmentBytes;
     if (checkpoints.sinceBytes() > Math.max(Math.max(usual, min), 8 * last)) {
+      return true;
+    }
+    // Freeing space takes two checkpoints and a compaction, so begin well before the limit.
+    if (maxBytes > 0
+        && log.usedBytes() > maxBytes / 2
+        && unneededBytes > maxBytes / 8
+        && checkpoints.sinceBytes() > Math.max(Math.max(segmentBytes, maxBytes / 16), 8 * last)) {
       return true;
     }
     return isShort() && unneededBytes > Math.min(4 * last, 2 * last + segmentBytes);

@@ -13,6 +13,8 @@
  *   read ────▶ ReadingThread ─▶ LogReader ─▶ segment
  *   reclaim ─▶      one task    Reclaimer
  *                   at a time      │ spares what they hold
+ *                                  ├─▶ Compactor ─▶ compaction
+ *                                  ├─▶ SegmentRemover
  *   snapshot ──────────────────▶ Snapshots ─▶ Snapshot   the files as they were, for backups
  *
  *   packages:  this one ─┬─▶ recovery ─▶ segment ─┬─▶ format

@@ -57,6 +57,15 @@ final class BrokerOnDisk {
     disk = disk.afterProcessEnd();
   }
 
+  /** Lets time pass while only the reading thread works, and then restarts without a last write. */
+  void crashAfterReading(Duration by) {
+    time.advance(by);
+    broker.runTimers();
+    while (journal.stepReading()) {}
+    disk = disk.afterProcessEnd();
+    start();
+  }
+
   /** Another broker, on what the disk has. */
   void start() {
     journal = Journal.openStepped(config, disk);

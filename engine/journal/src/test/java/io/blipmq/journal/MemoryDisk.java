@@ -181,6 +181,22 @@ final class MemoryDisk implements Disk {
     unsynced.remove(name);
   }
 
+  /** The new name is durable at once; {@link SimulationDisk} also loses renames. */
+  @Override
+  public synchronized void rename(String from, String to) throws IOException {
+    fault.at("rename", to);
+    if (unsynced.containsKey(from)) {
+      throw new AssertionError(from + " is renamed before it is synced");
+    }
+    Content gone = files.get(to);
+    if (gone != null && freeBytes < Long.MAX_VALUE) {
+      freeBytes += gone.size;
+    }
+    put(to, content(from));
+    unsynced.remove(to);
+    files.remove(from);
+  }
+
   @Override
   public synchronized void syncFolder() throws IOException {
     fault.at("syncFolder", "");

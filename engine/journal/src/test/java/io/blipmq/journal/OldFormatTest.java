@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>Who makes a new version runs this test with {@code -Dblipmq.fixture=write}, which writes the
  * folder of that version and its text, looks through the text, and keeps both. The folders of the
  * versions before stay as they are, for ever; in their texts changes at most how a record is put
- * into words.
+ * into words. {@code -Dblipmq.fixture=compacted} writes the folder with a compacted segment.
  */
 @Timeout(60)
 final class OldFormatTest {
@@ -62,6 +62,9 @@ final class OldFormatTest {
   static void writeIfAsked() throws IOException {
     if ("write".equals(System.getProperty("blipmq.fixture"))) {
       write(thisVersion());
+    } else if ("compacted".equals(System.getProperty("blipmq.fixture"))) {
+      SparseJournal.writeCompacted(SparseJournal.FIXTURE);
+      finish(SparseJournal.FIXTURE);
     }
   }
 
@@ -161,13 +164,13 @@ final class OldFormatTest {
     Path folder = copy(kept);
     Path segment = folder.resolve(SegmentDescriptor.name(1));
     byte[] bytes = Files.readAllBytes(segment);
-    bytes[SegmentDescriptor.VERSION_OFFSET] = SegmentDescriptor.VERSION + 1;
+    bytes[SegmentDescriptor.VERSION_OFFSET] = SegmentDescriptor.COMPACTED_VERSION + 1;
     var _ = Files.write(segment, bytes);
 
     try (Journal journal = Journal.open(config(folder))) {
       assertThatThrownBy(() -> journal.replay((_, _) -> {}))
           .isInstanceOf(BlipException.StorageFailed.class)
-          .hasMessageContaining("has version " + (SegmentDescriptor.VERSION + 1))
+          .hasMessageContaining("has version " + (SegmentDescriptor.COMPACTED_VERSION + 1))
           .hasMessageContaining("use a newer BlipMQ");
     }
     assertThat(Files.readAllBytes(segment)).isEqualTo(bytes);
@@ -312,6 +315,10 @@ final class OldFormatTest {
     append(folder, FormatRecords.beforeTheCheckpoint());
     spoil(folder);
     append(folder, FormatRecords.fromTheCheckpointOn());
+    finish(folder);
+  }
+
+  private static void finish(Path folder) throws IOException {
     long bytes = 0;
     try (Stream<Path> files = Files.list(folder)) {
       for (Path file : files.toList()) {

@@ -251,11 +251,11 @@ final class RecoveryTest {
   void refusesANewerVersionUntouched() {
     MemoryDisk disk = LogOnDisk.with("one");
     byte[] bytes = disk.content(FIRST);
-    bytes[SegmentDescriptor.VERSION_OFFSET] = 2;
+    bytes[SegmentDescriptor.VERSION_OFFSET] = 3;
     disk.put(FIRST, bytes);
     assertThatThrownBy(() -> LogOnDisk.read(SALVAGE, disk))
         .isInstanceOf(BlipException.StorageFailed.class)
-        .hasMessageContaining("version 2")
+        .hasMessageContaining("version 3")
         .hasMessageContaining("newer BlipMQ");
     assertThat(disk.content(FIRST)).isEqualTo(bytes);
   }

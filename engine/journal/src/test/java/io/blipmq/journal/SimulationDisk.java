@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
@@ -35,7 +36,13 @@ public final class SimulationDisk implements Disk {
   private long end = Long.MAX_VALUE;
   private boolean ended;
 
-  private record NameChange(String name, @org.jspecify.annotations.Nullable Content content) {}
+  /** A creation, a deletion (no content), or a rename, which also removes the former name. */
+  private record NameChange(
+      String name, @org.jspecify.annotations.Nullable Content content, String former) {
+    NameChange(String name, @org.jspecify.annotations.Nullable Content content) {
+      this(name, content, "");
+    }
+  }
 
   /** A write, or (no bytes) a truncation. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -121,6 +128,7 @@ public final class SimulationDisk implements Disk {
         names.remove(change.name());
       } else {
         names.put(change.name(), change.content());
+        names.remove(change.former());
       }
     }
     var next = new SimulationDisk(random);
@@ -279,6 +287,21 @@ public final class SimulationDisk implements Disk {
     Content content = files.remove(name);
     free(content == null ? 0 : content.bytes.length);
     nameChanges.add(new NameChange(name, null));
+    if (!goesOn) {
+      throw theEnd();
+    }
+  }
+
+  @Override
+  public void rename(String from, String to) throws IOException {
+    boolean goesOn = change("rename");
+    if (!goesOn && random.nextBoolean()) {
+      throw theEnd();
+    }
+    Content content = Objects.requireNonNull(files.remove(from), from);
+    Content before = files.put(to, content);
+    free(before == null ? 0 : before.bytes.length);
+    nameChanges.add(new NameChange(to, content, from));
     if (!goesOn) {
       throw theEnd();
     }

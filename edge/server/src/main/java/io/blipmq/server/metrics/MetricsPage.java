@@ -229,6 +229,18 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     out.counter("wal_appends_total", "Records appended to the journal.", stats.appends())
         .counter("wal_bytes_total", "Bytes appended to the journal.", stats.bytes())
         .counter("wal_writes_total", "Write calls, each for one or more records.", stats.writes())
+        .counter(
+            "wal_compactions_total",
+            "Completed compactions of the journal.",
+            stats.compactions().count())
+        .counter(
+            "wal_compaction_written_bytes_total",
+            "Bytes that compaction has copied.",
+            stats.compactions().writtenBytes())
+        .counter(
+            "wal_compaction_freed_bytes_total",
+            "Disk space that compaction has freed.",
+            stats.compactions().freedBytes())
         .gauge("wal_stored_bytes", "Disk space used by the journal.", stats.storedBytes())
         .gauge(
             "wal_limit_bytes",

@@ -1,6 +1,7 @@
 package io.blipmq.core.port;
 
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Tells the log which of its messages the engine still needs. Called by the log's own thread; must
@@ -38,6 +39,15 @@ public interface LogNeeds {
   void evict(int topic, int partition, long last);
 
   /**
+   * Calls the listener, on any thread, once the log has stored every change on which the answers of
+   * {@link #need} so far depend; with false if it has not. The default suits answers that follow
+   * from stored records alone.
+   */
+  default void afterStored(Consumer<Boolean> listener) {
+    listener.accept(true);
+  }
+
+  /**
    * Reports which segments are required, and for which partitions. Called each time that the log
    * has finished freeing space.
    */
@@ -67,7 +77,18 @@ public interface LogNeeds {
    *
    * @param segment the segment's first record
    * @param bytes what the segment takes on disk
+   * @param topicBytes an estimate of what the topic's required messages take of that
    */
   record Pin(
-      long segment, int topic, int partition, long firstOffset, long lastOffset, long bytes) {}
+      long segment,
+      int topic,
+      int partition,
+      long firstOffset,
+      long lastOffset,
+      long bytes,
+      long topicBytes) {
+    public Pin withTopicBytes(long estimate) {
+      return new Pin(segment, topic, partition, firstOffset, lastOffset, bytes, estimate);
+    }
+  }
 }

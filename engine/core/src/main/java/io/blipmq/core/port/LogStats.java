@@ -13,6 +13,7 @@ package io.blipmq.core.port;
  * @param unneededBytes the part that is kept only for replay at startup; two checkpoints free it
  * @param sinceCheckpointBytes how much a restart would replay after the last checkpoint
  * @param checkpointDue whether it is time for another checkpoint
+ * @param compactions what compaction has done
  */
 public record LogStats(
     long appends,
@@ -24,9 +25,23 @@ public record LogStats(
     long historyBytes,
     long unneededBytes,
     long sinceCheckpointBytes,
-    boolean checkpointDue) {
+    boolean checkpointDue,
+    Compactions compactions) {
+
+  /**
+   * The work of compaction.
+   *
+   * @param count completed compactions
+   * @param writtenBytes bytes copied, also by compactions that were given up
+   * @param freedBytes disk space gained
+   */
+  public record Compactions(long count, long writtenBytes, long freedBytes) {
+    public static final Compactions NONE = new Compactions(0, 0, 0);
+  }
+
   /** The counters of an unused log: all zero. */
-  public static final LogStats NONE = new LogStats(0, 0, 0, 0, 0, 0, 0, 0, 0, false);
+  public static final LogStats NONE =
+      new LogStats(0, 0, 0, 0, 0, 0, 0, 0, 0, false, Compactions.NONE);
 
   /** Returns a copy with another {@link #sinceCheckpointBytes}. */
   public LogStats withSinceCheckpointBytes(long sinceCheckpoint) {
@@ -40,6 +55,7 @@ public record LogStats(
         historyBytes,
         unneededBytes,
         sinceCheckpoint,
-        checkpointDue);
+        checkpointDue,
+        compactions);
   }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The log asks about a partition's range of offsets in one segment, so an unsettled message
  * keeps only its own segment, not all later ones. An acknowledgement counts even before its record
- * is written, since the consumer has the message.
+ * is written, so the log waits for {@link LeaderNeeds#afterStored} before it deletes.
  */
 public record EngineNeeds(
     TopicRegistry topics,
@@ -89,7 +89,7 @@ public record EngineNeeds(
     for (Pin pin : pins) {
       Long last = lastSegments.put(pin.topic(), pin.segment());
       if (last == null || last != pin.segment()) {
-        bytes.merge(pin.topic(), pin.bytes(), Long::sum);
+        bytes.merge(pin.topic(), pin.topicBytes(), Long::sum);
       }
     }
     return bytes;
@@ -99,7 +99,9 @@ public record EngineNeeds(
     String otherwise = topic.hasDeadLetters() ? "dead-letter topic " : "the retention of topic ";
     return subscriptions.reading(topic.name()).stream()
         .limit(MAX_SUBSCRIPTIONS)
-        .map(one -> new Holder(one.pinnedBytes(topic), name(one) + " of topic " + topic.name()))
+        .map(one ->
+            new Holder(
+                Math.min(bytes, one.pinnedBytes(topic)), name(one) + " of topic " + topic.name()))
         .filter(held -> held.bytes() > 0)
         .max(Comparator.comparingLong(Holder::bytes))
         .orElseGet(() -> new Holder(bytes, otherwise + topic.name()));

@@ -2,6 +2,8 @@ package io.blipmq.core.recovery;
 
 import io.blipmq.core.port.LogNeeds;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * Tells the log which messages a follower's engine needs while it is still reading the log. The log
@@ -10,16 +12,24 @@ import java.util.List;
  *
  * @param needs the needs of the records read so far
  * @param lastTopic the largest topic number in those records
+ * @param following whether the engine still follows; a leader also counts uncommitted changes
  */
-record FollowerNeeds(EngineNeeds needs, int lastTopic) implements LogNeeds {
+record FollowerNeeds(EngineNeeds needs, int lastTopic, BooleanSupplier following)
+    implements LogNeeds {
   @Override
   public Need need(int topic, int partition, long first, long last) {
     boolean unseen = topic > lastTopic && needs.topics().entry(topic) == null;
-    return unseen ? Need.REQUIRED : needs.need(topic, partition, first, last);
+    Need need = unseen ? Need.REQUIRED : needs.need(topic, partition, first, last);
+    return following.getAsBoolean() ? need : Need.REQUIRED;
   }
 
   @Override
   public void evict(int topic, int partition, long last) {}
+
+  @Override
+  public void afterStored(Consumer<Boolean> listener) {
+    listener.accept(following.getAsBoolean());
+  }
 
   @Override
   public void pinned(List<Pin> pins) {

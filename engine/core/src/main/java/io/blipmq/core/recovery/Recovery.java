@@ -56,6 +56,7 @@ public final class Recovery implements MessageLog.Reader {
   private long lastCheckpoint;
   private long records;
   private long messages;
+  private volatile boolean finished;
 
   /** The bytes in use after memory was last reclaimed. */
   private long leftBytes;
@@ -151,7 +152,7 @@ public final class Recovery implements MessageLog.Reader {
     dedup.expire();
     rounds.next(topics, topic -> topic.tend(services.budget().pressure()));
     leftBytes = Math.min(leftBytes, services.budget().usedBytes());
-    return new FollowerNeeds(needs, topics.lastId());
+    return new FollowerNeeds(needs, topics.lastId(), () -> !finished);
   }
 
   @Override
@@ -161,6 +162,7 @@ public final class Recovery implements MessageLog.Reader {
 
   /** Ends recovery, after the last record. */
   public void finish() {
+    finished = true;
     delayed.recovered();
     subscriptions.recovered();
   }

@@ -354,7 +354,7 @@ public final class Registry {
     shuttingDown = true;
   }
 
-  boolean isShuttingDown() {
+  public boolean isShuttingDown() {
     return shuttingDown;
   }
 

@@ -7,6 +7,7 @@ import java.util.List;
  * The journal's port to a disk: one folder for its exclusive use. Unsynced data may be lost in a
  * power cut, and file names are not durable before {@link #syncFolder}. Thread-safe.
  */
+// style: one method for each operation of a file system
 public interface Disk extends AutoCloseable {
   /** Returns the names of all files, in any order. */
   List<String> names() throws IOException;
@@ -21,6 +22,9 @@ public interface Disk extends AutoCloseable {
   SegmentFile create(String name) throws IOException;
 
   void delete(String name) throws IOException;
+
+  /** Renames a closed file atomically, replacing any file of the new name. */
+  void rename(String from, String to) throws IOException;
 
   /** Returns the free space, as reported by the operating system. */
   long freeBytes() throws IOException;

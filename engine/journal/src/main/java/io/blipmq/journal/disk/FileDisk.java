@@ -96,6 +96,11 @@ public final class FileDisk implements Disk {
   }
 
   @Override
+  public void rename(String from, String to) throws IOException {
+    JournalFiles.move(folder.resolve(from), folder.resolve(to));
+  }
+
+  @Override
   public boolean holds(String name) {
     return Files.exists(folder.resolve(name));
   }

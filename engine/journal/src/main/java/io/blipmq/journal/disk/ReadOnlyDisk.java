@@ -58,6 +58,12 @@ public final class ReadOnlyDisk implements Disk {
   }
 
   @Override
+  public void rename(String from, String to) throws IOException {
+    throw new IOException(
+        "cannot rename " + from + " in " + folder + ", which is open for reading only");
+  }
+
+  @Override
   public long freeBytes() {
     return 0;
   }

@@ -114,7 +114,7 @@ public final class RecordDescriptor {
    * Returns the version of a publish: 1, plus 1 with a deduplication time, plus 2 with an arrival
    * number.
    */
-  static byte publishVersion(boolean timed, boolean numbered) {
+  public static byte publishVersion(boolean timed, boolean numbered) {
     return (byte) (1 + (timed ? 1 : 0) + (numbered ? 2 : 0));
   }
 

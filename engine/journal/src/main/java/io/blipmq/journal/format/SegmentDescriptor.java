@@ -24,6 +24,12 @@ public final class SegmentDescriptor {
   public static final int VERSION_OFFSET = 8;
   public static final int VERSION = 1;
 
+  /** The version of a compacted segment, whose header uses the reserved bytes. */
+  public static final int COMPACTED_VERSION = 2;
+
+  /** The name of a compacted segment until it is complete. */
+  public static final String COMPACTING = "compacting";
+
   /** "BLIPWAL\0" as a little-endian number. */
   static final long MAGIC =
       ByteBuffer.wrap("BLIPWAL\0".getBytes(StandardCharsets.US_ASCII))

@@ -5,6 +5,7 @@ import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.Checkpoints;
+import io.blipmq.journal.segment.CompactedHeader;
 import io.blipmq.journal.segment.SegmentHeaders;
 import io.blipmq.journal.segment.SegmentReader;
 import java.io.IOException;
@@ -69,7 +70,7 @@ public final class CheckpointFinder {
   private long end(List<Long> segments, OptionalLong number) throws IOException {
     long nextId = segments.getFirst();
     for (long id : segments) {
-      if (id != nextId) {
+      if (id != nextId || CompactedHeader.read(disk, id).isPresent()) {
         return 0;
       }
       try (SegmentFile file = disk.open(SegmentDescriptor.name(id))) {

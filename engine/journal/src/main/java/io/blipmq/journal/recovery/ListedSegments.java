@@ -5,6 +5,7 @@ import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.MalformedRecordException;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.segment.CompactedHeader;
 import io.blipmq.journal.segment.Reclaimed;
 import io.blipmq.journal.segment.SegmentList;
 import io.blipmq.journal.segment.SegmentReader;
@@ -88,6 +89,10 @@ public final class ListedSegments {
   private Optional<SegmentLoss> lossIn(SegmentList.Entry listed) throws IOException {
     try (SegmentFile file = disk.open(SegmentDescriptor.name(listed.firstId()))) {
       SegmentReader segment = reading.on(file);
+      Optional<CompactedHeader> compacted = CompactedHeader.read(disk, listed.firstId());
+      if (compacted.isPresent()) {
+        return lossInCompacted(listed.firstId(), compacted.get(), segment);
+      }
       long at = SegmentDescriptor.HEADER_BYTES;
       boolean begins =
           segment.size() >= at + RecordDescriptor.HEADER_BYTES
@@ -101,6 +106,16 @@ public final class ListedSegments {
       }
       return lossBehindRecords(listed, segment);
     }
+  }
+
+  /** A compacted segment may be newer than the list, so its own header says what it must hold. */
+  private static Optional<SegmentLoss> lossInCompacted(
+      long id, CompactedHeader header, SegmentReader segment) throws IOException {
+    var whole =
+        new SegmentList.Entry(id, id + header.records(), Integer.toUnsignedLong(header.bytes()), 0);
+    return (int) segment.size() == header.bytes()
+        ? Optional.empty()
+        : lossBehindRecords(whole, segment);
   }
 
   /** Returns a loss if the segment's records end before the next segment's first id. */

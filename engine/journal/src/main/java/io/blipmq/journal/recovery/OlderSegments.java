@@ -4,6 +4,7 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.segment.CompactedHeader;
 import io.blipmq.journal.segment.SegmentIndex;
 import io.blipmq.journal.segment.SegmentIndexes;
 import io.blipmq.journal.segment.SegmentList;
@@ -44,10 +45,14 @@ final class OlderSegments {
     var segments = new ListedSegments(disk);
     SegmentList listed = segments.of(checkpoint);
     List<SegmentLoss> losses = new ArrayList<>(segments.losses(listed));
+    // A segment that compaction has replaced is not needed, whatever its file holds.
+    losses.removeIf(
+        loss -> loss.kind() != SegmentLoss.Kind.MISSING && !sizes.containsKey(loss.segment()));
     if (!losses.isEmpty()) {
       long synced = SyncMarks.newest(disk, sizes.keySet());
       for (SegmentLoss loss : List.copyOf(losses)) {
-        if (loss.firstLostId() > synced) {
+        if (loss.firstLostId() > synced
+            && (loss.end() == 0 || CompactedHeader.read(disk, loss.segment()).isEmpty())) {
           losses.remove(loss);
           cutUnsynced(loss);
         }

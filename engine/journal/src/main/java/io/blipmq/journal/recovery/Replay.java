@@ -12,6 +12,7 @@ import io.blipmq.journal.format.RecordDecoder;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.Checkpoints;
+import io.blipmq.journal.segment.CompactedHeader;
 import io.blipmq.journal.segment.IndexBuilder;
 import io.blipmq.journal.segment.IndexWriter;
 import io.blipmq.journal.segment.LogEnd;
@@ -23,6 +24,8 @@ import io.blipmq.journal.segment.SegmentReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -103,10 +106,12 @@ public final class Replay {
   }
 
   public LogEnd run() throws IOException {
-    List<Long> ids = segmentIds();
-    for (long id : ids) {
+    List<Long> all = segmentIds();
+    for (long id : all) {
       sizes.put(id, SegmentHeaders.check(disk, id));
     }
+    List<Long> ids = CompactedHeader.current(disk, all);
+    sizes.keySet().retainAll(new HashSet<>(ids));
     int live = liveCount(ids);
     List<Long> withRecords = ids.subList(0, live);
     var finder = new CheckpointFinder(disk, reading);
@@ -128,11 +133,29 @@ public final class Replay {
       new UnsyncedTail(disk, salvage, sizes).cut(unsynced, unsyncedAt, nextId);
     }
     removeWithoutRecords(ids.subList(live, ids.size()));
+    finishCompaction(all, ids);
     checkpoints.mark();
     previousIndex.publish();
     health.lost(lost, names);
     lost.tell(reader);
     return end();
+  }
+
+  /** Deletes an unfinished copy, and the segments that a finished one has replaced. */
+  private void finishCompaction(List<Long> all, List<Long> current) throws IOException {
+    if (disk.holds(SegmentDescriptor.COMPACTING)) {
+      disk.delete(SegmentDescriptor.COMPACTING);
+    }
+    if (current.size() < all.size()) {
+      // A killed process may have left the rename unsynced.
+      disk.syncFolder();
+      for (long id : all) {
+        if (Collections.binarySearch(current, id) < 0) {
+          disk.delete(SegmentDescriptor.name(id));
+          IndexWriter.discard(disk, id);
+        }
+      }
+    }
   }
 
   private LogEnd end() throws IOException {
@@ -174,7 +197,9 @@ public final class Replay {
   /** Returns whether the next missing record was unsynced, so that a power cut may have lost it. */
   private boolean isUnsynced(int index, long at, List<Long> ids) throws IOException {
     List<Long> rest = ids.subList(index, ids.size());
-    return nextId > marks.syncedId() && nextId > SyncMarks.behind(disk, rest, at, nextId);
+    return nextId > marks.syncedId()
+        && CompactedHeader.read(disk, ids.get(index)).isEmpty()
+        && nextId > SyncMarks.behind(disk, rest, at, nextId);
   }
 
   /** Ends the log here. The files are cut after they are closed, as Windows requires. */
@@ -262,6 +287,11 @@ public final class Replay {
       long end = readRecords(index, segment, ids);
       if (end < 0) {
         return false;
+      }
+      if (index + 1 < ids.size() && CompactedHeader.read(disk, firstId).isPresent()) {
+        // Its ids say nothing about those of the next segment.
+        nextId = firstId + 1;
+        afterGap = true;
       }
       String before = previousName;
       IndexBuilder indexBefore = previousIndex;

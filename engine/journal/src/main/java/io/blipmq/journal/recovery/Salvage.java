@@ -8,6 +8,7 @@ import io.blipmq.journal.disk.DiskFullException;
 import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.segment.CompactedHeader;
 import io.blipmq.journal.segment.IndexWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -157,7 +158,11 @@ public final class Salvage {
     ByteBuffer header =
         ByteBuffer.allocate(SegmentDescriptor.HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     SegmentDescriptor.putHeader(header);
-    write(segment, header.flip(), 0);
+    long id = SegmentDescriptor.firstId(segment).orElseThrow();
+    write(
+        segment,
+        CompactedHeader.read(disk, id).map(CompactedHeader::encode).orElse(header.flip()),
+        0);
   }
 
   private void write(String segment, ByteBuffer bytes, long at) throws IOException {

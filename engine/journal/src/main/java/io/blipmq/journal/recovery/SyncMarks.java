@@ -4,6 +4,7 @@ import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.segment.CompactedHeader;
 import io.blipmq.journal.segment.SegmentReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -84,6 +85,11 @@ public final class SyncMarks {
     long at = from;
     long min = minId;
     for (long id : segments) {
+      if (CompactedHeader.read(disk, id).isPresent()) {
+        // It has no sync marks, and its ids may overlap those of later segments.
+        at = SegmentDescriptor.HEADER_BYTES;
+        continue;
+      }
       min = Math.max(min, id);
       try (SegmentFile file = disk.open(SegmentDescriptor.name(id))) {
         SegmentReader segment = reading.on(file);

@@ -119,6 +119,12 @@ public final class LogSegments {
     usedBytes = sealedBytes + activeEnd;
   }
 
+  /** Replaces adjacent sealed segments with one that has the first id, and no index yet. */
+  public synchronized void replace(List<Long> ids, long size) {
+    ids.forEach(this::remove);
+    put(ids.getFirst(), new Sealed(size, 0));
+  }
+
   /** Removes a sealed segment. */
   public synchronized void remove(long id) {
     Sealed gone = sealed.remove(id);

@@ -43,6 +43,8 @@ public final class Reclaimed {
   /** Durably creates the marker files of segments that are about to be deleted. */
   public void note(List<Long> segments) throws IOException {
     for (long id : segments) {
+      // A note that an interrupted attempt left must not expire by its old date.
+      notes.remove(id);
       disk.create(name(id)).close();
     }
     disk.syncFolder();

@@ -15,6 +15,12 @@ public final class RecordView {
   private static final int PUBLISHED = COUNT + Integer.BYTES;
   private static final int RELEASED = OFFSET + 2 * Long.BYTES;
 
+  /** The sequence of the publishes in a compacted segment, whose producer is 0. */
+  private static final long COPIED = Long.MIN_VALUE;
+
+  /** The most that {@link #copy} writes besides the messages. */
+  public static final int COPY_BYTES = PUBLISHED + Long.BYTES;
+
   private int topic;
   private int partition;
   private long first;
@@ -47,6 +53,19 @@ public final class RecordView {
     return count > 0;
   }
 
+  /** Returns whether the record is a publish. The other kinds have one message each. */
+  public boolean isPublish() {
+    return messages == PUBLISHED;
+  }
+
+  public int topic() {
+    return topic;
+  }
+
+  public int partition() {
+    return partition;
+  }
+
   public boolean isOf(int wantedTopic, int wantedPartition) {
     return topic == wantedTopic && partition == wantedPartition;
   }
@@ -74,5 +93,32 @@ public final class RecordView {
   /** Adds the record to an index. */
   public void stage(IndexBuilder index, long position) {
     index.stage(topic, partition, first, first + count - 1, position);
+  }
+
+  /** Writes a publish with some of this record's messages. The caller fills in its header. */
+  public void copy(long firstOffset, int messageCount, ByteBuffer encoded, ByteBuffer target) {
+    target
+        .position(target.position() + RecordDescriptor.HEADER_BYTES)
+        .put(RecordDescriptor.PUBLISH)
+        .put(RecordDescriptor.publishVersion(false, arrival != 0))
+        .putInt(topic)
+        .putInt(partition)
+        .putLong(firstOffset)
+        .putLong(0)
+        .putLong(COPIED)
+        .putInt(messageCount)
+        .put(encoded);
+    if (arrival != 0) {
+      target.putLong(arrival);
+    }
+  }
+
+  /** Returns whether {@link #copy} wrote the record in the buffer. */
+  static boolean isCopy(ByteBuffer record) {
+    int start = record.position();
+    return record.get(start + RecordDescriptor.TYPE_OFFSET) == RecordDescriptor.PUBLISH
+        && record.remaining() >= PUBLISHED
+        && record.getLong(start + OFFSET + Long.BYTES) == 0
+        && record.getLong(start + COUNT - Long.BYTES) == COPIED;
   }
 }

@@ -25,14 +25,14 @@ public final class SegmentHeaders {
           ByteBuffer.allocate(SegmentDescriptor.HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
       if (file.read(header, 0) == SegmentDescriptor.HEADER_BYTES) {
         int version = SegmentDescriptor.version(header.flip());
-        if (Integer.compareUnsigned(version, SegmentDescriptor.VERSION) > 0) {
+        if (Integer.compareUnsigned(version, SegmentDescriptor.COMPACTED_VERSION) > 0) {
           throw new BlipException.StorageFailed(
               "segment %s of %s has version %s, and this BlipMQ reads up to %d; use a newer BlipMQ"
                   .formatted(
                       name,
                       disk.place(),
                       Integer.toUnsignedString(version),
-                      SegmentDescriptor.VERSION));
+                      SegmentDescriptor.COMPACTED_VERSION));
         }
       }
       return file.size();
@@ -52,7 +52,10 @@ public final class SegmentHeaders {
 
   /** Returns whether a segment has a valid header. */
   public static boolean isThere(SegmentReader segment) throws IOException {
-    return segment.size() >= SegmentDescriptor.HEADER_BYTES
-        && SegmentDescriptor.isHeader(segment.bytes(0, SegmentDescriptor.HEADER_BYTES));
+    if (segment.size() < SegmentDescriptor.HEADER_BYTES) {
+      return false;
+    }
+    ByteBuffer header = segment.bytes(0, SegmentDescriptor.HEADER_BYTES);
+    return SegmentDescriptor.isHeader(header) || CompactedHeader.decode(header).isPresent();
   }
 }

@@ -195,4 +195,31 @@ public final class SegmentIndex implements AutoCloseable {
   public void close() throws IOException {
     file.close();
   }
+
+  /** Visits all entries, in the order of {@link #partitions}, with each one's partition. */
+  void scan(BlockSelection selection) throws IOException {
+    ByteBuffer entries = newBuffer().limit(0);
+    long next = place(0);
+    buffer.limit(0);
+    for (int at = 0; at < partitions; at++) {
+      if (!buffer.hasRemaining()) {
+        int count = Math.min(partitions - at, BUFFER_BYTES / IndexDescriptor.PARTITION_BYTES);
+        read(IndexDescriptor.bytes(at, 0), count * IndexDescriptor.PARTITION_BYTES);
+      }
+      int topic = buffer.getInt();
+      int partition = buffer.getInt();
+      long lastOffset = buffer.getLong();
+      buffer.getInt();
+      long[] offsets = new long[buffer.getInt()];
+      long[] positions = new long[offsets.length];
+      for (int i = 0; i < offsets.length; i++) {
+        if (!entries.hasRemaining()) {
+          next += read(entries, next, (int) Math.min(BUFFER_BYTES, bytes - next)).limit();
+        }
+        offsets[i] = entries.getLong();
+        positions[i] = entries.getLong();
+      }
+      selection.add(topic, partition, new IndexEntries(offsets, positions, false), lastOffset);
+    }
+  }
 }

@@ -63,6 +63,45 @@ public final class SegmentIndexes {
     }
   }
 
+  /** Selects a partition's messages. */
+  @FunctionalInterface
+  public interface RangeFilter {
+    /** Returns whether any message in an inclusive range of offsets is wanted. */
+    boolean test(int topic, int partition, long first, long last);
+  }
+
+  /**
+   * Returns the position of a record in each block of a sealed segment that has wanted messages,
+   * ascending. The block's earlier records have none.
+   */
+  public long[] blocks(LogSegments.View segment, RangeFilter wanted) throws IOException {
+    var selection = new BlockSelection(segment.end(), wanted);
+    Optional<SegmentIndex> found = open(segment);
+    if (found.isPresent()) {
+      try (SegmentIndex index = found.get()) {
+        index.scan(selection);
+      }
+    } else {
+      IndexBuilder index = remade(segment);
+      index.partitions((topic, partition, first, last, entries) ->
+          selection.add(topic, partition, index.entries(topic, partition, first), last));
+    }
+    return selection.positions();
+  }
+
+  /** Forgets the last rebuilt index, because a segment's file has been replaced. */
+  public void forget() {
+    made = null;
+  }
+
+  /** Writes the index of a sealed segment. */
+  public void write(long segment, long segmentBytes, IndexBuilder index) {
+    long bytes = IndexWriter.write(disk, segment, segmentBytes, index);
+    if (bytes > 0) {
+      segments.indexed(segment, bytes);
+    }
+  }
+
   private Optional<SegmentIndex> open(LogSegments.View segment) throws IOException {
     Optional<SegmentIndex> index =
         SegmentIndex.open(disk, segment.firstId(), segment.end(), segment.verified());
@@ -104,7 +143,7 @@ public final class SegmentIndexes {
         int bytes = reading.record(at, segment, Long.MAX_VALUE);
         if (bytes == 0) {
           // Skip the damage; the reader of these messages will report it.
-          at = reading.find(at + 1, segment);
+          at = reading.findInSegment(at + 1, segment);
           continue;
         }
         ByteBuffer record = reading.bytes(at, bytes);

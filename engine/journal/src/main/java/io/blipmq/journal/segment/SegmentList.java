@@ -49,7 +49,15 @@ public record SegmentList(List<Entry> segments) {
         if (old == null || old.bytes() != view.end()) {
           long following = i + 1 < ids.size() ? ids.get(i + 1) : checkpoint;
           long nextId = old == null ? following : old.nextId();
-          old = new Entry(id, nextId, view.end(), SegmentHeaders.checksum(disk, id));
+          try {
+            old = new Entry(id, nextId, view.end(), SegmentHeaders.checksum(disk, id));
+          } catch (IOException e) {
+            if (log.view(id) != null) {
+              throw e;
+            }
+            // The reading thread has just deleted the segment.
+            continue;
+          }
         }
         next.add(old);
       }

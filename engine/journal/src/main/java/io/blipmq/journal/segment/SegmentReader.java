@@ -119,7 +119,15 @@ public final class SegmentReader {
    * or −1.
    */
   public long find(long from, long minId) throws IOException {
-    long maxId = maxId(minId, from);
+    return find(from, minId, maxId(minId, from));
+  }
+
+  /** Like {@link #find}, for a caller that knows only the segment's first id. */
+  public long findInSegment(long from, long firstId) throws IOException {
+    return find(from, firstId, maxId(firstId, 0));
+  }
+
+  private long find(long from, long minId, long maxId) throws IOException {
     for (long at = from; at + RecordDescriptor.MIN_BYTES <= size; at++) {
       long id = id(at);
       if (id >= minId && id <= maxId && record(at, minId, maxId) > 0) {

@@ -2,6 +2,7 @@ package io.blipmq.journal.tool;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Separates damage from harmless findings, by the same rules as the broker's recovery. Unreadable
@@ -13,7 +14,11 @@ final class DamageClassifier {
   private final List<SegmentSummary> segments;
   private final long syncedThrough;
 
-  DamageClassifier(List<SegmentSummary> segments, long syncedThrough) {
+  /** The compacted segments, which are synced whatever their ids are. */
+  private final Set<Long> compacted;
+
+  DamageClassifier(List<SegmentSummary> segments, Set<Long> compacted, long syncedThrough) {
+    this.compacted = compacted;
     this.segments = segments;
     this.syncedThrough = syncedThrough;
   }
@@ -97,7 +102,9 @@ final class DamageClassifier {
   private List<Finding> cutWhereNothingWasSynced(List<Finding> judged) {
     return judged.stream()
         .map(finding ->
-            finding.firstLostId() > syncedThrough && isHole(finding, judged)
+            finding.firstLostId() > syncedThrough
+                    && !compacted.contains(finding.segment())
+                    && isHole(finding, judged)
                 ? as(Finding.Kind.UNSYNCED, finding)
                 : finding)
         .toList();

@@ -39,6 +39,7 @@ final class FolderReader {
         return;
       }
       range.last = i == segments.size() - 1;
+      range.compacted = folder.compacted(segment).isPresent();
       if (!before) {
         progress.at(done, total);
         var ignored = folder.scan(segment, range);
@@ -86,6 +87,9 @@ final class FolderReader {
     /** Whether this is the last segment, whose end may be torn. */
     private boolean last;
 
+    /** Whether the segment is compacted, so that later segments may have lower ids. */
+    private boolean compacted;
+
     Range(long from, long to, ScanVisitor visitor) {
       this.from = from;
       this.to = to;
@@ -94,6 +98,9 @@ final class FolderReader {
 
     @Override
     public boolean record(FoundRecord record) {
+      if (compacted && record.id() > to) {
+        return false;
+      }
       over |= record.id() > to;
       if (!over && record.id() >= from) {
         over = !visitor.record(record);

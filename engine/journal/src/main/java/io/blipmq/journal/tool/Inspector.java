@@ -3,6 +3,7 @@ package io.blipmq.journal.tool;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.journal.recovery.ListedSegment;
 import io.blipmq.journal.recovery.LostOffsets;
+import io.blipmq.journal.segment.CompactedHeader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -32,6 +33,7 @@ final class Inspector {
   /** The segments that must exist, by their first ids. */
   private final SortedMap<Long, ListedSegment> listed = new TreeMap<>();
 
+  private final Set<Long> compacted = new HashSet<>();
   private final Set<Long> completeCheckpoints = new HashSet<>();
 
   /** The checkpoint that is being read, if it has had no gap so far; otherwise 0. */
@@ -107,6 +109,13 @@ final class Inspector {
     if (segment > nextId && !afterGap && !(summaries.isEmpty() && segment == 1)) {
       missing(segment);
     }
+    Optional<CompactedHeader> header = folder.compacted(segment);
+    if (header.isPresent()) {
+      compacted.add(segment);
+      openCheckpoint = 0;
+      afterGap = false;
+      lost.incomplete();
+    }
     var pass = new Pass(segment);
     ScanEnd end = folder.scan(segment, pass);
     IndexState index = last ? IndexState.OPEN : folder.index(segment, end.end());
@@ -120,9 +129,18 @@ final class Inspector {
       nextId = Math.max(nextId, segment);
     }
     toldRecords = 0;
-    ListedSegment expected = listed.get(segment);
+    ListedSegment expected =
+        header.isPresent()
+            ? new ListedSegment(
+                segment, segment + header.get().records(), ListedSegment.State.THERE)
+            : listed.get(segment);
     if (expected != null && !afterGap && nextId < expected.nextId()) {
       lost(expected, recordsEnd, recordsEnd, nextId);
+    }
+    if (header.isPresent()) {
+      // Its ids say nothing about those of the next segment.
+      nextId = header.get().lastSegment() + 1;
+      afterGap = true;
     }
   }
 
@@ -153,7 +171,8 @@ final class Inspector {
                     ? summary.withCheckpointComplete()
                     : summary)
             .toList();
-    List<Finding> judged = new DamageClassifier(segments, syncedThrough).of(findings.list());
+    List<Finding> judged =
+        new DamageClassifier(segments, compacted, syncedThrough).of(findings.list());
     Set<Long> deleted =
         judged.stream()
             .filter(finding -> finding.kind() == Finding.Kind.DELETED)

@@ -13,6 +13,7 @@ import io.blipmq.journal.recovery.Damage;
 import io.blipmq.journal.recovery.ListedSegment;
 import io.blipmq.journal.recovery.ListedSegments;
 import io.blipmq.journal.recovery.SyncMarks;
+import io.blipmq.journal.segment.CompactedHeader;
 import io.blipmq.journal.segment.SegmentIndex;
 import io.blipmq.journal.segment.SegmentReader;
 import java.io.IOException;
@@ -91,12 +92,19 @@ public final class OfflineFolder implements AutoCloseable {
     return lock.isPresent();
   }
 
-  /** Returns the first ids of all segments, ascending. */
+  /** Returns the first ids of the segments, ascending, without those that compaction replaced. */
   public List<Long> segments() throws IOException {
-    return disk.names().stream()
-        .flatMap(name -> SegmentDescriptor.firstId(name).stream().boxed())
-        .sorted()
-        .toList();
+    return CompactedHeader.current(
+        disk,
+        disk.names().stream()
+            .flatMap(name -> SegmentDescriptor.firstId(name).stream().boxed())
+            .sorted()
+            .toList());
+  }
+
+  /** Returns a segment's header if the segment is compacted. */
+  Optional<CompactedHeader> compacted(long segment) throws IOException {
+    return CompactedHeader.read(disk, segment);
   }
 
   /** Returns a segment's file name. */

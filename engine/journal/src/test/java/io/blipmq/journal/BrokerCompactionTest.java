@@ -1,0 +1,99 @@
+package io.blipmq.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.port.LogStats;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.journal.BrokerOnDisk.Got;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A broker through whose journal much traffic passes, while a few messages stay in every segment.
+ */
+final class BrokerCompactionTest {
+  private static final int SEGMENT = 64 << 10;
+  private static final int LIMIT = 16 * SEGMENT;
+  private static final String TEXT = "x".repeat(4_000);
+  private static final SubscribeOptions GROUP =
+      SubscribeOptions.group("g")
+          .withAckDeadline(Duration.ofDays(100))
+          .from(new StartPosition.Earliest());
+
+  private final BrokerOnDisk at =
+      new BrokerOnDisk(
+          LogOnDisk.config("none").withSegmentBytes(SEGMENT).withMaxBytes(LIMIT),
+          BrokerConfig.defaults(4 << 20));
+
+  /**
+   * Passes four times the limit through the topic "busy", and adds a small message to each segment.
+   */
+  private List<String> scatter(String topic) {
+    ConsumerState worker = at.subscribe("busy", GROUP);
+    List<String> scattered = new ArrayList<>();
+    for (int i = 0; i < 4 * LIMIT / TEXT.length(); i++) {
+      assertThat(at.publish("busy", TEXT)).isNull();
+      if (i % 15 == 0) {
+        scattered.add("small " + i);
+        assertThat(at.publish(topic, scattered.getLast())).isNull();
+      }
+      at.poll(worker).stream().filter(got -> got.text().equals(TEXT)).forEach(Got::accept);
+      at.advance(Duration.ofMillis(100));
+    }
+    return scattered;
+  }
+
+  @Test
+  void unsettledJobsKeepOnlyTheirOwnBytes() {
+    List<String> unsettled = scatter("busy");
+    LogStats stats = at.journal().stats();
+    assertThat(stats.compactions().writtenBytes()).isBetween(1L, stats.bytes() / 20);
+    at.restart();
+    assertThat(at.poll(at.subscribe("busy", GROUP))).extracting(Got::text).isEqualTo(unsettled);
+  }
+
+  @Test
+  void aQuietTopicKeepsItsHistoryBesideABusyOne() {
+    List<String> history = scatter("quiet");
+    at.restart();
+    assertThat(at.poll(at.subscribe("quiet", GROUP))).extracting(Got::text).isEqualTo(history);
+  }
+
+  @Test
+  void anIdleBrokerWritesNothing() {
+    scatter("busy");
+    at.seconds(10);
+    Set<String> calls = new HashSet<>();
+    at.disk().onCall((call, _) -> calls.add(call));
+    at.seconds(120);
+    assertThat(calls).isSubsetOf("open", "read", "names");
+  }
+
+  @Test
+  void aFullJournalNamesTheBacklogAndNotItsSmallNeighbors() {
+    List.of("before", "backlog", "after").forEach(topic -> at.subscribe(topic, GROUP));
+    do {
+      at.publish("before", "x");
+      at.publish("after", "x");
+    } while (at.publish("backlog", TEXT) == null);
+    at.seconds(3);
+    assertThat(at.journal().health().reason()).contains("group g of topic backlog holds");
+  }
+
+  @Test
+  void aDeletionThatIsNotStoredFreesNothing() {
+    at.subscribe("quiet", GROUP);
+    List<String> unsettled = scatter("quiet");
+    at.seconds(10);
+    at.broker().admin().delete("quiet");
+    at.crashAfterReading(Duration.ofSeconds(2));
+    assertThat(at.poll(at.subscribe("quiet", GROUP))).extracting(Got::text).isEqualTo(unsettled);
+  }
+}
