@@ -1,5 +1,7 @@
 """An ordinary Celery application; only its settings name BlipMQ."""
 
+import ctypes
+import json
 import os
 import threading
 import time
@@ -16,6 +18,7 @@ app.conf.update(
     worker_redirect_stdouts=False,
     beat_schedule={"tick": {"task": "celery_app.say", "schedule": 0.2, "args": ["tick"]}},
 )
+app.conf.update(json.loads(os.environ.get("SETTINGS", "{}")))
 
 
 @app.task
@@ -47,3 +50,21 @@ def hang_once(self):
     if not self.request.delivery_info["redelivered"]:
         threading.Event().wait()
     return "second time"
+
+
+@app.task(ignore_result=True)
+def quiet(value):
+    return value
+
+
+@app.task(bind=True)
+def grow(self, value):
+    self.add_to_chord(add.s(value, value))
+    return value
+
+
+@app.task
+def block(text):
+    """Holds the interpreter's lock until a byte arrives on the standard input."""
+    print(text, flush=True)
+    ctypes.PyDLL(None).getchar()

@@ -1,31 +1,37 @@
-"""Keeps Celery's results as messages.
-
-Each state of a task is a message whose key names the task, and the newest one counts. The messages
-are spread over a fixed set of topics, so that a lookup searches few of them. Nobody subscribes to
-these topics, so the broker treats results as history and drops the oldest when space is short.
-"""
+"""Celery's result backend: the states of tasks, waiting for them, and chords."""
 
 from __future__ import annotations
 
-import hashlib
+import math
 import time
-from collections.abc import Callable, Iterator, Sequence
-from datetime import datetime
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 from celery import states
 from celery.backends.base import KeyValueStoreBackend
+from celery.canvas import maybe_signature
+from celery.exceptions import ChordError
 from celery.exceptions import TimeoutError as ResultTimeout
+from celery.result import ResultSet
 from kombu.utils.encoding import ensure_bytes
 
-from .._client import path
-from .._errors import Refused, Unavailable
+from .._errors import Unavailable
+from .._keyed import KeyedReader
 from .._leases import log
-from .._payload import Json, Message, encode, set_times
+from .._payload import Json, Message
+from ._chord_log import ADD, ChordLog, Completed
+from ._options import Options
+from ._publishing import deduplicated, insist
+from ._results import FORGOTTEN, STATE, ResultStore
 from ._urls import client_for
 
-STATE = "celery-state"
-FORGOTTEN = "FORGOTTEN"
+MAX_WAIT_SECONDS = 5.0
+
+# Each request names every awaited task, so a large group lets results accumulate between requests.
+PAUSE_SECONDS_PER_TASK = 0.0002
+
+OnMessage = Callable[[Json], object] | None
+OnInterval = Callable[[], object] | None
 
 
 class Backend(KeyValueStoreBackend):
@@ -37,6 +43,12 @@ class Backend(KeyValueStoreBackend):
         super().__init__(url=url, **options)
         self._urls = (url or "blipmq://").split(";")
         self._client = client_for(self._urls, self.app.conf.broker_use_ssl)
+        self._options = Options(self.app.conf.broker_transport_options)
+        self._reader = KeyedReader(self._client)
+        self._results = ResultStore(self._client, self._reader, self._options)
+        self._chords = ChordLog(self._client, self._reader, self._options, self.expires)
+        if self._options.native_join:
+            self.supports_native_join = True
 
     def __reduce__(self, args: tuple[object, ...] = (), kwargs: Json | None = None) -> Any:
         return super().__reduce__(args, {**(kwargs or {}), "url": self.url})
@@ -48,27 +60,14 @@ class Backend(KeyValueStoreBackend):
     def exception_safe_to_retry(self, exc: BaseException) -> bool:
         return isinstance(exc, Unavailable)
 
-    def get(self, key: bytes) -> bytes | None:
-        """Returns the newest state. As in Celery's other backends, nothing replaces a success.
+    # States
 
-        A revocation does not replace a failure either. When a chord fails, Celery both fails and
-        revokes the group in its body, and the caller must see the error whichever is stored last.
-        """
-        newest = None
-        only_revoked = True
-        for version in self._versions(key):
-            state = version.headers.get(STATE)
-            if state == states.SUCCESS:
-                return version.payload
-            if state == FORGOTTEN:
-                break
-            if newest is None or (only_revoked and state == states.FAILURE):
-                newest = version.payload
-            only_revoked = only_revoked and state == states.REVOKED
-        return newest
+    def get(self, key: bytes) -> bytes | None:
+        return self.mget([key])[0]
 
     def mget(self, keys: Sequence[bytes]) -> list[bytes | None]:
-        return [self.get(key) for key in keys]
+        newest = self._reader.newest([self._results.query(key) for key in keys])
+        return [Message(each).payload if each else None for each in self._results.effective(newest, self.expires)]
 
     def set(self, key: bytes, value: str | bytes) -> None:
         self._set_with_state(key, value, states.PENDING)
@@ -76,73 +75,191 @@ class Backend(KeyValueStoreBackend):
     def delete(self, key: bytes) -> None:
         self._set_with_state(key, b"", FORGOTTEN)
 
+    def _store_result(
+        self, task_id: str, result: object, state: str, traceback: str | None = None, request: Any = None, **_: Any
+    ) -> object:
+        """Unlike the base class, this reads nothing first: `get` protects an earlier success."""
+        meta = self._get_result_meta(result=result, state=state, traceback=traceback, request=request)
+        key, value = self.get_key_for_task(task_id), self.encode({**meta, "task_id": task_id})
+        if request is None:
+            self._set_with_state(key, value, state)
+        else:
+            insist(f"store the result of task {task_id}", lambda: self._set_with_state(key, value, state))
+        return result
+
+    def _set_with_state(self, key: bytes, value: str | bytes, state: str) -> None:
+        self._results.write(key, value, {STATE: state, "content-type": self.content_type}, self.expires)
+
+    # Waiting
+
     def wait_for(
         self,
         task_id: str,
         timeout: float | None = None,
         interval: float | None = 0.5,
         no_ack: bool = True,
-        on_interval: Callable[[], object] | None = None,
+        on_interval: OnInterval = None,
     ) -> Json:
-        """Polls quickly at first, so that a short task does not cost a whole interval."""
+        if self.is_cached(task_id) and (cached := self._cache[task_id])["status"] in states.READY_STATES:
+            return dict(cached)
+        return next(self._as_completed([task_id], timeout, interval, None, on_interval))[1]
+
+    def wait_for_pending(
+        self,
+        result: Any,
+        timeout: float | None = None,
+        interval: float | None = 0.5,
+        no_ack: bool = True,
+        on_message: OnMessage = None,
+        on_interval: OnInterval = None,
+        callback: Any = None,
+        propagate: bool = True,
+    ) -> Any:
+        if on_message is None:
+            return super().wait_for_pending(result, timeout, interval, no_ack, None, on_interval, callback, propagate)
+        result._maybe_set_cache(next(self._as_completed([result.id], timeout, interval, on_message, on_interval))[1])
+        return result.maybe_throw(propagate=propagate, callback=callback)
+
+    def iter_native(
+        self,
+        result: Any,
+        timeout: float | None = None,
+        interval: float | None = 0.5,
+        no_ack: bool = True,
+        on_message: OnMessage = None,
+        on_interval: OnInterval = None,
+    ) -> Iterator[tuple[str, Any]]:
+        """Yields a group's tasks as they end. Nested groups come last, so that the timeout covers them."""
+        if not self._options.native_join:
+            yield from super().iter_native(result, timeout, interval, no_ack, on_message, on_interval)
+            return
+        members = {each.id: each for each in result.results if not isinstance(each, ResultSet)}
+        awaited = {each.id: each for each in _tasks_of(result) if not each._cache and not each.ignored}
+        for task_id, member in members.items():
+            if task_id not in awaited:
+                yield task_id, member._cache or {"status": states.PENDING, "result": None}
+        for task_id, meta in self._as_completed(awaited, timeout, interval, on_message, on_interval):
+            awaited[task_id]._maybe_set_cache(meta)
+            if task_id in members:
+                yield task_id, meta
+        yield from ((each.id, list(each.results)) for each in result.results if isinstance(each, ResultSet))
+
+    def _as_completed(
+        self,
+        task_ids: Iterable[str],
+        timeout: float | None,
+        interval: float | None,
+        on_message: OnMessage,
+        on_interval: OnInterval,
+    ) -> Iterator[tuple[str, Json]]:
         self._ensure_not_eager()
+        pending = {task_id: self._results.query(self.get_key_for_task(task_id)) for task_id in task_ids}
+        interval = min(interval or 0.5, MAX_WAIT_SECONDS)
         began = time.monotonic()
-        while True:
-            meta: Json = self.get_task_meta(task_id)
-            if meta["status"] in states.READY_STATES:
-                return meta
+        deadline = began + timeout if timeout else math.inf
+        while pending:
+            asked = time.monotonic()
+            try:
+                newest = self._reader.newest(list(pending.values()), max(0, min(interval, deadline - asked)))
+                effective = self._results.effective(newest, self.expires)
+            except Unavailable:
+                if not self.always_retry:
+                    raise
+                # Celery's own loop applies its settings for retries.
+                self.get_task_meta(next(iter(pending)), cache=False)
+                continue
+            for (task_id, query), latest, state in zip(list(pending.items()), newest, effective, strict=True):
+                if latest:
+                    pending[task_id] = query._replace(after=latest["offset"])
+                if not latest or not state:
+                    continue
+                if on_message:
+                    for each in (*self._results.skipped(query, latest), state):
+                        on_message(self.decode_result(Message(each).payload))
+                meta = self.decode_result(Message(state).payload)
+                if meta["status"] == states.SUCCESS:
+                    self._cache[task_id] = meta
+                if meta["status"] in states.READY_STATES:
+                    del pending[task_id]
+                    yield task_id, meta
+            if not pending:
+                return
             if on_interval:
                 on_interval()
-            waited = time.monotonic() - began
-            if timeout and waited >= timeout:
+            now = time.monotonic()
+            if now >= deadline:
                 raise ResultTimeout("The operation timed out.")
-            time.sleep(min(interval or 0.5, 0.002 + waited / 4))
+            # A broker that cannot wait is polled, quickly at first.
+            polling = 0 if any(newest) else min(interval, 0.002 + (now - began) / 4) - (now - asked)
+            time.sleep(min(max(polling, len(pending) * PAUSE_SECONDS_PER_TASK), deadline - now))
 
-    def _store_result(
-        self, task_id: str, result: object, state: str, traceback: str | None = None, request: Any = None, **_: Any
-    ) -> object:
-        """Unlike the base class, this reads nothing first: `get` protects an earlier success."""
-        meta = self._get_result_meta(result=result, state=state, traceback=traceback, request=request)
-        while True:
-            try:
-                self._set_with_state(self.get_key_for_task(task_id), self.encode({**meta, "task_id": task_id}), state)
-                return result
-            except Unavailable as error:
-                # A worker waits for the broker, or Celery would record its finished task as a failure.
-                if request is None:
-                    raise
-                log.warning("cannot store the result of task %s yet: %s", task_id, error)
-                time.sleep(1)
+    # Chords. The sender's option decides whether a chord is native, and its parts ask the broker.
 
-    def _set_with_state(self, key: bytes, value: str | bytes, state: str) -> None:
-        topic, digest = _place(key)
-        line = encode(ensure_bytes(value), {STATE: state, "content-type": self.content_type}, digest)
-        set_times(line, None, self.expires or None)
-        self._client.publish(topic, [line])
+    def apply_chord(self, header_result_args: Any, body: Any, **kwargs: Any) -> None:
+        if not self._options.native_chords:
+            super().apply_chord(header_result_args, body, **kwargs)
+            return
+        chord, results = header_result_args
+        # Looking into a header that is a generator would keep its first parts from starting early.
+        lazy = hasattr(results, "fully_consumed")
+        nested = not lazy and any(isinstance(each, ResultSet) for each in results)
+        self._chords.open(chord, _shape(results) if nested else None)
 
-    def _versions(self, key: bytes) -> Iterator[Message]:
-        """Yields the unexpired messages for a key, newest first."""
-        topic, digest = _place(key)
-        before = ""
-        while True:
-            target = path("topics", topic, "messages", before=before, max=1, filter=f"key == '{digest}'")
-            try:
-                page = self._client.request("GET", target)
-            except Refused as refusal:
-                if refusal.code == 404:
-                    return
-                raise
-            for fields in page["messages"]:
-                created = datetime.fromisoformat(fields["created"].replace("Z", "+00:00")).timestamp()
-                if self.expires and time.time() - created > self.expires:
-                    return
-                yield Message(fields)
-            if not page["searched"]:
-                return
-            before = page["before"]
+    def set_chord_size(self, group_id: str, chord_size: int) -> None:
+        self._chords.set_size(group_id, chord_size)
+
+    def add_to_chord(self, chord_id: str, result: Any) -> None:
+        if not self._chords.is_open(chord_id):
+            raise NotImplementedError("add_to_chord requires an unfinished chord, sent with the option native_chords")
+        self._chords.append(chord_id, ADD, result.id)
+
+    def on_chord_part_return(self, request: Any, state: str, result: object, **kwargs: Any) -> None:
+        chord, task_id = request.group, request.id
+        if not chord or not task_id:
+            return
+        what = f"continue chord {chord}"
+        if not insist(what, lambda: self._chords.is_open(chord)):
+            return
+        part = {"id": task_id, "index": request.group_index, "status": state}
+        outcome = ensure_bytes(self.encode({**part, "result": self.encode_result(result, state)}))
+        completed = insist(what, lambda: self._chords.finish_part(chord, task_id, outcome))
+        if completed:
+            insist(what, lambda: self._end_chord(chord, completed, maybe_signature(request.chord, app=self.app)))
+            insist(what, lambda: self._chords.close(chord))
+
+    def _end_chord(self, chord: str, completed: Completed, callback: Any) -> None:
+        def send() -> None:
+            with deduplicated(completed.token):
+                callback.delay(self._header_values(completed))
+
+        try:
+            insist(f"send the callback of chord {chord}", send)
+        except Exception as error:  # noqa: BLE001 - any error fails the callback
+            log.exception("chord %s has failed", chord)
+            failure = error if isinstance(error, ChordError) else ChordError(f"Callback error: {error!r}")
+            self.chord_error_from_stack(callback, failure)
+
+    def _header_values(self, completed: Completed) -> list[object]:
+        """Returns the callback's argument, or raises ChordError for the first part that failed."""
+        outcomes = [self.decode_result(each) for each in completed.outcomes]
+        outcomes.sort(key=lambda part: math.inf if part["index"] is None else part["index"])
+        parts = {part["id"]: part for part in outcomes}
+
+        def take(member: str | list[Any]) -> object:
+            if isinstance(member, list):
+                return [take(each) for each in member]
+            part = parts.pop(member, None) or self.wait_for(member, self.app.conf.result_chord_join_timeout)
+            if part["status"] in states.PROPAGATE_STATES:
+                raise ChordError(f"Dependency {member} raised {part['result']!r}") from part["result"]
+            return part["result"]
+
+        return [take(member) for member in completed.shape or list(parts)]
 
 
-def _place(key: bytes) -> tuple[str, str]:
-    """Returns one of 256 topics, and a message key that needs no quoting in a filter."""
-    digest = hashlib.sha256(ensure_bytes(key)).hexdigest()[:32]
-    return f"results/celery/{digest[:2]}", digest
+def _tasks_of(group: Any) -> Iterator[Any]:
+    for member in group.results:
+        yield from _tasks_of(member) if isinstance(member, ResultSet) else [member]
+
+
+def _shape(results: Iterable[Any]) -> list[Any]:
+    return [_shape(each.results) if isinstance(each, ResultSet) else each.id for each in results]

@@ -3,7 +3,7 @@
 A durable queue is the topic `celery/queues/NAME` with the group `workers`. Its messages stay leased
 for as long as the consumer holds them, and a task with an ETA waits in the broker. Broadcasts,
 events and replies to remote control are QoS 0 messages in `celery/exchanges/NAME`, which every
-bound consumer follows.
+bound consumer follows. `Options` has the names with a namespace or priorities.
 
 Background threads receive messages and put them in the transport's inbox. Callbacks run only in
 the thread that drains events, or in Celery's event loop.
@@ -21,31 +21,36 @@ from collections.abc import Callable
 from datetime import datetime, timezone
 from queue import Empty
 from typing import Any, NamedTuple
-from urllib.parse import quote
 
+from celery import current_task
 from celery.signals import worker_init
 from kombu.transport import virtual
 from kombu.utils.json import dumps, loads
 
 from .._client import NO_GROUP, Client, path
 from .._errors import BlipError, Refused, Unavailable
+from .._keyed import optional
 from .._leases import Leases, log
 from .._payload import JSON_TYPE, Json, Message, set_times
 from .._queue import create_group
-from ._stats import hide_key
+from ._bindings import Binding, SharedBindings
+from ._options import GROUP, Options, Source
+from ._prefetch import POLL_SECONDS, Feed, Prefetch
+from ._publishing import dedup_id, publish
+from ._steps import prepare_worker
 from ._urls import client_for
 
-worker_init.connect(hide_key)
+worker_init.connect(prepare_worker)
 
-GROUP = "workers"
-POLL_SECONDS = 1.0
 MAX_FETCH = 100
 PERSISTENT = 2
 LATEST = "latest"
+ANNOUNCE_SECONDS = 60.0
+FREE_SLOT_SECONDS = 0.02
+TOO_LARGE = "set Celery's task_compression, or pass a reference to the data (encoding adds a third to a task's size)"
 
-
-def _topic(kind: str, name: str) -> str:
-    return f"celery/{kind}/{quote(name, safe='@:')}"
+# Holds the deduplication id of a failed publish. Kombu passes the same properties when it retries.
+FAILED_ID = "blipmq_failed_id"
 
 
 def _line(message: Json) -> Json:
@@ -88,12 +93,19 @@ class Channel(virtual.Channel):
     def __init__(self, connection: Transport, **options: Any) -> None:
         super().__init__(connection, **options)
         self._transport = connection
-        self._client: Client = connection.broker
-        self._leases: dict[str, Leases] = {}
+        self._options = connection.options
+        self._leases: dict[Source, Leases] = {}
         self._held: dict[str, Leases] = {}
         self._no_ack: set[str] = set()
         self._cancelled: dict[str, threading.Event] = {}
         self._fetchers: list[threading.Thread] = []
+        self._prefetch = Prefetch(connection.changed, self._options.queue_order, self._room, self._accept)
+        self._undelivered: set[str] = set()
+        self._free_slots: Callable[[], int] | None = None
+
+    @property
+    def _client(self) -> Client:
+        return self._transport.caller_client()
 
     # Declarations
 
@@ -101,7 +113,8 @@ class Channel(virtual.Channel):
         if not durable:
             self._transport.transient.add(queue)
         elif not auto_delete:
-            create_group(self._client, _topic("queues", queue), GROUP)
+            for source in self._options.sources(queue):
+                create_group(self._client, source.pattern, GROUP)
 
     def queue_bind(self, queue: str, exchange: str | None = None, routing_key: str = "", *args: Any, **kw: Any) -> None:
         super().queue_bind(queue, exchange, routing_key, *args, **kw)
@@ -109,69 +122,102 @@ class Channel(virtual.Channel):
             # The consumer starts later, but must see the replies that are published from now on.
             followed = self._transport.followed.setdefault(queue, {})
             if followed.get(exchange, LATEST) == LATEST:
-                followed[exchange] = self._end(_topic("exchanges", exchange))
+                followed[exchange] = self._end(self._options.topic("exchanges", exchange))
+        elif exchange:
+            self._transport.bindings.add(exchange, Binding(self.typeof(exchange).type, routing_key, queue))
+
+    def queue_unbind(
+        self, queue: str, exchange: str | None = None, routing_key: str = "", *args: Any, **kw: Any
+    ) -> None:
+        super().queue_unbind(queue, exchange, routing_key, *args, **kw)
+        if exchange and queue not in self._transport.followed:
+            self._transport.bindings.remove(exchange, queue, routing_key)
 
     def _end(self, topic: str) -> str:
-        page = self._optional("GET", path("topics", topic, "messages", before="", max=1), 404)
+        page = optional(self._client, "GET", path("topics", topic, "messages", before="", max=1), 404)
         return f"offset:{page['after']}" if page else "earliest"
 
     def _has_queue(self, queue: str, **_: Any) -> bool:
-        return queue in self._transport.transient or bool(self._optional("GET", self._group(queue), 404, NO_GROUP))
+        groups = (optional(self._client, "GET", target, 404, NO_GROUP) for target in self._groups(queue))
+        return queue in self._transport.transient or any(groups)
 
     def _size(self, queue: str) -> int:
         if queue in self._transport.transient:
             return 0
-        target = self._group(queue, "seek", dry_run="true")
-        return int(self._optional("POST", target, 403, 404, NO_GROUP, body={"from": "latest"}).get("skipped", 0))
+        return sum(
+            optional(self._client, "POST", target, 403, 404, NO_GROUP, body={"from": LATEST}).get("skipped", 0)
+            for target in self._groups(queue, "seek", dry_run="true")
+        )
 
     def _purge(self, queue: str) -> int:
         size = self._size(queue)
         if size:
-            self._client.request("POST", self._group(queue, "seek"), {"from": "latest"})
+            for target in self._groups(queue, "seek"):
+                optional(self._client, "POST", target, NO_GROUP, body={"from": LATEST})
         return size
 
-    def _delete(self, queue: str, *_: object, **__: Any) -> None:
-        if self._transport.followed.pop(queue, None) is None:
-            self._optional("DELETE", path("topics", _topic("queues", queue)), 404)
+    def _delete(self, queue: str, exchange: str = "", routing_key: str = "", *_: object, **__: Any) -> None:
+        if self._transport.followed.pop(queue, None) is not None:
+            return
+        for source in self._options.sources(queue):
+            for topic in source.priority or [source.pattern]:
+                optional(self._client, "DELETE", path("topics", topic), 404)
+            if source.priority:
+                optional(self._client, "DELETE", path("topics", source.pattern, "groups", GROUP), 404, NO_GROUP)
+        self._transport.bindings.remove(exchange, queue, routing_key)
 
-    def _group(self, queue: str, *action: str, **query: str) -> str:
-        return path("topics", _topic("queues", queue), "groups", GROUP, *action, **query)
-
-    def _optional(self, method: str, target: str, *codes: int, body: Json | None = None) -> Json:
-        """Sends a request, and returns nothing if it is refused with one of these codes."""
-        try:
-            return self._client.request(method, target, body)
-        except Refused as refusal:
-            if refusal.code not in codes:
-                raise
-            return {}
+    def _groups(self, queue: str, *action: str, **query: str) -> list[str]:
+        sources = self._options.sources(queue)
+        return [path("topics", source.pattern, "groups", GROUP, *action, **query) for source in sources]
 
     # Publishing
 
     def basic_publish(self, message: Json, exchange: str, routing_key: str, **_: Any) -> None:
         self._inplace_augment_message(message, exchange, routing_key)
-        if not exchange:
-            self._put(routing_key, message)
-            return
-        queues = self._lookup(exchange, routing_key)
-        stored = [queue for queue in queues if queue not in self._transport.followed]
+        message_id = message["properties"].pop(FAILED_ID, None) or dedup_id(message)
+        try:
+            if exchange:
+                self._route(message, message_id, exchange, routing_key)
+            else:
+                self._put(routing_key, message, message_id)
+        except BlipError:
+            message["properties"][FAILED_ID] = message_id
+            raise
+
+    def _route(self, message: Json, message_id: str, exchange: str, routing_key: str) -> None:
+        live = message["properties"].get("delivery_mode") != PERSISTENT or self.typeof(exchange).type == "fanout"
+        queues = set(self._lookup(exchange, routing_key))
+        if self._options.shared_bindings or not (queues or live):
+            queues |= self._bound(exchange, routing_key, cached=True)
+        if not (queues or live):
+            queues = self._bound(exchange, routing_key, cached=False)
+        stored = queues - self._transport.followed.keys()
         for queue in stored:
-            self._put(queue, message)
-        transient = message["properties"].get("delivery_mode") != PERSISTENT
-        if transient or len(stored) < len(queues) or self.typeof(exchange).type == "fanout":
-            self._client.publish(_topic("exchanges", exchange), [{**_line(message), "qos": 0}])
+            self._put(queue, message, message_id)
+        if live or stored != queues:
+            publish(self._client, self._options.topic("exchanges", exchange), {**_line(message), "qos": 0}, TOO_LARGE)
         elif not stored:
             raise BlipError(
-                f"no queue that this process has declared is bound to exchange {exchange!r} with"
-                f" {routing_key!r}; name the queue in the task's route"
+                f"no queue is bound to exchange {exchange!r} with {routing_key!r};"
+                " start a worker for the queue, or name the queue in the task's route"
             )
 
-    def _put(self, queue: str, message: Json, **_: Any) -> None:
+    def _bound(self, exchange: str, routing_key: str, *, cached: bool) -> set[str]:
+        """Returns the matching queues that any process has bound."""
+        queues: set[str] = set()
+        for binding in self._transport.bindings.of(exchange, cached=cached):
+            if rules := self.exchange_types.get(binding.exchange_type):
+                row = rules.prepare_bind(binding.queue, exchange, binding.routing_key, None)
+                queues.update(rules.lookup([row], exchange, routing_key, None))
+        return queues
+
+    def _put(self, queue: str, message: Json, message_id: str | None = None, **_: Any) -> None:
         line = _line(message)
+        line["headers"]["blip-dedup-id"] = message_id or dedup_id(message)
         with contextlib.suppress(KeyError, TypeError, ValueError):
             eta = datetime.fromisoformat(message["headers"]["eta"])
             set_times(line, eta if eta.tzinfo else eta.replace(tzinfo=timezone.utc), None)
-        self._client.publish(_topic("queues", queue), [line])
+        publish(self._client, self._options.task_topic(queue, self._get_message_priority(message)), line, TOO_LARGE)
 
     # Consuming
 
@@ -185,7 +231,11 @@ class Channel(virtual.Channel):
             followed[exchange] = LATEST
         if not followed:
             self._fetchers = [thread for thread in self._fetchers if thread.is_alive()]
-            self._fetchers.append(self._start(self._fetch, queue, self._leases_of(queue), cancelled))
+            for leases in self._leases_of(queue):
+                feed = Feed(queue, leases, cancelled)
+                self._prefetch.add(feed)
+                self._fetchers.append(self._start(self._prefetch.run, feed))
+            self._start(self._announce, queue, cancelled)
 
     def basic_cancel(self, consumer_tag: str) -> None:
         queue = self._tag_to_queue.get(consumer_tag)
@@ -216,30 +266,43 @@ class Channel(virtual.Channel):
         while self._leases:
             self._leases.popitem()[1].close()
 
+    def limit_to(self, free_slots: Callable[[], int]) -> None:
+        """Fetches only the tasks that the worker can start at once."""
+        self._free_slots = free_slots
+        self._prefetch.recheck_seconds = FREE_SLOT_SECONDS
+
     def settle(self, tag: str, how: Callable[[Leases, str], None]) -> None:
         """Settles the lease of a delivery, if it has one."""
         with self._transport.changed:
+            self._undelivered.discard(tag)
             leases = self._held.pop(tag, None)
             if leases is not None:
                 how(leases, tag)
                 self._transport.changed.notify_all()
 
     def deliver(self, arrival: Arrival) -> None:
+        tag = arrival.message["properties"]["delivery_tag"]
         if arrival.queue in self._no_ack:
-            self.settle(arrival.message["properties"]["delivery_tag"], Leases.ack)
-        self._transport._deliver(arrival.message, arrival.queue)
+            self.settle(tag, Leases.ack)
+        try:
+            self._transport._deliver(arrival.message, arrival.queue)
+        finally:
+            with self._transport.changed:
+                self._undelivered.discard(tag)
 
     def _get(self, queue: str, timeout: float | None = None) -> Json:
-        leases = self._leases_of(queue)
-        for fields in leases.receive(1, 0.05):
-            if (message := self._hold(leases, fields)) is not None:
-                return message
+        for leases in self._leases_of(queue):
+            for fields in leases.receive(1, 0.05):
+                if (message := self._hold(leases, fields)) is not None:
+                    return message
         raise Empty
 
-    def _leases_of(self, queue: str) -> Leases:
-        if queue not in self._leases:
-            self._leases[queue] = Leases(self._client, _topic("queues", queue), GROUP)
-        return self._leases[queue]
+    def _leases_of(self, queue: str) -> list[Leases]:
+        sources = self._options.sources(queue)
+        for source in sources:
+            if source not in self._leases:
+                self._leases[source] = Leases(self._transport.broker, source.pattern, GROUP, source.priority)
+        return [self._leases[source] for source in sources]
 
     def _hold(self, leases: Leases, fields: Json) -> Json | None:
         receipt = fields.get("receipt", "")
@@ -264,36 +327,29 @@ class Channel(virtual.Channel):
         thread.start()
         return thread
 
-    def _fetch(self, queue: str, leases: Leases, cancelled: threading.Event) -> None:
-        changed = self._transport.changed
-        while True:
-            with changed:
-                changed.wait_for(lambda: cancelled.is_set() or self._room() > 0)
-                room = self._room()
-            if cancelled.is_set():
-                return
-            try:
-                received = leases.receive(room, POLL_SECONDS)
-            except (Unavailable, Refused) as error:
-                if isinstance(error, Refused) and error.code <= 404:
-                    raise
-                log.warning("waiting for the broker: %s", error)
-                cancelled.wait(POLL_SECONDS)
-                continue
-            with changed:
-                for message in filter(None, (self._hold(leases, fields) for fields in received)):
-                    if cancelled.is_set():
-                        self.settle(message["properties"]["delivery_tag"], Leases.release)
-                    else:
-                        self._transport.arrived(Arrival(self, queue, message, True))
+    def _accept(self, feed: Feed, fields: Json) -> None:
+        if message := self._hold(feed.leases, fields):
+            self._undelivered.add(message["properties"]["delivery_tag"])
+            self._transport.arrived(Arrival(self, feed.queue, message, True))
 
     def _room(self) -> int:
         limit: int = self.qos.prefetch_count or self._transport.waiting_room() + len(self._held)
-        return min(MAX_FETCH, limit - len(self._held))
+        slots = self._free_slots() - len(self._undelivered) if self._free_slots else MAX_FETCH
+        return min(MAX_FETCH, slots, limit - len(self._held))
+
+    def _announce(self, queue: str, cancelled: threading.Event) -> None:
+        state = self._transport.state
+        while not cancelled.wait(ANNOUNCE_SECONDS):
+            for _, exchange, routing_key in list(state.queue_index[queue]):
+                kind = state.exchanges.get(exchange, {}).get("type", "direct")
+                try:
+                    self._transport.bindings.add(exchange, Binding(kind, routing_key, queue))
+                except BlipError as error:
+                    log.debug("cannot announce the bindings of %s: %s", queue, error)
 
     def _follow(self, queue: str, exchange: str, start: str, cancelled: threading.Event) -> None:
-        target = path("topics", _topic("exchanges", exchange), "messages", **{"from": start})
-        for fields in self._client.events(target, cancelled):
+        target = path("topics", self._options.topic("exchanges", exchange), "messages", **{"from": start})
+        for fields in self._transport.broker.events(target, cancelled):
             with contextlib.suppress(ValueError, KeyError, TypeError):
                 message = loads(Message(fields).payload)
                 routing_key = message["properties"]["delivery_info"]["routing_key"]
@@ -318,8 +374,13 @@ class Transport(virtual.Transport):
 
     def __init__(self, client: Any, **options: Any) -> None:
         super().__init__(client, **options)
-        urls = client.alt or [client.hostname if "://" in (client.hostname or "") else "blipmq://"]
-        self.broker = client_for(urls, client.ssl)
+        self.urls = client.alt or [client.hostname if "://" in (client.hostname or "") else "blipmq://"]
+        self.options = Options(client.transport_options)
+        self.broker = self._producer = client_for(self.urls, client.ssl)
+        if self.options.publish_timeout is not None:
+            self._producer = client_for(self.urls, client.ssl)
+            self._producer.timeout = self.options.publish_timeout
+        self.bindings = SharedBindings(self.caller_client, self.options)
         #: Guards the inbox and the channels' leases.
         self.changed = threading.Condition()
         #: The queues that were declared as not durable.
@@ -338,6 +399,10 @@ class Transport(virtual.Transport):
         with contextlib.suppress(Refused):
             self.broker.request("GET", path("cluster"), timeout=0)
         return super().establish_connection()
+
+    def caller_client(self) -> Client:
+        """`publish_timeout` does not apply within a task, where it would break chains and retries."""
+        return self.broker if current_task else self._producer
 
     def arrived(self, arrival: Arrival) -> None:
         self._inbox.append(arrival)
@@ -393,6 +458,7 @@ class Transport(virtual.Transport):
             for each in sockets:
                 each.close()
         self.broker.close()
+        self._producer.close()
 
     def _deliver_all(self, loop: Any) -> None:
         while True:

@@ -1,0 +1,100 @@
+"""Reads stored messages by key, for the Celery and Django backends. Topics have one partition."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from ._client import Client, path
+from ._errors import Refused
+from ._payload import Json
+
+MAX_QUERIES = 2_000
+MAX_PAGE = 1_000
+
+# How soon a broker without the look-up route is asked again; it may have been upgraded.
+RECHECK_SECONDS = 60.0
+
+
+class Query(NamedTuple):
+    """Asks for the newest message with a key, which must need no quoting in a filter."""
+
+    topic: str
+    key: str
+    filter: str | None = None
+    # Only a message with a higher offset counts.
+    after: int | None = None
+
+
+class KeyedReader:
+    """Uses the broker's index, or searches the topic if the broker has none. Thread-safe."""
+
+    def __init__(self, client: Client) -> None:
+        self._client = client
+        self._search_until = 0.0
+
+    def newest(self, queries: Sequence[Query], wait_seconds: float = 0) -> list[Json | None]:
+        """Returns a message or None for each query. May wait for the first match, if the broker can."""
+        if time.monotonic() >= self._search_until:
+            try:
+                return self._look_up(queries, wait_seconds if len(queries) <= MAX_QUERIES else 0)
+            except Refused as refusal:
+                if refusal.code in (404, 405):
+                    self._search_until = time.monotonic() + RECHECK_SECONDS
+                elif refusal.code not in (429, 507):
+                    raise
+        return [self._search(query) for query in queries]
+
+    def read(self, topic: str, after: int | None = None, key: str | None = None) -> Iterator[Json]:
+        """Yields the stored messages above an offset, oldest first."""
+        position = f"offset:{0 if after is None else after + 1}"
+        while page := self._page(topic, after=position, max=MAX_PAGE, filter=key and f"key == '{key}'"):
+            yield from page["messages"]
+            position = page["after"]
+
+    def preceding(self, topic: str, offset: int, key: str) -> list[Json]:
+        """Returns a key's messages within one page below an offset, oldest first."""
+        page = self._page(topic, before=f"offset:{offset}", max=MAX_PAGE, filter=f"key == '{key}'")
+        return sorted(page["messages"], key=lambda fields: fields["offset"]) if page else []
+
+    def _look_up(self, queries: Sequence[Query], wait_seconds: float) -> list[Json | None]:
+        found: list[Json | None] = [None] * len(queries)
+        unasked = list(range(len(queries)))
+        while unasked:
+            asked, unasked = unasked[:MAX_QUERIES], unasked[MAX_QUERIES:]
+            items = [{name: value for name, value in queries[n]._asdict().items() if value is not None} for n in asked]
+            answer = self._client.request("POST", path("lookup"), {"items": items, "wait_ms": int(wait_seconds * 1000)})
+            for entry in answer["ready"]:
+                if "error" in entry:
+                    raise Refused(entry["error"]["status"], entry["error"]["message"])
+                found[asked[int(entry["ref"])]] = entry["message"]
+            if answer.get("more"):
+                unasked += [n for n in asked if found[n] is None]
+            wait_seconds = 0
+        return found
+
+    def _search(self, query: Query) -> Json | None:
+        condition = f"key == '{query.key}'" + (f" && {query.filter}" if query.filter else "")
+        position = ""
+        while page := self._page(query.topic, before=position, max=1, filter=condition):
+            if page["messages"]:
+                fields: Json = page["messages"][0]
+                return fields if query.after is None or fields["offset"] > query.after else None
+            position = page["before"]
+        return None
+
+    def _page(self, topic: str, **query: object) -> Json | None:
+        """Returns None at the end of the topic, or if there is no such topic."""
+        page = optional(self._client, "GET", path("topics", topic, "messages", **query), 404)
+        return page if page.get("searched") else None
+
+
+def optional(client: Client, method: str, target: str, *codes: int, body: Json | None = None) -> Json:
+    """Sends a request, and returns nothing if it is refused with one of these codes."""
+    try:
+        return client.request(method, target, body)
+    except Refused as refusal:
+        if refusal.code not in codes:
+            raise
+        return {}

@@ -1,0 +1,100 @@
+"""Shares one channel's prefetch between its queues.
+
+Each source has a thread. Sources that may have a backlog take turns, and ask for all the room
+without waiting. An empty source waits in the broker for one message, and reserves no room for it:
+if the room is gone by then, the message is released for other workers.
+"""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from .._errors import Refused, Unavailable
+from .._leases import Leases, log
+from .._payload import Json
+
+POLL_SECONDS = 1.0
+
+
+@dataclass(eq=False)
+class Feed:
+    """One source of a queue that is being consumed."""
+
+    queue: str
+    leases: Leases
+    cancelled: threading.Event
+    empty: bool = False
+
+
+class Prefetch:
+    """`changed` guards all state, and is held while `room` and `accept` are called."""
+
+    def __init__(
+        self,
+        changed: threading.Condition,
+        order: str | None,
+        room: Callable[[], int],
+        accept: Callable[[Feed, Json], None],
+    ) -> None:
+        self._changed = changed
+        self._order = order
+        self._room = room
+        self._accept = accept
+        self._feeds: list[Feed] = []
+        #: How often to check the room, if it can grow without a notification.
+        self.recheck_seconds: float | None = None
+
+    def add(self, feed: Feed) -> None:
+        with self._changed:
+            self._feeds.append(feed)
+            if self._order == "sorted":
+                self._feeds.sort(key=lambda each: each.queue)
+
+    def run(self, feed: Feed) -> None:
+        """Fetches for a feed until it is cancelled."""
+        try:
+            while request := self._await_turn(feed):
+                try:
+                    self._received(feed, feed.leases.receive(*request))
+                except (Unavailable, Refused) as error:
+                    if isinstance(error, Refused) and error.code <= 404:
+                        raise
+                    log.warning("waiting for the broker: %s", error)
+                    self._received(feed, [])
+                    feed.cancelled.wait(POLL_SECONDS)
+        finally:
+            with self._changed:
+                self._feeds.remove(feed)
+                self._changed.notify_all()
+
+    def _await_turn(self, feed: Feed) -> tuple[int, float] | None:
+        """Returns how many messages to ask for and how long to wait, or None once cancelled."""
+        with self._changed:
+            while not feed.cancelled.is_set():
+                room = self._room()
+                if room <= 0:
+                    # Tasks can arrive unseen from now on.
+                    feed.empty = False
+                elif len(self._feeds) == 1:
+                    return room, POLL_SECONDS
+                elif feed.empty:
+                    return 1, POLL_SECONDS
+                elif feed is next(each for each in self._feeds if not each.empty):
+                    return room, 0
+                self._changed.wait(self.recheck_seconds)
+            return None
+
+    def _received(self, feed: Feed, messages: list[Json]) -> None:
+        with self._changed:
+            for fields in messages:
+                # A message at QoS 0 has no receipt, and cannot go back.
+                if feed.cancelled.is_set() or ("receipt" in fields and self._room() <= 0):
+                    feed.leases.release(fields.get("receipt", ""))
+                else:
+                    self._accept(feed, fields)
+            feed.empty = not messages
+            if messages and self._order not in ("priority", "sorted"):
+                self._feeds.sort(key=lambda each: each.queue == feed.queue)
+            self._changed.notify_all()

@@ -1,0 +1,107 @@
+"""The steps that this package adds to the start of a Celery worker."""
+
+from __future__ import annotations
+
+import logging
+import re
+from typing import Any
+from urllib.parse import urlsplit
+
+from celery import bootsteps
+
+from .._errors import BlipError
+from .._leases import log
+from .backend import Backend
+
+
+def _masked(url: str) -> str:
+    return re.sub(r"(blipmqs?://).*@", r"\1:**@", url)
+
+
+class HideKey(bootsteps.StartStopStep):
+    """Keeps the API key out of a worker's statistics, where Kombu reports this transport's URLs whole.
+
+    It replaces the statistics of Celery's connection step, which runs before this one.
+    """
+
+    requires = ("celery.worker.consumer.connection:Connection",)
+
+    def info(self, consumer: Any) -> dict[str, Any]:
+        if not consumer.connection or consumer.connection.transport.driver_type != "blipmq":
+            return {}
+        broker = consumer.connection.info()
+        del broker["password"]
+        # After a failover, Kombu has split the URL, and the user name may be the key.
+        broker["userid"] = None
+        broker["hostname"] = _masked(broker["hostname"] or "")
+        broker["alternates"] = [_masked(url) for url in broker["alternates"]]
+        return {"broker": broker}
+
+
+class KeepResults(bootsteps.StartStopStep):
+    """Applies `result_expires` to the topics of results."""
+
+    requires = ("celery.worker.consumer.connection:Connection",)
+
+    def start(self, consumer: Any) -> None:
+        backend = consumer.app.backend
+        if isinstance(backend, Backend) and backend._options.keep_results:
+            try:
+                backend._results.retain(backend.expires)
+            except BlipError as error:
+                log.warning("results may be evicted before result_expires, unless they have a retention: %s", error)
+
+
+class WarnOfSharing(bootsteps.StartStopStep):
+    """Reports the settings that separate applications on other brokers, but not here."""
+
+    requires = ("celery.worker.consumer.connection:Connection",)
+
+    def start(self, consumer: Any) -> None:
+        transport = consumer.connection.transport
+        if transport.driver_type != "blipmq" or transport.options.namespace:
+            return
+        ignored = []
+        if name := urlsplit(transport.urls[0]).path.strip("/"):
+            ignored.append(f"the path /{name} of broker_url")
+        if consumer.connection.transport_options.get("global_keyprefix"):
+            ignored.append("global_keyprefix")
+        if ignored:
+            log.warning(
+                "BlipMQ ignores %s, so this worker DISCARDS the tasks of other applications that use the same queue"
+                " names. Give each application its own broker_transport_options = {'namespace': 'NAME'}; tasks and"
+                " results that are already stored stay outside the namespace.",
+                " and ".join(ignored),
+            )
+
+
+class DisablePrefetch(bootsteps.StartStopStep):
+    """Implements `worker_disable_prefetch`, which Celery itself applies only to Redis."""
+
+    requires = ("celery.worker.consumer.tasks:Tasks",)
+
+    def start(self, consumer: Any) -> None:
+        from celery.worker.state import reserved_requests
+
+        def free_slots() -> int:
+            # A green pool's num_processes counts only its busy greenlets.
+            size = consumer.pool.limit if consumer.pool.is_green else consumer.pool.num_processes
+            return int(getattr(consumer.controller, "max_concurrency", None) or size) - len(reserved_requests)
+
+        if consumer.app.conf.worker_disable_prefetch and consumer.connection.transport.driver_type == "blipmq":
+            consumer.task_consumer.channel.limit_to(free_slots)
+
+
+def _is_accurate(record: logging.LogRecord) -> bool:
+    """Rejects Celery's warning that this transport ignores `worker_disable_prefetch`."""
+    return not re.match("worker_disable_prefetch .* blipmq", record.getMessage())
+
+
+def prepare_worker(sender: Any, **_: object) -> None:
+    """Adds the steps to a worker that is starting. Producers never import the worker's modules."""
+    from celery.worker.consumer.mingle import Mingle
+
+    # A new worker asks the running ones which tasks are revoked.
+    Mingle.compatible_transports.add("blipmq")
+    logging.getLogger("celery.worker.consumer.tasks").addFilter(_is_accurate)
+    sender.app.steps["consumer"].update((HideKey, KeepResults, WarnOfSharing, DisablePrefetch))

@@ -1,0 +1,275 @@
+"""Namespaces, chords, joins, priorities and bindings of Celery, against a real broker."""
+
+import json
+import socket
+import tempfile
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from blipmq import BlipError, Client, Refused, Unavailable
+from blipmq._client import path
+from blipmq.celery import Transport
+from celery import Celery, chord, group
+from celery.app.task import Context
+from celery.exceptions import ChordError, ImproperlyConfigured
+from celery.exceptions import TimeoutError as ResultTimeout
+from kombu import Connection, Exchange, Queue
+from kombu.exceptions import OperationalError
+from support import PATIENCE, Broker, BrokerTest, until
+
+CONFIG = """
+[auth]
+allowed_api_keys = ["operator-key"]
+
+[[auth.key]]
+name = "application"
+key = "application-key"
+publish = ["celery/#", "results/celery/#"]
+subscribe = ["celery/#", "results/celery/#"]
+"""
+
+
+class CeleryOptionsTest(BrokerTest):
+    api_key = "operator-key"
+
+    @classmethod
+    def setUpClass(cls):
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "blipmq.toml").write_text(CONFIG)
+            cls.broker = Broker(CONFIG=str(Path(folder, "blipmq.toml")))
+        cls.addClassCleanup(cls.broker.close)
+
+    def app(self, key=api_key, **options):
+        url = f"blipmq://:{key}@{self.broker.address}"
+        app = Celery(broker=url, backend=f"blipmq.celery:Backend+{url}")
+        app.conf.update(task_default_queue=self.name, broker_transport_options={"namespace": self.name, **options})
+        self.addCleanup(app.close)
+        self.addCleanup(app.backend._client.close)
+        return app
+
+    def connection(self, app):
+        connection = app.connection()
+        self.addCleanup(connection.release)
+        return connection
+
+    def worker(self, *options, **settings):
+        settings = {"broker_transport_options": {"namespace": self.name}, **settings}
+        arguments = ["-m", "celery", "-A", "celery_app", "worker", "--pool", "solo", "-l", "info", *options]
+        return self.program(*arguments, SETTINGS=json.dumps(settings), BLIPMQ_API_KEY=self.api_key)
+
+    def take(self, app, queue=None):
+        """Removes the waiting tasks, and returns their messages."""
+        with app.connection() as connection:
+            return list(iter(lambda: connection.default_channel.basic_get(queue or self.name, no_ack=True), None))
+
+    def names(self, app, queue=None):
+        return [message.headers["task"] for message in self.take(app, queue)]
+
+    def send_chord(self, app, size):
+        """Returns the callback's result, and the requests that workers would have for the parts."""
+        result = chord([app.signature("part") for _ in range(size)], app.signature("callback"), app=app).delay()
+        return result, [Context(**message.headers, **message.decode()[2]) for message in self.take(app)]
+
+    def chord_topics(self):
+        return self.client.request("GET", path("topics", prefix=f"results/celery/apps/{self.name}/chords"))["topics"]
+
+    def protected_chord_messages(self):
+        groups = self.client.request("GET", path("groups", limit=1000))["groups"]
+        return sum(each["lag"] for each in groups if each["pattern"] == f"results/celery/apps/{self.name}/chords/+")
+
+    def test_namespaces_share_neither_tasks_nor_results(self):
+        apps = [self.app(), self.app(namespace=f"{self.name}/+"), self.app(namespace=None)]
+        for number, app in enumerate(apps):
+            app.send_task(f"task{number}")
+            app.backend.mark_as_done(self.name, number)
+        self.assertEqual([self.names(app) for app in apps], [["task0"], ["task1"], ["task2"]])
+        self.assertEqual([app.backend.get_result(self.name) for app in apps], [0, 1, 2])
+
+    def test_a_worker_warns_of_settings_that_separate_nothing(self):
+        url = f"blipmq://{self.broker.address}/1"
+        worker = self.worker(broker_url=url, broker_transport_options={"global_keyprefix": "shop:"})
+        self.assertRegex(worker.expect("BlipMQ ignores"), "WARNING.*/1.*global_keyprefix.*namespace")
+
+    def test_invalid_options_are_refused(self):
+        for name, value in {"namespace": "", "priorities": "no", "publish_timeout": "5s"}.items():
+            with self.assertRaisesRegex(ImproperlyConfigured, name):
+                self.app(**{name: value})
+
+    def test_a_worker_runs_chords_and_gives_results_a_retention(self):
+        app = self.app()
+        self.worker("--without-mingle", result_expires=30 * 24 * 3600)
+
+        def task(name, *arguments):
+            return app.signature(f"celery_app.{name}", arguments)
+
+        def values(*header):
+            return chord(header, task("add", []), app=app).delay().get(PATIENCE)
+
+        self.assertEqual(values(task("quiet", 1), task("quiet", 2)), [1, 2])
+        self.assertEqual(values(task("grow", 3), task("add", 4, 4)), [3, 6, 8])
+        self.assertEqual(
+            values(task("add", 1, 1) | group(task("add", 1), task("add", 2)), task("quiet", 5)), [[3, 4], 5]
+        )
+        with self.assertRaisesRegex((ChordError, TypeError), "unsupported operand"):
+            values(task("add", 1, None), task("add", 1, 1))
+        until(lambda: not self.chord_topics())
+        topic = self.client.request("GET", path("topics", f"results/celery/apps/{self.name}/0"))
+        self.assertEqual(topic["retention"]["age_ms"], 30 * 24 * 3600 * 1000)
+
+    def test_repeated_parts_count_once_with_and_without_the_right_to_delete(self):
+        for key in ("operator-key", "application-key"):
+            app = self.app(key)
+            _, parts = self.send_chord(app, 3)
+            for number in (2, 0, 0, 2):
+                app.backend.mark_as_done(parts[number].id, number, parts[number])
+            self.assertEqual(self.take(app), [])
+            self.assertEqual(self.protected_chord_messages(), 6)
+            for number in (1, 1, 0):
+                app.backend.mark_as_done(parts[number].id, number, parts[number])
+            self.assertEqual([message.decode()[0] for message in self.take(app)], [[[0, 1, 2]]])
+            self.assertEqual(self.protected_chord_messages(), 0)
+            self.assertEqual(len(self.chord_topics()), 0 if key == "operator-key" else 1)
+
+    def test_a_callback_is_sent_once_wherever_the_last_part_dies(self):
+        for step in ("blipmq.celery.backend.Backend._end_chord", "blipmq.celery._chord_log.ChordLog.close"):
+            app = self.app()
+            _, (first, last) = self.send_chord(app, 2)
+            app.backend.mark_as_done(first.id, 0, first)
+            with mock.patch(step, side_effect=SystemExit), self.assertRaises(SystemExit):
+                app.backend.mark_as_done(last.id, 1, last)
+            # The next worker need not have the option.
+            self.app(native_chords=False).backend.mark_as_done(last.id, 1, last)
+            self.assertEqual(self.names(app), ["callback"])
+            self.assertEqual(self.chord_topics(), [])
+
+    def test_a_chord_sent_without_the_option_is_left_to_the_polling_task(self):
+        _, requests = self.send_chord(self.app(native_chords=False), 2)
+        app = self.app()
+        for request in requests:
+            app.backend.mark_as_done(request.id, 0, request)
+        self.assertNotIn("callback", self.names(app))
+        self.assertEqual(self.chord_topics(), [])
+
+    def test_a_join_reports_a_failure_before_the_others_end(self):
+        app = self.app()
+        app.backend.mark_as_failure("broken", OSError("broken"))
+        slow, broken = app.AsyncResult("slow"), app.AsyncResult("broken")
+        with self.assertRaisesRegex(OSError, "broken"):
+            app.GroupResult("group", [slow, broken]).get(PATIENCE)
+        with self.assertRaises(ResultTimeout):
+            app.GroupResult("outer", [app.GroupResult("inner", [slow])]).get(0.05)
+
+    def test_on_message_sees_every_state(self):
+        app = self.app()
+        seen = []
+
+        def report(*steps):
+            for step in steps:
+                app.backend.store_result("task", step, "SUCCESS" if step == 5 else "PROGRESS")
+
+        def on_message(meta):
+            seen.append(meta["result"])
+            if meta["result"] == 2:
+                report(3, 4, 5)
+
+        report(0, 1, 2)
+        self.assertEqual(app.AsyncResult("task").get(PATIENCE, on_message=on_message), 5)
+        self.assertEqual(seen, [0, 1, 2, 3, 4, 5])
+
+    def test_earlier_states_add_no_requests_to_a_read(self):
+        backend = self.app().backend
+        counts = []
+        for step in range(20):
+            backend.store_result("task", step, "PROGRESS")
+            with mock.patch.object(backend._client, "request", wraps=backend._client.request) as request:
+                self.assertEqual(backend.get_result("task"), step)
+            counts.append(request.call_count)
+        self.assertEqual(counts[-1], counts[1])
+
+    def test_priorities_apply_only_with_the_option(self):
+        for options, order in (
+            ({}, "0359"),
+            ({"namespace": None, "priorities": True}, "0359"),
+            ({"namespace": None}, "9305"),
+        ):
+            app = self.app(**options)
+            for priority in (9, 3, 0, 5):
+                app.send_task(str(priority), priority=priority)
+            self.assertEqual("".join(self.names(app)), order)
+            for priority in (0, 7):
+                app.send_task("purged", priority=priority)
+            self.assertEqual(self.connection(app).default_channel.queue_purge(self.name), 2)
+            self.assertEqual(self.names(app), [])
+
+    def consume(self, app, queues, count, acknowledge=True):
+        """Receives tasks with a prefetch of 1, and returns their names."""
+        connection, messages = self.connection(app), []
+        connection.Consumer([Queue(name) for name in queues], on_message=messages.append, prefetch_count=1).consume()
+        for _ in range(count):
+            connection.drain_events(timeout=PATIENCE)
+            if acknowledge:
+                messages[-1].ack()
+        return "".join(message.headers["task"] for message in messages)
+
+    def test_queues_take_turns_or_keep_a_strict_order(self):
+        for strategy, queues, order in (("priority", "ba", "bbbaaa"), ("round_robin", "cd", "cdcdcd")):
+            app = self.app(queue_order_strategy=strategy)
+            for queue in sorted(3 * queues):
+                app.send_task(queue, queue=queue)
+            self.assertEqual(self.consume(app, queues, 6), order)
+
+    def test_queues_share_the_prefetch(self):
+        app = self.app()
+        for queue in "ab":
+            app.send_task(queue, queue=queue)
+        self.assertEqual([self.consume(app, "ab", 1, acknowledge=False) for _ in range(2)], ["a", "b"])
+
+    def test_a_worker_without_prefetch_leaves_the_next_task_to_others(self):
+        app = self.app()
+        app.send_task("celery_app.hang_once")
+        app.send_task("next")
+        self.worker("--without-mingle", "-P", "threads", "-c", "1", worker_disable_prefetch=True).expect("hanging")
+        self.assertEqual(self.names(app), ["next"])
+
+    def test_a_producer_finds_the_bindings_of_other_processes(self):
+        exchange = Exchange(self.name, "topic")
+        for app in (self.app(), self.app(namespace=None)):
+            queue = Queue(self.name, exchange, "mail.#").bind(self.connection(app))
+            queue.declare()
+            self.connection(app).Producer().publish("hello", exchange=exchange.name, routing_key="mail.welcome")
+            self.assertEqual([message.decode() for message in self.take(app)], ["hello"])
+            queue.unbind_from(exchange, "mail.#")
+            with self.assertRaisesRegex(BlipError, "no queue is bound"):
+                self.connection(app).Producer().publish("lost", exchange=exchange.name, routing_key="mail.welcome")
+
+    def test_a_new_worker_asks_the_others_for_revoked_tasks(self):
+        self.worker().expect("mingle: searching for neighbors")
+
+    def test_a_publish_that_kombu_repeats_is_stored_once(self):
+        app, publish, answers = self.app(), Client.publish, [Unavailable("the answer was lost")]
+        app.send_task("first")
+
+        def lose_one_answer(*arguments):
+            publish(*arguments)
+            if answers:
+                raise answers.pop()
+
+        with mock.patch.object(Client, "publish", lose_one_answer):
+            app.send_task("second")
+        self.assertEqual((self.names(app), answers), (["first", "second"], []))
+
+    def test_a_large_task_names_the_settings(self):
+        with self.assertRaisesRegex((OperationalError, Refused), "max_message_size_bytes.*task_compression"):
+            self.app().send_task("large", ["x" * 800_000], retry=False)
+
+
+class OutageTest(unittest.TestCase):
+    def test_publish_timeout_ends_the_retries(self):
+        with socket.socket() as reserved, mock.patch("time.sleep", side_effect=AssertionError("it waited")):
+            reserved.bind(("127.0.0.1", 0))
+            url = f"blipmq://127.0.0.1:{reserved.getsockname()[1]}"
+            transport = Connection(url, transport=Transport, transport_options={"publish_timeout": 0}).transport
+            channel = transport.create_channel(transport)
+            with self.assertRaises(Unavailable):
+                channel.basic_publish(channel.prepare_message("task"), "", "queue")
