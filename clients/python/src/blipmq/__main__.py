@@ -1,11 +1,11 @@
 """`python -m blipmq worker MODULE` runs the workers that a module declares."""
 
 import argparse
-import importlib
 import logging
 import os
 import sys
 
+from ._django_setup import import_worker_module
 from ._errors import BlipError
 from ._leases import log
 from ._queue import declared, run
@@ -22,7 +22,9 @@ def main() -> None:
     for module in arguments.modules:
         name = os.path.normpath(module).removesuffix(".py").replace(os.sep, ".")
         try:
-            importlib.import_module(name)
+            import_worker_module(name)
+        except BlipError as error:
+            sys.exit(f"blipmq: {error}")
         except ModuleNotFoundError as error:
             if not f"{name}.".startswith(f"{error.name}."):
                 raise

@@ -57,6 +57,20 @@ final class PackagesSystemTest {
   }
 
   @Test
+  @Tag("slow")
+  void celeryOptions() throws Exception {
+    expectSuccess(
+        start("python/tests", "", pythonWith("celery"), "-m", "unittest", "test_celery_options"));
+  }
+
+  @Test
+  @Tag("slow")
+  void django() throws Exception {
+    expectSuccess(
+        start("python/tests", "", pythonWith("django.tasks"), "-m", "unittest", "test_django"));
+  }
+
+  @Test
   void node() throws Exception {
     runNodeTests();
   }
@@ -167,7 +181,7 @@ final class PackagesSystemTest {
   private static String pythonWith(String module) {
     String check = "import sys, " + module + "; assert sys.version_info >= (3, 10)";
     String python =
-        Stream.of("celery-python", "python3")
+        Stream.of("celery-python", "web-python", "python3")
             .filter(name -> Programs.runs(name, "-c", check))
             .findFirst()
             .orElse("");

@@ -1,0 +1,107 @@
+"""Enqueues Django's tasks as jobs, and keeps their results.
+
+A queue is the pattern `django/NAMESPACE/QUEUE/+`, with a topic for each priority. Every state of a
+task is a message in `results/django/NAMESPACE` whose key is the task's id, and the newest one counts.
+"""
+
+from __future__ import annotations
+
+import functools
+import ssl
+from urllib.parse import quote
+
+from django.core.exceptions import ImproperlyConfigured
+from django.tasks.backends.base import BaseTaskBackend
+from django.tasks.base import Task, TaskResult, TaskResultStatus
+from django.tasks.exceptions import TaskResultDoesNotExist
+from django.tasks.signals import task_enqueued
+
+from .._client import NO_GROUP, Client, path
+from .._errors import JobFailed
+from .._keyed import KeyedReader, Query, optional
+from .._payload import Json, Message, encode
+from .._queue import Queue
+from ._records import ID_LENGTH, add_error, new_record, result_of, task_of
+
+DEFAULTS: Json = {
+    "ADDRESS": None,
+    "API_KEY": None,
+    "TLS": False,
+    "NAMESPACE": "default",
+    "MAX_ATTEMPTS": 1,
+}
+
+# A worker names every priority's topic in each request, so large priorities share topics.
+PRIORITIES = [str(priority) for priority in range(100, -101, -1) if abs(priority) < 10 or priority % 10 == 0]
+
+
+# Django creates a backend for each thread and each async request. They share connections.
+@functools.cache
+def _client(address: str | None, api_key: str | None, tls: bool | ssl.SSLContext) -> Client:
+    return Client(address, api_key=api_key, tls=tls)
+
+
+@functools.lru_cache(maxsize=1024)
+def _queue(client: Client, name: str) -> Queue:
+    return Queue(name, client, priorities=PRIORITIES)
+
+
+class Backend(BaseTaskBackend):
+    """The `BACKEND` for Django's `TASKS` setting. Creating one performs no I/O."""
+
+    supports_defer = supports_async_task = supports_get_result = supports_priority = True
+
+    def __init__(self, alias: str, params: Json) -> None:
+        super().__init__(alias, params)
+        if unknown := self.options.keys() - DEFAULTS.keys():
+            raise ImproperlyConfigured(f"TASKS[{alias!r}] has the options {sorted(unknown)}; use {list(DEFAULTS)}")
+        options = {**DEFAULTS, **self.options}
+        attempts = options["MAX_ATTEMPTS"]
+        if not isinstance(attempts, int) or attempts < 1:
+            raise ImproperlyConfigured(f"TASKS[{alias!r}] has MAX_ATTEMPTS {attempts!r}; use a whole number from 1")
+        address = options["ADDRESS"]
+        address = ",".join(address) if isinstance(address, (list, tuple)) else address
+        self._client = _client(address, options["API_KEY"], options["TLS"])
+        self._reader = KeyedReader(self._client)
+        self._root = f"django/{quote(options['NAMESPACE'], safe='')}"
+        self._max_attempts = attempts
+
+    def enqueue(self, task: Task, args: object, kwargs: object) -> TaskResult:
+        self.validate_task(task)
+        record = new_record(task, args, kwargs)
+        priority = int(task.priority) if abs(task.priority) < 10 else int(task.priority / 10) * 10
+        # The record goes first, so that it cannot replace a state that a worker has stored.
+        self._store(record)
+        self._queue(task.queue_name).enqueue(record, delay=task.run_after, priority=str(priority))
+        result = result_of(record, task)
+        task_enqueued.send(type(self), task_result=result)
+        return result
+
+    def get_result(self, result_id: str) -> TaskResult:
+        record = self._load(result_id)
+        if record is None:
+            raise TaskResultDoesNotExist(result_id)
+        if "job" in record and not record.get("finished_at"):
+            # A worker that died has stored no outcome, but the broker knows if it has given up.
+            topic, job_id = record["job"]
+            target = path("topics", topic, "messages", job_id, group="workers")
+            job = optional(self._client, "GET", target, 403, 404, NO_GROUP)
+            if job.get("status") in ("dead", "dropped"):
+                record = self._load(result_id) or record
+                if not record.get("finished_at"):
+                    record["status"] = TaskResultStatus.FAILED
+                    add_error(record, JobFailed(job.get("detail", job["status"])))
+        return result_of(record, task_of(record, self.alias))
+
+    def _queue(self, name: str) -> Queue:
+        return _queue(self._client, f"{self._root}/{quote(name, safe='')}")
+
+    def _store(self, record: Json) -> None:
+        # Records have no TTL: once the last state expired, an earlier one could count again.
+        self._client.publish(f"results/{self._root}", [encode(record, None, record["id"])])
+
+    def _load(self, result_id: str) -> Json | None:
+        if len(result_id) != ID_LENGTH or not result_id.isalnum():
+            return None
+        (fields,) = self._reader.newest([Query(f"results/{self._root}", result_id)])
+        return dict(Message(fields).data) if fields else None

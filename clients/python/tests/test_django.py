@@ -1,0 +1,125 @@
+"""The backend for django.tasks, its worker and the Django example, against a real broker."""
+
+import asyncio
+import contextlib
+import json
+import os
+import socket
+import subprocess
+import sys
+from datetime import timedelta
+from unittest import mock
+from urllib.error import URLError
+from urllib.request import ProxyHandler, build_opener
+
+import django
+from blipmq import JobFailed, Queue, Reject
+from blipmq._client import path
+from blipmq.django import Backend
+from django.core.exceptions import ImproperlyConfigured
+from django.core.management import CommandError, call_command
+from django.tasks.exceptions import TaskResultDoesNotExist
+from django.utils import timezone
+from support import HERE, PATIENCE, BrokerTest, until
+
+
+def finished(result):
+    until(lambda: result.refresh() or result.is_finished)
+    return result
+
+
+class DjangoTest(BrokerTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        variables = {"BLIPMQ_ADDR": cls.broker.address, "DJANGO_SETTINGS_MODULE": "django_settings"}
+        cls.enterClassContext(mock.patch.dict(os.environ, variables))
+        django.setup()
+        import django_app
+
+        cls.tasks = django_app
+
+    def task(self, name, **options):
+        return getattr(self.tasks, name).using(queue_name=self.name, **options)
+
+    def worker(self, *options, **settings):
+        self.configure(f"django/default/{self.name}/+", retry_backoff_ms=10, **settings)
+        return self.program("-m", "django", "blipmq_worker", "--queue", self.name, *options)
+
+    def test_tasks_run_by_priority_and_not_before_their_time(self):
+        results = [self.task("add", priority=each).enqueue(each, b=0) for each in (-100, 1, 0, 55, 2)]
+        later = self.task("add", run_after=timezone.now() + timedelta(hours=1), priority=100).enqueue(0, 0)
+        worker = self.worker()
+        results.sort(key=lambda result: finished(result).started_at)
+        self.assertEqual([result.return_value for result in results], [55, 2, 1, 0, -100])
+        self.assertEqual(self.tasks.add.get_result(later.id), later)
+        self.assertEqual(finished(asyncio.run(self.task("add").aenqueue("Zo", "ë"))).return_value, "Zoë")
+        worker.process.terminate()
+        self.assertEqual(worker.process.wait(PATIENCE), 0)
+
+    def test_failures_are_retried_recorded_and_can_be_resent(self):
+        self.worker()
+        self.assertEqual(finished(self.task("flaky").enqueue(1)).return_value, 2)
+        result = finished(self.task("flaky").enqueue(2))
+        self.assertEqual((result.status, [each.exception_class for each in result.errors]), ("FAILED", 2 * [OSError]))
+        self.assertIn("in flaky", result.errors[0].traceback)
+        until(lambda: self.name in str(self.client.request("GET", path("dead-letters"))))
+        topic = f"django/default/{self.name}/0"
+        self.client.request("POST", path("topics", topic, "groups", "workers", "dead-letters", "resend"), {})
+        until(lambda: result.refresh() or result.status == "SUCCESSFUL")
+        self.assertEqual(result.return_value, 3)
+        for kind, error in {"object": TypeError, "nan": TypeError, "large": Reject}.items():
+            self.assertEqual(finished(self.task("odd").enqueue(kind)).errors[0].exception_class, error)
+
+    def test_a_task_fails_once_the_broker_gives_up_on_it(self):
+        self.worker("--timeout", "1", max_retries=0)
+        (error,) = finished(self.task("hang").enqueue()).errors
+        self.assertEqual(error.exception_class, JobFailed)
+        self.assertIn("timeout", error.traceback)
+
+    def test_a_message_cannot_name_a_function_that_is_not_a_task(self):
+        self.worker(max_retries=0)
+        queue = Queue(f"django/default/{self.name}", self.client, priorities=["0"])
+        with self.assertRaisesRegex(JobFailed, "os.getpid is not a task"):
+            queue.enqueue({"id": "x", "task": "os.getpid", "status": "READY"}).wait(PATIENCE)
+
+    def test_mistakes_get_clear_errors(self):
+        for result_id in (32 * "a", "it's", ""):
+            with self.assertRaises(TaskResultDoesNotExist):
+                self.tasks.add.get_result(result_id)
+        with self.assertRaisesRegex(ImproperlyConfigured, "URL.*ADDRESS"):
+            Backend("default", {"OPTIONS": {"URL": ""}})
+        with self.assertRaisesRegex(CommandError, "--queue"):
+            call_command("blipmq_worker")
+
+    def test_a_plain_worker_can_import_models(self):
+        self.program("-m", "blipmq", "worker", "django_app").expect("working on")
+        self.assertEqual(Queue(self.name, self.client).enqueue(None, keep_result=True).result(PATIENCE), "User")
+
+    def test_the_example(self):
+        def manage(*arguments):
+            process = subprocess.Popen(
+                [sys.executable, HERE.parents[2] / "examples/django/manage.py", *arguments],
+                cwd=self.broker.folder.name,
+                env={**os.environ, "DJANGO_SETTINGS_MODULE": "shop.settings"},
+                stdout=subprocess.DEVNULL,
+            )
+            self.addCleanup(process.wait)
+            self.addCleanup(process.kill)
+            return process
+
+        def fetch(target, body=None):
+            with contextlib.suppress(URLError), opener.open(f"http://{address}/{target}", body) as response:
+                return json.load(response)
+
+        opener = build_opener(ProxyHandler({}))
+        reserved = self.enterContext(socket.socket())
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", 0))
+        address = f"127.0.0.1:{reserved.getsockname()[1]}"
+        self.assertEqual(manage("migrate").wait(PATIENCE), 0)
+        manage("runserver", "--noreload", address)
+        target = "tasks/" + until(lambda: fetch("users/guest", b""))["task"]
+        self.assertEqual(fetch(target), {"status": "READY", "value": None})
+        manage("blipmq_worker")
+        self.assertEqual(until(lambda: fetch(target)["value"]), "Welcome, guest!")
