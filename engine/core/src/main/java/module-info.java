@@ -13,6 +13,9 @@ module io.blipmq.core {
   exports io.blipmq.core.admin to
       io.blipmq.gateway,
       io.blipmq.server;
+  exports io.blipmq.core.attempt to
+      io.blipmq.gateway,
+      io.blipmq.server;
   exports io.blipmq.core.embedded to
       io.blipmq.junit,
       io.blipmq.server;

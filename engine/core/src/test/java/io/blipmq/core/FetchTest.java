@@ -11,7 +11,7 @@ import io.blipmq.core.access.Receipt;
 import io.blipmq.core.access.Receipts;
 import io.blipmq.core.access.Verdict;
 import io.blipmq.core.admin.LocalCaller;
-import io.blipmq.core.subscription.AttemptStore;
+import io.blipmq.core.attempt.AttemptStore;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

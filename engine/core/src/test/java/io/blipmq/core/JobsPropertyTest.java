@@ -6,7 +6,7 @@ import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.subscription.AttemptStore;
+import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.DeliverySink;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.WorkTracker;
-import io.blipmq.core.subscription.AttemptStore;
+import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.subscription.ConsumerState.Running;
 import io.blipmq.core.subscription.Worker;
 import java.time.Duration;

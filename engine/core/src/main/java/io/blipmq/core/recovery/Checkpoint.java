@@ -218,6 +218,7 @@ public final class Checkpoint extends Timeout {
     for (Subscription subscription :
         registry.locked(() -> List.copyOf(registry.subscriptions().all()))) {
       parts.add(log -> locked(() -> registry.subscriptions().checkpoint(subscription, log)));
+      parts.add(log -> writeSlice(subscription.checkpointAttempts(), log));
     }
     // Write the read marks of dead-letter topics again. Recovery ignores the settlements between a
     // topic's part and its group's part, because it does not know the group yet.
@@ -235,7 +236,7 @@ public final class Checkpoint extends Timeout {
     }
   }
 
-  /** Writes a slice of a table or of the deduplication ids, and queues the rest. */
+  /** Writes a slice of a table, of attempts or of the deduplication ids, and queues the rest. */
   private void writeSlice(Predicate<Consumer<LogRecord>> slices, Consumer<LogRecord> log) {
     if (slices.test(log)) {
       rest.add(next -> writeSlice(slices, next));

@@ -1,6 +1,7 @@
 package io.blipmq.core.recovery;
 
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.registry.SubscriptionRegistry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.subscription.Subscription;
@@ -37,6 +38,14 @@ public record EngineNeeds(
 
   @Override
   public Need need(int topic, int partition, long first, long last) {
+    if (topic == LogRecord.Publish.ERRORS) {
+      return subscriptions
+              .byId(partition)
+              .filter(group -> group.needsErrors(first, last))
+              .isPresent()
+          ? Need.REQUIRED
+          : Need.NONE;
+    }
     TopicEntry entry = topics.entry(topic);
     Need need =
         entry instanceof DormantTopic dormant

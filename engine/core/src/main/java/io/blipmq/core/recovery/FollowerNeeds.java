@@ -1,6 +1,7 @@
 package io.blipmq.core.recovery;
 
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogRecord;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -12,13 +13,17 @@ import java.util.function.Consumer;
  *
  * @param needs the needs of the records read so far
  * @param lastTopic the largest topic number in those records
+ * @param lastGroup the largest subscription number in those records
  * @param following whether the engine still follows; a leader also counts uncommitted changes
  */
-record FollowerNeeds(EngineNeeds needs, int lastTopic, BooleanSupplier following)
+record FollowerNeeds(EngineNeeds needs, int lastTopic, int lastGroup, BooleanSupplier following)
     implements LogNeeds {
   @Override
   public Need need(int topic, int partition, long first, long last) {
-    boolean unseen = topic > lastTopic && needs.topics().entry(topic) == null;
+    boolean unseen =
+        topic == LogRecord.Publish.ERRORS
+            ? partition > lastGroup
+            : topic > lastTopic && needs.topics().entry(topic) == null;
     Need need = unseen ? Need.REQUIRED : needs.need(topic, partition, first, last);
     return following.getAsBoolean() ? need : Need.REQUIRED;
   }

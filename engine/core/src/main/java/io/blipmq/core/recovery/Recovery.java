@@ -78,6 +78,10 @@ public final class Recovery implements MessageLog.Reader {
   public void read(LogRecord record, long bytes) {
     records++;
     switch (record) {
+      case LogRecord.Publish error when error.topic() == LogRecord.Publish.ERRORS ->
+          subscriptions
+              .byId(error.partition())
+              .ifPresent(group -> group.recoverErrors(error.firstOffset() + 1));
       case LogRecord.Publish publish -> publish(publish);
       case LogRecord.Delay delay -> delay(delay);
       case LogRecord.DelayedPositions ignored -> {}
@@ -115,7 +119,7 @@ public final class Recovery implements MessageLog.Reader {
       case LogRecord.CheckpointBegin begin -> begin(begin);
       case LogRecord.CheckpointEnd ignored -> {}
       case LogRecord.Applied ignored -> {}
-      case LogRecord.AttemptRows ignored -> {}
+      case LogRecord.AttemptRows rows -> attempts(rows);
       case LogRecord.PartitionState state ->
           topics
               .partition(state.topic(), state.partition())
@@ -152,7 +156,7 @@ public final class Recovery implements MessageLog.Reader {
     dedup.expire();
     rounds.next(topics, topic -> topic.tend(services.budget().pressure()));
     leftBytes = Math.min(leftBytes, services.budget().usedBytes());
-    return new FollowerNeeds(needs, topics.lastId(), () -> !finished);
+    return new FollowerNeeds(needs, topics.lastId(), subscriptions.lastId(), () -> !finished);
   }
 
   @Override
@@ -214,6 +218,14 @@ public final class Recovery implements MessageLog.Reader {
     Optional<Partition> partition = topics.partition(settle.topic(), settle.partition());
     if (subscription.isPresent() && partition.isPresent()) {
       subscription.get().recover(partition.get(), settle);
+    }
+  }
+
+  private void attempts(LogRecord.AttemptRows rows) {
+    Subscription group = subscriptions.byId(rows.subscription()).orElse(null);
+    if (group != null) {
+      group.recoverErrors(rows.nextError());
+      topics.partition(rows.topic(), rows.partition()).ifPresent(one -> group.recover(one, rows));
     }
   }
 

@@ -94,7 +94,7 @@ final class AckDeadlines extends Timeout {
       extended = Math.min(extended, lastReportNanos + Math.max(deadline, MIN_SILENCE_NANOS));
     }
     long due = Math.max(unacked.sinceNanos + deadline, extended);
-    Long asked = unacked.history == null ? null : unacked.history.extendedToNanos;
+    Long asked = unacked.extendedToNanos;
     return asked == null ? due : Math.max(due, asked);
   }
 

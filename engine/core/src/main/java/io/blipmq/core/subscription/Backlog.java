@@ -166,7 +166,9 @@ final class Backlog {
         continue;
       }
       if (ahead || message == null || cursor.taken.restore(walker.offset, message, deadline)) {
-        walker.offset++;
+        if (cursor.taken.isDeferred(walker.offset++)) {
+          continue;
+        }
         break;
       }
       QoS qos = message.qos().min(consumer.qos);
@@ -175,7 +177,7 @@ final class Backlog {
         if (cursor.taken.isFull()) {
           break;
         }
-        cursor.taken.park(new UnackedMessage(cursor, walker.offset++, message, deadline), key);
+        cursor.taken.park(walker.offset++, message, deadline, key);
         continue;
       }
       if (qos == QoS.AT_LEAST_ONCE && cursor.taken.isFull()) {
@@ -195,10 +197,7 @@ final class Backlog {
       walker.offset++;
       taken++;
     }
-    if (taken > 0) {
-      cursor.counters.delivered += taken;
-      cursor.brokerTopic().tally().delivered(taken);
-    }
+    cursor.countDelivered(taken);
     commit();
     return taken;
   }
@@ -261,6 +260,7 @@ final class Backlog {
     if (position < floor) {
       retire(floor);
     }
+    cursor.taken.retire(floor);
     SubscriptionSettings settings = subscription.settings();
     Chunk memory = chunk;
     if (settings.holdsPublishersBack() || memory == null) {

@@ -1,7 +1,6 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.timer.Timeout;
@@ -30,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * BacklogScheduler}) as soon as its page arrives.
  */
 final class BacklogReader extends Timeout implements MessageLog.PageListener {
-  private static final Logger LOG = Logger.of(BacklogReader.class);
+
   private static final int SMALLEST_PAGE = 16 << 10;
   private static final int SMALLEST_MERGED_PAGE = 1 << 10;
 
@@ -193,14 +192,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     }
     if (!failing) {
       failing = true;
-      LOG.error(
-          "event=backlog_unreadable topic={} partition={} subscription={} offset={}"
-              + " reason=\"{}\" retrying every second",
-          cursor.topic(),
-          partition.index(),
-          subscription.name(),
-          next,
-          reason.getMessage());
+      cursor.logUnreadable(next, reason);
     }
     subscription.services().timers().schedule(this, subscription.services().nanos() + RETRY_NANOS);
   }

@@ -7,13 +7,17 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.attempt.AttemptStore;
+import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.topic.Partition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -116,6 +120,12 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Why the consumer ended; null while it is active. Written under the lock. */
   volatile @Nullable BlipException ended;
+
+  /** The number by which positions remember this consumer; 0 until one does. */
+  private int number;
+
+  /** For each cursor, a lower bound for the positions that this consumer held last. */
+  private @Nullable Map<Cursor, Long> firstDeferred;
 
   private record Revocation(Cursor cursor, long offset) {
     /** The offset that reports the removal of the whole cursor. */
@@ -485,6 +495,34 @@ public final class ConsumerState implements AutoCloseable {
     ready.run();
   }
 
+  /**
+   * Notes that a message that this consumer held last has become a position; returns its number.
+   */
+  int deferred(Cursor cursor, long offset) {
+    if (firstDeferred == null) {
+      firstDeferred = new HashMap<>();
+      number = subscription.nextConsumerNumber();
+    }
+    firstDeferred.merge(cursor, offset, Math::min);
+    return number;
+  }
+
+  boolean heldLast(Attempts position) {
+    return number != 0 && position.lastConsumer == number;
+  }
+
+  /**
+   * Returns where a cumulative acknowledgement has to look for positions; the next begins later.
+   */
+  long takeFirstDeferred(Cursor cursor, long through) {
+    if (firstDeferred == null || !firstDeferred.containsKey(cursor)) {
+      return Long.MAX_VALUE;
+    }
+    long first = firstDeferred.get(cursor);
+    firstDeferred.put(cursor, Math.max(first, through));
+    return first;
+  }
+
   boolean mayTake(int bytes) {
     if (leaseOwner != null) {
       return leaseOwner.mayTake();
@@ -540,8 +578,8 @@ public final class ConsumerState implements AutoCloseable {
     for (UnackedMessage unacked : buffer) {
       unacked.attempt -= untouched ? 1 : 0;
       unacked.released = untouched;
-      unacked.cursor.taken.giveBackIfInFlight(unacked);
     }
+    buffer.forEach(unacked -> unacked.cursor.taken.giveBackIfInFlight(unacked));
   }
 
   /** Returns the in-flight messages to the subscription, after this consumer has ended. */
@@ -600,10 +638,10 @@ public final class ConsumerState implements AutoCloseable {
         && worker.isEmbedded()
         && subscription.countsLostWorkers()
         && (hasSuspect || !unacked.isSuspect())
-        && store.watches(unacked)) {
-      unacked.attempts().running = true;
+        && store.watches(unacked.history)) {
+      unacked.running = true;
       watched.incrementAndGet();
-      store.store(unacked, 0);
+      unacked.storeDelivery(null);
     }
   }
 
@@ -628,9 +666,7 @@ public final class ConsumerState implements AutoCloseable {
     if (unacked == beforeAtMostOnce) {
       beforeAtMostOnce = null;
     }
-    if (unacked.history != null) {
-      attemptOver(unacked, unacked.history);
-    }
+    attemptOver(unacked);
     if (leaseOwner != null) {
       leaseOwner.removed(unacked, byItself);
       return;
@@ -668,18 +704,23 @@ public final class ConsumerState implements AutoCloseable {
   /** Forgets a cursor whose topic is gone. */
   void cursorGone(Cursor cursor) {
     owed.remove(cursor);
+    if (firstDeferred != null) {
+      firstDeferred.remove(cursor);
+    }
     if (inFlight.reported && cursor.counters.delivered > 0) {
       revoke(cursor, Revocation.GONE);
     }
   }
 
-  private void attemptOver(UnackedMessage unacked, Attempts attempts) {
-    suspectLeft();
-    attempts.extendedToNanos = null;
-    if (attempts.running) {
-      attempts.running = false;
+  private void attemptOver(UnackedMessage unacked) {
+    if (unacked.history != null) {
+      suspectLeft();
+    }
+    unacked.extendedToNanos = null;
+    if (unacked.running) {
+      unacked.running = false;
       watched.decrementAndGet();
-      Objects.requireNonNull(subscription.attempts()).store(unacked, 0);
+      unacked.storeWait(0);
     }
   }
 

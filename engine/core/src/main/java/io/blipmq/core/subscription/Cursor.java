@@ -1,10 +1,14 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
+import io.blipmq.api.WhenFull;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.attempt.AttemptTable;
+import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.outcome.Outcomes;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
@@ -16,6 +20,7 @@ import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionReader;
 import io.blipmq.core.topic.ReadPosition;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +37,10 @@ public final class Cursor extends PartitionReader {
   final Subscription subscription;
   final Counters counters = new Counters();
   final UnackedMessages taken;
+
+  /** Null until an attempt or a delivery is stored. */
+  @Nullable AttemptTable attempts;
+
   private final Backlog backlog;
   private final Partition partition;
 
@@ -198,6 +207,52 @@ public final class Cursor extends PartitionReader {
     return deadLetters;
   }
 
+  /** Whether publishers wait or fail while this cursor is too far behind. */
+  boolean holdsPublishersBack() {
+    return subscription.settings().holdsPublishersBack()
+        || topic.options().whenFull() != WhenFull.EVICT_OLDEST;
+  }
+
+  /** Returns the table of attempts. The subscription must store attempts. */
+  AttemptTable requireAttempts() {
+    if (attempts == null) {
+      attempts =
+          new AttemptTable(
+              Objects.requireNonNull(subscription.attempts()),
+              topic.id(),
+              partitionIndex,
+              () -> subscription.changed(this));
+    }
+    return attempts;
+  }
+
+  @Nullable Attempts storedAttempts(long offset) {
+    return attempts == null ? null : attempts.get(offset);
+  }
+
+  void countDelivered(int messages) {
+    if (messages > 0) {
+      counters.delivered += messages;
+      topic.tally().delivered(messages);
+    }
+  }
+
+  void countAcknowledged(long messages) {
+    subscription.answered();
+    counters.acknowledged += messages;
+  }
+
+  void logUnreadable(long offset, BlipException reason) {
+    LOG.error(
+        "event=backlog_unreadable topic={} partition={} subscription={} offset={}"
+            + " reason=\"{}\" retrying every second",
+        topic(),
+        partitionIndex,
+        subscription.name(),
+        offset,
+        reason.getMessage());
+  }
+
   // ---- what has been settled
 
   /**
@@ -226,6 +281,9 @@ public final class Cursor extends PartitionReader {
   }
 
   private void markSettled(long from, long to) {
+    if (attempts != null) {
+      attempts.settled(from, to);
+    }
     if (subscription.named()) {
       partition.settled(from, to);
     }
@@ -267,7 +325,7 @@ public final class Cursor extends PartitionReader {
   }
 
   /** Whether this cursor belongs to the broker's group that tracks pending dead letters. */
-  private boolean isDeadLetterDesk() {
+  boolean isDeadLetterDesk() {
     return deadLetters && subscription.name().equals(DeadLetters.RESENDING);
   }
 
@@ -288,10 +346,7 @@ public final class Cursor extends PartitionReader {
     long end = Math.min(to, partition.visible());
     if (first < end && !settledOffsets.contains(first, end)) {
       count += settledOffsets.missing(first, end);
-      AttemptStore attempts = subscription.attempts();
-      if (attempts != null) {
-        attempts.discard(this, first, end);
-      }
+
       settleAhead(first, end, outcome);
     }
     return count;
@@ -496,6 +551,9 @@ public final class Cursor extends PartitionReader {
 
   /** Applies a settlement record from the journal. {@link #recovered} follows the last one. */
   void recover(LogRecord.Settle record) {
+    if (attempts != null) {
+      attempts.recover(record);
+    }
     start = placed ? record.floor() : Math.min(start, record.floor());
     long floor = Math.min(settledOffsets.floor(), record.floor());
     recoveredEnd = settledOffsets.recover(record);

@@ -4,14 +4,17 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
+import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -219,6 +222,18 @@ final class Cursors {
       ConsumerState.Disposition how) {
     return count
         - (cursor == null ? 0 : cursor.taken.dispose(consumer, from, from + count - 1, how));
+  }
+
+  /** Completes the recovery of attempts, once the cursors are at their positions. */
+  void loadAttempts(AttemptStore store) {
+    Map<String, Cursor> byName = new HashMap<>();
+    cursors.forEach(one -> byName.put(one.brokerTopic().id() + "/" + one.partitionIndex(), one));
+    store.load(name -> Optional.ofNullable(byName.get(name)).map(Cursor::requireAttempts));
+    for (Cursor cursor : cursors) {
+      if (cursor.attempts != null) {
+        cursor.attempts.recovered(cursor::isSettled);
+      }
+    }
   }
 
   void seek(StartPosition position) {

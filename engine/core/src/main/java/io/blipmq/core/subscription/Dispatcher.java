@@ -189,6 +189,7 @@ final class Dispatcher extends Timeout {
    * wakes it. Every change to a cursor's position or messages must end here.
    */
   void look(Cursor cursor) {
+    cursor.taken.readDeferred();
     if (merge != null) {
       merge.look(cursor);
       tellNext();

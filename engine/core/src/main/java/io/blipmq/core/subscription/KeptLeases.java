@@ -3,6 +3,10 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.internal.WorkTracker;
+import io.blipmq.core.attempt.AttemptStore;
+import io.blipmq.core.attempt.AttemptTable;
+import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState.Running;
@@ -31,10 +35,11 @@ import org.jspecify.annotations.Nullable;
  * owner with a new deadline, since no worker could extend one while the broker was down. A
  * connection is an owner too, and its worker takes its leases over when it subscribes again.
  *
- * <p>An entry stays when a message is given back without a failure, because a shutdown closes
+ * <p>An entry stays when a connection closes with the message in flight, because a shutdown closes
  * connections in just that way. At worst, a restart then delays that message by one deadline.
  *
- * <p>In any group, a client with a receipt can regain its lease if nobody else holds the message.
+ * <p>In any group, a client with a receipt can regain its lease if nobody else holds the message,
+ * and the receipt is not known to be used.
  */
 final class KeptLeases {
   private static final String CONNECTIONS = "workers from before the start";
@@ -80,22 +85,37 @@ final class KeptLeases {
     }
     LeaseOwner owner = consumer.leaseOwner;
     long extension = extensionNanos(unacked);
-    store.store(
-        unacked,
-        new AttemptStore.Holder(
+    var holder =
+        new Holder(
             owner == null ? CONNECTIONS : owner.leases.terms().peer(),
             owner == null ? name(consumer) : owner.name,
             TimeUnit.NANOSECONDS.toMillis(deadlineNanos(consumer)),
             extension <= 0
                 ? 0
-                : subscription.services().millis() + TimeUnit.NANOSECONDS.toMillis(extension)));
+                : subscription.services().millis() + TimeUnit.NANOSECONDS.toMillis(extension));
+    if (!unacked.storeDelivery(holder)) {
+      subscription.failureLog().leaseNotRecorded(unacked);
+    }
   }
 
   /** Records that no worker holds a message, because its delivery was cancelled. */
   void neverSent(UnackedMessage unacked) {
-    AttemptStore store = subscription.attempts();
-    if (store != null && !subscription.hasEnded()) {
-      store.store(unacked, 0);
+    if (!subscription.hasEnded()) {
+      unacked.storeWait(0);
+    }
+  }
+
+  /** Records that a recorded delivery has come back without a failure. */
+  void returned(UnackedMessage unacked) {
+    ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
+    AttemptTable table = unacked.cursor.attempts;
+    boolean mayStillRun =
+        subscription.hasEnded() || (consumer.ended != null && consumer.leaseOwner == null);
+    if (table != null && !mayStillRun && table.isHeld(unacked.offset)) {
+      if (consumer.leaseOwner != null) {
+        unacked.attempts().returnedBy(consumer.leaseOwner.name);
+      }
+      unacked.storeWait(0);
     }
   }
 
@@ -119,7 +139,7 @@ final class KeptLeases {
   }
 
   private long extensionNanos(UnackedMessage unacked) {
-    Long until = unacked.history == null ? null : unacked.history.extendedToNanos;
+    Long until = unacked.extendedToNanos;
     long nanos = until == null ? 0 : until - subscription.services().nanos();
     // A listener extends a waiting job until it starts. That must end with the connection, or a
     // worker that is gone after a restart would block the job's key for a month.
@@ -148,7 +168,7 @@ final class KeptLeases {
   }
 
   /** Returns the status of a lease that has not been restored yet, or null if it has expired. */
-  @Nullable MessageStatus status(AttemptStore.Holder holder, int attempt) {
+  @Nullable MessageStatus status(Holder holder, int attempt) {
     long now = subscription.services().nanos();
     long due = dueNanos(holder, now);
     return due <= now || !subscription.keepsLeases()
@@ -160,14 +180,21 @@ final class KeptLeases {
             Duration.ofNanos(due - now));
   }
 
-  private long dueNanos(AttemptStore.Holder holder, long now) {
+  private long dueNanos(Holder holder, long now) {
     long due = startNanos + TimeUnit.MILLISECONDS.toNanos(holder.deadlineMillis());
     long extension = holder.untilMillis() - subscription.services().millis();
     return extension > 0 ? Math.max(due, now + TimeUnit.MILLISECONDS.toNanos(extension)) : due;
   }
 
-  /** Leases a message to its former holder again; returns false if that lease has expired. */
-  boolean restore(UnackedMessage unacked, AttemptStore.Holder holder) {
+  /**
+   * Leases a message to its former holder again; returns false if it has none, or if that lease has
+   * expired.
+   */
+  boolean restore(UnackedMessage unacked) {
+    Holder holder = unacked.cursor.requireAttempts().holders().remove(unacked.offset);
+    if (holder == null) {
+      return false;
+    }
     long now = subscription.services().nanos();
     long due = dueNanos(holder, now);
     if (due <= now || !subscription.keepsLeases()) {
@@ -184,7 +211,7 @@ final class KeptLeases {
     deadlines.remove(unacked);
     unacked.sinceNanos = startNanos;
     unacked.ackDeadlineNanos = due;
-    unacked.attempts().extendedToNanos = due;
+    unacked.extendedToNanos = due;
     deadlines.add(unacked);
     return true;
   }
@@ -194,12 +221,17 @@ final class KeptLeases {
    * the cursor comes to it.
    */
   CompletableFuture<@Nullable Void> readAll() {
-    AttemptStore store = subscription.attempts();
-    if (unread && store != null) {
+    if (unread) {
       unread = false;
       Queue<Place> places = new ArrayDeque<>();
       for (Cursor cursor : subscription.cursors()) {
-        store.held(cursor).forEach(offset -> places.add(new Place(cursor, offset)));
+        if (cursor.attempts != null) {
+          cursor
+              .attempts
+              .holders()
+              .keySet()
+              .forEach(offset -> places.add(new Place(cursor, offset)));
+        }
       }
       allRead = new CompletableFuture<>();
       readNext(places);
@@ -268,7 +300,7 @@ final class KeptLeases {
         long due = lease.owner.consumer.inFlight.dueNanos(unacked);
         unacked.cursor.taken.transfer(unacked, consumer);
         unacked.started = true;
-        unacked.attempts().extendedToNanos = due;
+        unacked.extendedToNanos = due;
         extended(unacked);
         resumed.add(unacked.cursor.id());
       } else {
@@ -300,7 +332,7 @@ final class KeptLeases {
 
   /** Whether a message is unsettled and not in flight, and this owner was not its last holder. */
   private boolean isFree(@Nullable Cursor cursor, long offset, String owner) {
-    if (cursor == null || subscription.hasEnded()) {
+    if (cursor == null || subscription.hasEnded() || isUsed(cursor, offset, owner)) {
       return false;
     }
     UnackedMessage unacked = cursor.taken.findDelivered(offset);
@@ -310,6 +342,22 @@ final class KeptLeases {
     LeaseOwner last = unacked.consumer == null ? null : unacked.consumer.leaseOwner;
     return unacked.state != UnackedMessage.State.IN_FLIGHT
         && (last == null || !last.name.equals(owner));
+  }
+
+  /**
+   * Whether an owner from before the restart has already returned the message. Only the last such
+   * owner is stored, but no other can hold a message that has not been delivered since.
+   */
+  private boolean isUsed(Cursor cursor, long offset, String owner) {
+    Attempts row = cursor.storedAttempts(offset);
+    if (row == null || !row.wasReturned()) {
+      return false;
+    }
+    boolean undelivered =
+        subscription.keepsLeases()
+            ? !cursor.requireAttempts().isHeld(offset)
+            : row.waitMillis(subscription.services().clock()) > 0;
+    return row.wasReturnedBy(owner) || (undelivered && !row.overdue);
   }
 
   /** Reads one message from memory or from the journal; null if there is none at that offset. */

@@ -227,7 +227,10 @@ public final class Leases {
         if (cursor.hasMore()) {
           return Stall.READY;
         }
-        if (cursor.position() < cursor.partition().visible()) {
+        DeferredMessages deferred = cursor.taken.deferred();
+        if (deferred != null && deferred.isReading()) {
+          found = Stall.JOURNAL;
+        } else if (cursor.position() < cursor.partition().visible()) {
           if (!cursor.taken.isFull()) {
             found = Stall.JOURNAL;
           } else if (found == Stall.NONE && cursor.taken.isBeyondShare()) {
@@ -292,7 +295,10 @@ public final class Leases {
         boolean latest =
             unacked != null
                 && unacked.state != UnackedMessage.State.SETTLED
-                && unacked.attempt == lease.attempt();
+                && (unacked.state == UnackedMessage.State.DEFERRED
+                        ? lease.cursor.taken.deliveries(lease.offset())
+                        : unacked.attempt)
+                    == lease.attempt();
         done += latest ? dispose(lease, Disposition.ACCEPT) : 0;
       }
       return done;

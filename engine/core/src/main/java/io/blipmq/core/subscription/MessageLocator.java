@@ -1,9 +1,10 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.port.Outcome;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -22,24 +23,29 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
     if (cursor.isSettled(offset)) {
       return settled();
     }
+    if (cursor.taken.isDeferred(offset)) {
+      return deferred();
+    }
     if (message != null && !cursor.subscription.wants(cursor, message)) {
       return new MessageStatus.Passed(Outcome.FILTERED);
     }
     if (message != null && cursor.brokerTopic().isExpired(message)) {
       return new MessageStatus.Passed(Outcome.EXPIRED);
     }
-    AttemptStore store = cursor.subscription.attempts();
-    AttemptStore.Restored restored = store == null ? null : store.peek(cursor, offset);
-    if (restored != null && restored.holder() != null) {
+    Attempts restored = cursor.storedAttempts(offset);
+    if (restored != null) {
+      Holder holder = cursor.requireAttempts().holders().get(offset);
       MessageStatus held =
-          cursor.subscription.keptLeases().status(restored.holder(), restored.attempt());
+          holder == null
+              ? null
+              : cursor.subscription.keptLeases().status(holder, restored.deliveries);
       if (held != null) {
         return held;
       }
-    }
-    if (restored != null && restored.attempts().failures > 0) {
-      long left = restored.waitMillis(cursor.subscription.services().clock());
-      return new MessageStatus.Waiting(restored.attempt(), Duration.ofMillis(left));
+      if (restored.failures > 0) {
+        long left = restored.waitMillis(cursor.subscription.services().clock());
+        return new MessageStatus.Waiting(restored.deliveries, Duration.ofMillis(left));
+      }
     }
     long before = offset - cursor.position();
     return before == 0 ? new MessageStatus.Ready(0, false) : new MessageStatus.Unread(before);
@@ -61,25 +67,36 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
               left);
       case WAITING -> new MessageStatus.Waiting(unacked.attempt, left);
       case DEAD -> new MessageStatus.GivenUp(unacked.attempt);
-      case PENDING -> pending(unacked);
+      case PENDING -> pending(unacked.lane, unacked.attempt, unacked.history);
+      case DEFERRED -> deferred();
       case SETTLED -> settled();
     };
   }
 
-  private MessageStatus pending(UnackedMessage unacked) {
-    KeyLanes.Lane lane = unacked.lane;
-    if (lane != null) {
-      List<UnackedMessage> busy = cursor.taken.before(unacked.offset, lane);
-      if (!busy.isEmpty()) {
-        UnackedMessage first = busy.getFirst();
-        boolean delivered = first.state == UnackedMessage.State.IN_FLIGHT;
-        return new MessageStatus.BehindKey(
-            lane.key, first.offset, delivered ? peer(first.consumer) : "");
-      }
+  private MessageStatus deferred() {
+    Attempts row = cursor.storedAttempts(offset);
+    if (row != null
+        && row.slot >= 0
+        && !Objects.requireNonNull(cursor.taken.deferred()).retries().isDue(row)) {
+      long left = Math.max(0, row.dueNanos - cursor.subscription.services().nanos());
+      return new MessageStatus.Waiting(row.deliveries, Duration.ofNanos(left));
     }
-    Attempts history = unacked.history;
+    return pending(
+        message == null ? null : cursor.taken.lane(message), row == null ? 0 : row.deliveries, row);
+  }
+
+  private MessageStatus pending(
+      KeyLanes.@Nullable Lane lane, int deliveries, @Nullable Attempts history) {
+    if (lane != null && lane.firstOffset() < offset) {
+      UnackedMessage first = cursor.taken.findDelivered(lane.firstOffset());
+      String holder =
+          first != null && first.state == UnackedMessage.State.IN_FLIGHT
+              ? peer(first.consumer)
+              : "";
+      return new MessageStatus.BehindKey(lane.key, lane.firstOffset(), holder);
+    }
     return new MessageStatus.Ready(
-        unacked.attempt, history != null && history.failures + history.losses > 0);
+        deliveries, history != null && history.failures + history.losses > 0);
   }
 
   private static String peer(@Nullable ConsumerState consumer) {

@@ -1,8 +1,10 @@
 package io.blipmq.core.subscription;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +58,11 @@ final class OffsetMap {
     if (table.length > 1_024 && 16 * size < table.length) {
       resize(table.length / 4);
     }
+  }
+
+  /** Returns the entries, in no particular order. */
+  Stream<UnackedMessage> stream() {
+    return Arrays.stream(table).flatMap(Stream::ofNullable);
   }
 
   /** Returns a copy of the entries in an inclusive range, in offset order. */

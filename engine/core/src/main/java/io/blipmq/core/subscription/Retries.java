@@ -1,5 +1,6 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.core.waiting.RetrySchedule;
 import java.time.Duration;
 import java.util.List;
 
@@ -16,6 +17,13 @@ public record Retries(long messages, int maxFailures, Duration next) {
     int maxFailures = 0;
     long nextNanos = Long.MAX_VALUE;
     for (Cursor cursor : cursors) {
+      DeferredMessages deferred = cursor.taken.deferred();
+      if (deferred != null && deferred.retries().failed() > 0) {
+        RetrySchedule schedule = deferred.retries();
+        messages += schedule.failed();
+        maxFailures = Math.max(maxFailures, schedule.maxFailures());
+        nextNanos = Math.min(nextNanos, Math.max(0, schedule.nextNanos() - nowNanos));
+      }
       for (UnackedMessage unacked : cursor.taken.delivered()) {
         if (unacked.state == UnackedMessage.State.WAITING && unacked.failures() > 0) {
           messages++;

@@ -2,6 +2,7 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.port.MessageLog;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

@@ -9,6 +9,9 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
+import io.blipmq.core.attempt.AttemptStore;
+import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.attempt.Failure;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
@@ -25,7 +28,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 // style: one lock guards all of this state; its parts are already separate classes
@@ -71,6 +76,8 @@ public final class Subscription {
 
   /** How many messages of this poll were released unstarted earlier, and so already counted. */
   private int deliveredAgain;
+
+  private int lastConsumerNumber;
 
   private MessageFilter filter;
   private MessageFilter.@Nullable Mismatch mismatch;
@@ -160,8 +167,9 @@ public final class Subscription {
 
   /** Keeps the attempts of failed messages in a table, if this is a group with a journal. */
   public void storeAttemptsIn(Table table) {
-    lock.run(
-        () -> attempts = durable() && !pattern().isEmpty() ? new AttemptStore(this, table) : null);
+    lock.run(() ->
+        attempts =
+            durable() && !pattern().isEmpty() ? new AttemptStore(id(), table, services) : null);
   }
 
   @Nullable AttemptStore attempts() {
@@ -170,8 +178,8 @@ public final class Subscription {
 
   /** Forgets the attempts of a cursor that has moved or is gone, except during a shutdown. */
   void forgetAttempts(Cursor cursor) {
-    if (attempts != null && !isRecovering() && !(ended instanceof BlipException.ShuttingDown)) {
-      attempts.forget(cursor);
+    if (cursor.attempts != null && !(ended instanceof BlipException.ShuttingDown)) {
+      cursor.attempts.clear();
     }
   }
 
@@ -348,7 +356,7 @@ public final class Subscription {
   public boolean wasDelivered(Partition partition, long offset) {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
-      return cursor != null && cursor.taken.findDelivered(offset) != null;
+      return cursor != null && cursor.taken.deliveries(offset) >= 0;
     });
   }
 
@@ -429,6 +437,10 @@ public final class Subscription {
 
   void deliveredAgain() {
     deliveredAgain++;
+  }
+
+  int nextConsumerNumber() {
+    return ++lastConsumerNumber;
   }
 
   void stopWaiting(ConsumerState consumer) {
@@ -769,8 +781,10 @@ public final class Subscription {
           cursors.all().forEach(Cursor::recovered);
         }
         recorder.pause(reading);
-        if (!reading && attempts != null) {
-          attempts.load(cursors.all());
+        if (reading && attempts != null) {
+          attempts.recovering();
+        } else if (attempts != null) {
+          cursors.loadAttempts(attempts);
           keptLeases.started();
         }
         cursors.all().forEach(this::look);
@@ -781,6 +795,56 @@ public final class Subscription {
   /** Appends the settled offsets of each cursor to a checkpoint. */
   public void checkpoint(java.util.function.Consumer<LogRecord> log) {
     lock.run(() -> cursors.all().forEach(cursor -> log.accept(cursor.wholeRecord())));
+  }
+
+  /** Returns a writer of attempts for a checkpoint; see {@link AttemptStore#checkpoint}. */
+  public Predicate<java.util.function.Consumer<LogRecord>> checkpointAttempts() {
+    AttemptStore store = attempts;
+    if (store == null) {
+      return log -> false;
+    }
+    var slices =
+        lock.call(() ->
+            store.checkpoint(
+                cursors.all().stream().flatMap(one -> Stream.ofNullable(one.attempts)).toList()));
+    return log -> lock.call(() -> slices.test(log));
+  }
+
+  /** Applies a record of attempts from the journal. */
+  public void recover(Partition partition, LogRecord.AttemptRows rows) {
+    lock.run(() -> {
+      Cursor cursor = cursors.of(partition);
+      if (cursor != null && attempts != null) {
+        cursor.requireAttempts().recover(rows);
+      }
+    });
+  }
+
+  /** Notes that the journal has errors of this group up to just before an offset. */
+  public void recoverErrors(long end) {
+    lock.run(() -> {
+      if (attempts != null) {
+        attempts.errors().recover(end);
+      }
+    });
+  }
+
+  /** Returns whether the journal must keep any of this group's errors in an inclusive range. */
+  public boolean needsErrors(long first, long last) {
+    return lock.call(() -> attempts != null && attempts.errors().needs(first, last));
+  }
+
+  /** Reads how an unsettled message's last failed attempt ended. Completes on any thread. */
+  public CompletableFuture<Optional<Failure>> lastFailure(Partition partition, long offset) {
+    return lock.call(() -> {
+      Cursor cursor = cursors.of(partition);
+      if (cursor != null && cursor.attempts != null) {
+        return cursor.attempts.lastFailure(offset);
+      }
+      UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(offset);
+      return CompletableFuture.completedFuture(
+          Optional.ofNullable(unacked).map(one -> one.failure));
+    });
   }
 
   /** Returns whether the journal is still being read, so that positions are not final. */

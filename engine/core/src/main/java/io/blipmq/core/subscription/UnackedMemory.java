@@ -1,7 +1,10 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.attempt.Failure;
 import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.MemoryPressure;
 
 /**
  * Charges the memory of one cursor's unsettled messages, which stay alive after their chunk is
@@ -17,23 +20,69 @@ final class UnackedMemory {
   private static final int LANE_BYTES = 330;
 
   /** The most that a poll may take before other threads see the charge. */
-  private static final int MAX_DEFERRED_BYTES = 256 << 10;
+  private static final int MAX_UNCHARGED_BYTES = 256 << 10;
+
+  /** Entries keep payloads that they do not need yet up to this fraction of the memory limit. */
+  private static final int IDLE_DIVISOR = 32;
+
+  /** Positions cannot shrink any further, so they may take this many times a cursor's share. */
+  private static final int POSITION_SHARES = 4;
 
   private final Subscription subscription;
   private long heldBytes;
   private boolean beyondShare;
 
-  /** The bytes that the current poll has put into runs and not charged yet, and their limit. */
-  private int deferredBytes;
+  /** The memory of {@link DeferredMessages}, and of its retries, which their table charges. */
+  private long positionBytes;
 
-  private int deferrableBytes;
+  private long retryBytes;
+
+  /** The bytes that the current poll has put into runs and not charged yet, and their limit. */
+  private int unchargedBytes;
+
+  private int maxUnchargedBytes;
 
   UnackedMemory(Subscription subscription) {
     this.subscription = subscription;
   }
 
   long heldBytes() {
-    return heldBytes;
+    return heldBytes + positionBytes + retryBytes;
+  }
+
+  private long sharedBytes() {
+    return heldBytes + (positionBytes + retryBytes) / POSITION_SHARES;
+  }
+
+  /** Sets the memory of the cursor's positions. */
+  void chargePositions(long bytes, int retries) {
+    long more = bytes - positionBytes;
+    positionBytes = bytes;
+    retryBytes = (long) retries * Attempts.BYTES;
+    beyondShare |= !budget().takeShared(more, sharedBytes());
+  }
+
+  /** Returns whether messages that wait should leave their payloads in the journal. */
+  boolean isCrowded() {
+    long most = budget().limitBytes() / IDLE_DIVISOR;
+    return heldBytes > (budget().pressure() == MemoryPressure.NONE ? most : most / IDLE_DIVISOR);
+  }
+
+  /** Returns whether a position may become an entry. Positions must not keep each other waiting. */
+  boolean mayReadBack() {
+    return budget().isWithinShare(heldBytes);
+  }
+
+  /** Like {@link #mayReadBack}, for a position that no consumer needs yet. */
+  boolean mayReadAhead() {
+    return heldBytes < 2 * budget().limitBytes() / IDLE_DIVISOR && mayReadBack();
+  }
+
+  /** Keeps the last error of an entry in memory. */
+  void keepFailure(UnackedMessage unacked, Failure failure) {
+    release(unacked);
+    unacked.failure = failure;
+    charge(unacked);
   }
 
   /** Returns whether the cursor held more than its share of memory at the last check. */
@@ -44,19 +93,19 @@ final class UnackedMemory {
   /** Returns whether the cursor still holds more than its share of memory. */
   boolean isBeyondShare() {
     if (beyondShare) {
-      beyondShare = !budget().isWithinShare(heldBytes);
+      beyondShare = !budget().isWithinShare(sharedBytes());
     }
     return beyondShare;
   }
 
   void charge(UnackedMessage unacked) {
     if (!unacked.charged) {
-      chargeDeferred();
+      chargeRuns();
       unacked.charged = true;
       int overhead = overhead(unacked);
       heldBytes += overhead + unacked.message.memoryBytes();
       budget().hold(unacked.message);
-      beyondShare = !budget().takeShared(overhead, heldBytes);
+      beyondShare = !budget().takeShared(overhead, sharedBytes());
     }
   }
 
@@ -71,34 +120,34 @@ final class UnackedMemory {
   }
 
   /** Returns whether the current poll has deferred a charge. */
-  boolean isDeferring() {
-    return deferredBytes > 0;
+  boolean hasUnchargedRuns() {
+    return unchargedBytes > 0;
   }
 
-  /** Defers a message's charge until {@link #chargeDeferred}; false if it cannot join a run. */
-  boolean defer(Message message) {
+  /** Defers a message's charge until {@link #chargeRuns}; false if it cannot join a run. */
+  boolean addToRun(Message message) {
     if (MemoryBudget.isChargedOnce(message)) {
       return false;
     }
     int bytes = ENTRY_BYTES + message.memoryBytes();
-    if (deferredBytes + bytes > deferrableBytes) {
-      chargeDeferred();
-      long room = Math.min(MAX_DEFERRED_BYTES, budget().bytesUntilShort());
+    if (unchargedBytes + bytes > maxUnchargedBytes) {
+      chargeRuns();
+      long room = Math.min(MAX_UNCHARGED_BYTES, budget().bytesUntilShort());
       if (bytes > room) {
         return false;
       }
-      deferrableBytes = (int) room;
+      maxUnchargedBytes = (int) room;
     }
-    deferredBytes += bytes;
+    unchargedBytes += bytes;
     return true;
   }
 
-  void chargeDeferred() {
-    if (deferredBytes > 0) {
-      heldBytes += deferredBytes;
-      beyondShare = !budget().takeShared(deferredBytes, heldBytes);
-      deferredBytes = 0;
-      deferrableBytes = 0;
+  void chargeRuns() {
+    if (unchargedBytes > 0) {
+      heldBytes += unchargedBytes;
+      beyondShare = !budget().takeShared(unchargedBytes, sharedBytes());
+      unchargedBytes = 0;
+      maxUnchargedBytes = 0;
     }
   }
 
@@ -110,7 +159,11 @@ final class UnackedMemory {
   }
 
   private int overhead(UnackedMessage unacked) {
-    return ENTRY_BYTES + (subscription.laneKey(unacked.message) == null ? 0 : LANE_BYTES);
+    return ENTRY_BYTES
+        + (subscription.laneKey(unacked.message) == null ? 0 : LANE_BYTES)
+        + (unacked.failure == null
+            ? 0
+            : Attempts.BYTES + (int) MemoryBudget.textBytes(unacked.failure.detail()));
   }
 
   private MemoryBudget budget() {

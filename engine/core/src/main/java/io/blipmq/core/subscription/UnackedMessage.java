@@ -1,7 +1,12 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.attempt.AttemptTable;
+import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.attempt.Failure;
+import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.timer.Timeout;
+import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,8 +24,12 @@ final class UnackedMessage extends Timeout {
     PENDING,
     /** The message's dead letter is being stored. */
     DEAD,
+    /** The entry is no longer used: the message waits in {@link DeferredMessages}. */
+    DEFERRED,
     SETTLED
   }
+
+  static final Comparator<UnackedMessage> BY_OFFSET = (a, b) -> Long.compare(a.offset, b.offset);
 
   final Cursor cursor;
   final long offset;
@@ -46,11 +55,17 @@ final class UnackedMessage extends Timeout {
   /** When the message was delivered, or when its consumer started on it. */
   long sinceNanos;
 
-  /**
-   * The failure history. Null until an attempt fails, the deadline is extended, or the delivery is
-   * recorded in the journal.
-   */
+  /** Null until the message comes back from a consumer. */
   @Nullable Attempts history;
+
+  /** The last error, on a broker without a journal. */
+  @Nullable Failure failure;
+
+  /** The end of the extension that a consumer asked for, on the monotonic clock; null if none. */
+  @Nullable Long extendedToNanos;
+
+  /** Whether the journal says that an embedded consumer is running the message. */
+  boolean running;
 
   /** The consumer that holds the message, or held it last. */
   @Nullable ConsumerState consumer;
@@ -76,9 +91,36 @@ final class UnackedMessage extends Timeout {
 
   Attempts attempts() {
     if (history == null) {
-      history = new Attempts();
+      history = new Attempts(offset);
     }
     return history;
+  }
+
+  /** Returns the entry with the lower offset; null if both are null. */
+  static @Nullable UnackedMessage lower(@Nullable UnackedMessage a, @Nullable UnackedMessage b) {
+    return a == null || (b != null && b.offset < a.offset) ? b : a;
+  }
+
+  /** Continues a history from before a restart, or from the message's time as a position. */
+  void resume(Attempts row) {
+    history = row;
+    attempt = row.deliveries;
+    released = row.released;
+  }
+
+  /** Stores that nobody holds the message, and how long it waits, if its group stores attempts. */
+  void storeWait(long waitNanos) {
+    if (cursor.subscription.attempts() != null) {
+      attempts().deliveries = attempt;
+      cursor.requireAttempts().store(attempts(), waitNanos);
+    }
+  }
+
+  /** Records this delivery; see {@link AttemptTable#delivered}. */
+  boolean storeDelivery(@Nullable Holder holder) {
+    Attempts counts = history == null ? new Attempts(offset) : history;
+    counts.deliveries = attempt;
+    return cursor.requireAttempts().delivered(counts, holder);
   }
 
   int failures() {

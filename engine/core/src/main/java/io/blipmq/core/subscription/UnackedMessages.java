@@ -2,11 +2,12 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.attempt.Failure;
 import io.blipmq.core.port.Outcome;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -17,6 +18,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 // style: one state machine; splitting it would hide the order of its steps
@@ -27,15 +30,22 @@ import org.jspecify.annotations.Nullable;
  * pending entry is in {@code held} if the overflow policy kept it, in {@link KeyLanes} if it has a
  * key, and otherwise in {@code returned}. Pending entries go out lowest offset first. An entry that
  * is acknowledged while it is in {@code returned} stays there as settled, and is skipped. {@code
- * unsettled} has every entry that was ever delivered. Messages in {@link InFlightRuns} have no
- * entry yet, so a lookup that may concern them goes through {@link #expanded}.
+ * unsettled} has every entry that was ever delivered, and {@code undelivered} the others. Messages
+ * in {@link InFlightRuns} have no entry yet, so a lookup that may concern them goes through {@link
+ * #expanded}.
+ *
+ * <p>A message that waits long becomes a position in {@link DeferredMessages}, so the number of
+ * entries does not grow with the number of waiting messages.
  *
  * <p>An entry that was taken before the backlog reached it is also in {@code ahead}. If it comes
  * back, it is queued only once the backlog has reached it, so that it overtakes nothing.
  */
 final class UnackedMessages {
-  /** The maximum number of messages that may wait behind busy keys while others overtake them. */
+  /** How many entries wait behind busy keys. Further messages become positions, or stay unread. */
   private static final int MAX_PARKED = 4_096;
+
+  /** A message that waits at least this long for a retry becomes a position. */
+  private static final long LONG_WAIT_NANOS = 5_000_000_000L;
 
   /** A century: longer waits would overflow the monotonic clock. */
   private static final long MAX_WAIT_MILLIS = Duration.ofDays(36_500).toMillis();
@@ -43,15 +53,19 @@ final class UnackedMessages {
   private final Cursor cursor;
   private final Subscription subscription;
   private final OffsetMap unsettled = new OffsetMap();
+  private final OffsetMap undelivered = new OffsetMap();
   private final KeyLanes lanes;
   private final UnackedMemory memory;
+
+  /** Null until a message becomes a position. */
+  private @Nullable DeferredMessages deferred;
 
   /** How many messages are in the consumers' {@link InFlightRuns}. */
   private int inRuns;
 
   private final ArrayDeque<UnackedMessage> held = new ArrayDeque<>(1);
   private final PriorityQueue<UnackedMessage> returned =
-      new PriorityQueue<>(1, (a, b) -> Long.compare(a.offset, b.offset));
+      new PriorityQueue<>(1, UnackedMessage.BY_OFFSET);
 
   /** The entries that were taken ahead of the backlog's position; null while there are none. */
   private @Nullable NavigableMap<Long, UnackedMessage> ahead;
@@ -67,11 +81,11 @@ final class UnackedMessages {
 
   /** Puts a message in flight that the backlog has just delivered. {@link #pollEnded} follows. */
   void deliveredFirst(long offset, Message message, long deadlineNanos, ConsumerState consumer) {
-    boolean samePoll = memory.isDeferring();
+    boolean samePoll = memory.hasUnchargedRuns();
     if (deadlineNanos == 0
         && subscription.laneKey(message) == null
         && (samePoll || consumer.takesRuns())
-        && memory.defer(message)) {
+        && memory.addToRun(message)) {
       consumer.runs.add(cursor, offset, message, samePoll);
       inRuns++;
     } else {
@@ -80,14 +94,13 @@ final class UnackedMessages {
   }
 
   void pollEnded() {
-    memory.chargeDeferred();
+    memory.chargeRuns();
   }
 
   /** Settles messages that were acknowledged in {@link InFlightRuns}. The end is exclusive. */
   void runAccepted(long from, long to, long messageBytes) {
     inRuns -= (int) (to - from);
-    subscription.answered();
-    cursor.counters.acknowledged += to - from;
+    cursor.countAcknowledged(to - from);
     memory.releaseRun(to - from, messageBytes);
     cursor.end(from, to, Outcome.ACKNOWLEDGED);
     resumeIfFull();
@@ -110,9 +123,14 @@ final class UnackedMessages {
 
   // ---- what is to be delivered
 
-  /** Returns whether an entry is pending that any consumer may take. */
+  /** Returns whether a poll may find an entry for any consumer. */
   boolean hasMore() {
-    return !returned.isEmpty() || !held.isEmpty() || lanes.hasFree();
+    return ready() > 0 || (deferred != null && deferred.justRead);
+  }
+
+  /** Returns how many entries any consumer may take, counting one for each key. */
+  int ready() {
+    return returned.size() + held.size() + lanes.free();
   }
 
   boolean hasOwned(ConsumerState consumer) {
@@ -130,7 +148,17 @@ final class UnackedMessages {
    * memory.
    */
   boolean isFull() {
-    return memory.isBeyondShare() || lanes.pending() >= MAX_PARKED;
+    return memory.isBeyondShare() || parkedWithinLimit() >= MAX_PARKED;
+  }
+
+  /** Returns how many of the messages behind busy keys count against {@link #MAX_PARKED}. */
+  private long parkedWithinLimit() {
+    long parked = lanes.pending() + (deferred == null ? 0 : deferred.parked());
+    // Publishers are held back by the cursor's position, which must not run away from the
+    // consumers.
+    return parked == 0 || !hasPositions() || cursor.holdsPublishersBack()
+        ? parked
+        : lanes.pendingAtMostOnce();
   }
 
   /** Whether the last {@link #isFull} was for lack of memory. */
@@ -139,31 +167,36 @@ final class UnackedMessages {
   }
 
   /** Queues a new message behind its busy key. */
-  void park(UnackedMessage unacked, String key) {
+  void park(long offset, Message message, long deadlineNanos, String key) {
+    KeyLanes.Lane lane = Objects.requireNonNull(lanes.find(key));
+    boolean far =
+        lane.waitsLong()
+            || lane.firstParked() < offset
+            || lanes.pending() >= subscription.services().environment().limit(MAX_PARKED);
+    if (mayDefer(message) && (far || memory.isCrowded())) {
+      requireDeferred().park(key, offset);
+    } else {
+      var unacked = new UnackedMessage(cursor, offset, message, deadlineNanos);
+      enterUndelivered(unacked);
+      lanes.add(unacked, key);
+    }
+  }
+
+  private void enterUndelivered(UnackedMessage unacked) {
+    undelivered.add(unacked);
     memory.charge(unacked);
-    lanes.add(unacked, key);
   }
 
   /** Queues a new message that the overflow policy keeps. */
   void hold(UnackedMessage unacked) {
-    memory.charge(unacked);
+    enterUndelivered(unacked);
     held.add(unacked);
   }
 
-  /** Returns the entry of an offset; null if it is settled or unread. */
+  /** Returns the entry of an offset; null if it is settled, unread or a position. */
   @Nullable UnackedMessage find(long offset) {
     UnackedMessage delivered = expanded().get(offset);
-    if (delivered != null) {
-      return delivered;
-    }
-    List<UnackedMessage> found = new ArrayList<>(1);
-    lanes.forEachPending(unacked -> {
-      if (unacked.offset == offset) {
-        found.add(unacked);
-      }
-    });
-    held.stream().filter(unacked -> unacked.offset == offset).forEach(found::add);
-    return found.isEmpty() ? null : found.getFirst();
+    return delivered == null ? undelivered.get(offset) : delivered;
   }
 
   /** Returns the unsettled entry of an offset if it has been delivered; otherwise null. */
@@ -171,16 +204,20 @@ final class UnackedMessages {
     return expanded().get(offset);
   }
 
-  /** Returns the entries of a lane that must be settled before an offset can be delivered. */
-  List<UnackedMessage> before(long offset, KeyLanes.Lane lane) {
-    List<UnackedMessage> before = new ArrayList<>(unsettled.between(Long.MIN_VALUE, offset - 1));
-    before.removeIf(unacked -> unacked.lane != lane);
-    before.addAll(
-        lane.pending.stream()
-            .filter(unacked -> !unacked.delivered && unacked.offset < offset)
-            .toList());
-    before.sort(Comparator.comparingLong(unacked -> unacked.offset));
-    return before;
+  /**
+   * Returns how often an unsettled message that the cursor has read was delivered; otherwise -1.
+   */
+  int deliveries(long offset) {
+    UnackedMessage unacked = findDelivered(offset);
+    if (unacked != null) {
+      return unacked.attempt;
+    }
+    Attempts row = deferred == null ? null : deferred.history(offset);
+    return row == null ? -1 : row.deliveries;
+  }
+
+  KeyLanes.@Nullable Lane lane(Message message) {
+    return lanes.find(subscription.laneKey(message));
   }
 
   /** Returns the unsettled entries that were delivered at least once. */
@@ -204,20 +241,24 @@ final class UnackedMessages {
     while (count < max) {
       UnackedMessage unacked = next(consumer);
       if (unacked == null) {
-        return count;
+        break;
       }
       if (!offer(unacked, consumer, sink)) {
         cursor.refused = true;
-        return count;
+        break;
       }
       count++;
+    }
+    if (deferred != null) {
+      deferred.justRead = false;
+      deferred.read();
     }
     return count;
   }
 
   private @Nullable UnackedMessage next(ConsumerState consumer) {
     while (true) {
-      UnackedMessage best = lower(returned.peek(), lanes.peek(consumer));
+      UnackedMessage best = UnackedMessage.lower(returned.peek(), lanes.peek(consumer));
       UnackedMessage kept = held.peekFirst();
       if (kept != null && (best == null || kept.offset < best.offset)) {
         String key = subscription.laneKey(kept.message);
@@ -252,11 +293,6 @@ final class UnackedMessages {
         : unacked.expired(subscription.services().nanos());
   }
 
-  private static @Nullable UnackedMessage lower(
-      @Nullable UnackedMessage a, @Nullable UnackedMessage b) {
-    return a == null || (b != null && b.offset < a.offset) ? b : a;
-  }
-
   private boolean offer(UnackedMessage unacked, ConsumerState consumer, DeliverySink sink) {
     QoS qos = unacked.message.qos().min(consumer.qos);
     boolean suspect =
@@ -276,8 +312,7 @@ final class UnackedMessages {
     if (unacked.released) {
       subscription.deliveredAgain();
     } else {
-      cursor.counters.delivered++;
-      cursor.brokerTopic().tally().delivered(1);
+      cursor.countDelivered(1);
     }
     if (unacked.attempt > 0 && !unacked.released) {
       cursor.counters.redelivered++;
@@ -304,6 +339,62 @@ final class UnackedMessages {
     }
   }
 
+  // ---- positions
+
+  /** Returns the positions; null if there have been none. */
+  @Nullable DeferredMessages deferred() {
+    return deferred;
+  }
+
+  private DeferredMessages requireDeferred() {
+    if (deferred == null) {
+      deferred = new DeferredMessages(cursor, lanes, memory);
+    }
+    return deferred;
+  }
+
+  /** Whether the journal keeps this cursor's unsettled messages, so that they can be read again. */
+  private boolean hasPositions() {
+    return subscription.attempts() != null && !cursor.isDeadLetterDesk();
+  }
+
+  boolean mayDefer(Message message) {
+    return message.qos() == QoS.AT_LEAST_ONCE && hasPositions();
+  }
+
+  boolean isDeferred(long offset) {
+    return deferred != null && deferred.positions().contains(offset);
+  }
+
+  /** Reads positions again, if consumers could use them. */
+  void readDeferred() {
+    if (deferred != null) {
+      deferred.read();
+    }
+  }
+
+  /** Makes a message pending that was a position. */
+  void readBack(UnackedMessage unacked, @Nullable Attempts row) {
+    enter(unacked, row);
+    queue(unacked);
+  }
+
+  private void enter(UnackedMessage unacked, @Nullable Attempts row) {
+    if (row == null) {
+      enterUndelivered(unacked);
+    } else {
+      unacked.resume(row);
+      enter(unacked);
+    }
+  }
+
+  /** Applies the retention to a long run of positions behind keys, as to the unread backlog. */
+  void retire(long floor) {
+    if (deferred != null && deferred.parked() + lanes.pending() > MAX_PARKED) {
+      deferred.retire(floor);
+    }
+  }
+
   // ---- deliveries ahead of the backlog's position
 
   /**
@@ -315,15 +406,28 @@ final class UnackedMessages {
   boolean takeAt(long offset, Message message, ConsumerState consumer, DeliverySink sink) {
     boolean unread = offset >= cursor.position();
     UnackedMessage unacked = unread ? unsettled.get(offset) : find(offset);
-    if (unacked == null
-        ? !unread || offset >= cursor.partition().visible() || cursor.settled().contains(offset)
-        : !isWaiting(unacked)) {
+    boolean position = isDeferred(offset);
+    boolean available =
+        unacked == null
+            ? position
+                || (unread
+                    && offset < cursor.partition().visible()
+                    && !cursor.settled().contains(offset))
+            : isWaiting(unacked);
+    if (!available) {
       return false;
     }
     if (cursor.brokerTopic().isExpired(message)) {
       cursor.countExpired();
       cursor.discard(offset, offset + 1, Outcome.EXPIRED);
       return false;
+    }
+    if (position) {
+      unacked = new UnackedMessage(cursor, offset, message, 0);
+      cursor.takenAhead(offset);
+      Attempts row = requireDeferred().history(offset);
+      requireDeferred().remove(offset);
+      enter(unacked, row);
     }
     if (unacked == null && !cursor.wants(offset, message)) {
       cursor.discard(offset, offset + 1, Outcome.FILTERED);
@@ -335,24 +439,24 @@ final class UnackedMessages {
       withdraw(unacked, false);
       unacked.lane = null;
     }
-    return unacked.state != UnackedMessage.State.IN_FLIGHT && offer(unacked, consumer, sink);
+    boolean taken =
+        unacked.state != UnackedMessage.State.IN_FLIGHT && offer(unacked, consumer, sink);
+    assert taken || !position : "a position was removed but not delivered: " + offset;
+    return taken;
   }
 
   /** Returns a message to its holder from before the restart, ahead of the backlog's position. */
   void restoreAhead(long offset, Message message) {
-    AttemptStore store = subscription.attempts();
-    if (offset >= cursor.position() && store != null && store.isRestored(cursor, offset)) {
+    if (offset >= cursor.position() && cursor.requireAttempts().holders().containsKey(offset)) {
       enterAhead(offset, message);
     }
   }
 
   private UnackedMessage enterAhead(long offset, Message message) {
     var unacked = new UnackedMessage(cursor, offset, message, 0);
-    AttemptStore store = subscription.attempts();
-    AttemptStore.Restored entry = store == null ? null : store.take(cursor, offset);
-    if (entry != null) {
-      unacked.attempt = entry.attempt();
-      unacked.history = entry.attempts();
+    Attempts row = cursor.storedAttempts(offset);
+    if (row != null) {
+      unacked.resume(row);
     }
     if (ahead == null) {
       ahead = new TreeMap<>();
@@ -360,8 +464,8 @@ final class UnackedMessages {
     ahead.put(offset, unacked);
     enter(unacked);
     cursor.takenAhead(offset);
-    if (entry != null && entry.holder() != null) {
-      subscription.keptLeases().restore(unacked, entry.holder());
+    if (row != null) {
+      subscription.keptLeases().restore(unacked);
     }
     return unacked;
   }
@@ -401,14 +505,8 @@ final class UnackedMessages {
     while (ahead != null && ahead.firstKey() < position) {
       UnackedMessage unacked = ahead.firstEntry().getValue();
       leaveAhead(unacked);
-      if (unacked.state != UnackedMessage.State.PENDING) {
-        continue;
-      }
-      String key = subscription.laneKey(unacked.message);
-      if (key == null) {
-        returned.add(unacked);
-      } else {
-        lanes.add(unacked, key);
+      if (unacked.state == UnackedMessage.State.PENDING) {
+        queue(unacked);
       }
     }
   }
@@ -448,6 +546,11 @@ final class UnackedMessages {
   }
 
   private void enter(UnackedMessage unacked) {
+    assert unsettled.get(unacked.offset) == null && !isDeferred(unacked.offset)
+        : "offset entered twice: " + unacked.offset;
+    if (undelivered.size() > 0) {
+      undelivered.remove(unacked.offset);
+    }
     unacked.delivered = true;
     unsettled.add(unacked);
     memory.charge(unacked);
@@ -460,23 +563,20 @@ final class UnackedMessages {
    * @return false if the journal knows nothing about it
    */
   boolean restore(long offset, Message message, long deadlineNanos) {
-    AttemptStore store = subscription.attempts();
-    AttemptStore.Restored entry = store == null ? null : store.take(cursor, offset);
-    if (entry == null) {
+    Attempts row = cursor.storedAttempts(offset);
+    if (row == null) {
       return false;
     }
     var unacked = new UnackedMessage(cursor, offset, message, deadlineNanos);
-    unacked.attempt = entry.attempt();
-    unacked.history = entry.attempts();
-    enter(unacked);
-    if (entry.holder() != null && subscription.keptLeases().restore(unacked, entry.holder())) {
+    enter(unacked, row);
+    if (subscription.keptLeases().restore(unacked)) {
       return true;
     }
     String key = subscription.laneKey(message);
     if (key != null) {
       lanes.await(unacked, key);
     }
-    long waitMillis = entry.waitMillis(subscription.services().clock());
+    long waitMillis = row.waitMillis(subscription.services().clock());
     unacked.state = UnackedMessage.State.WAITING;
     if (hasKilledTooMany(unacked)) {
       bury(unacked, DeadLetters.Cause.WORKER_LOST, "", null);
@@ -492,6 +592,19 @@ final class UnackedMessages {
 
   /** Applies an action to a consumer's deliveries in an inclusive range; returns their number. */
   int dispose(ConsumerState consumer, long from, long to, ConsumerState.Disposition disposition) {
+    int done = disposeEntries(consumer, from, to, disposition);
+    boolean all = done > 0 && done - 1 == to - from;
+    if (all
+        || deferred == null
+        || !(disposition instanceof ConsumerState.Disposition.Accept(boolean through))) {
+      return done;
+    }
+    long first = through ? consumer.takeFirstDeferred(cursor, to) : from;
+    return done + deferred.acceptLate(consumer, first, to, !through);
+  }
+
+  private int disposeEntries(
+      ConsumerState consumer, long from, long to, ConsumerState.Disposition disposition) {
     boolean oneEntry = from == to && unsettled.get(from) != null;
     int done = oneEntry ? 0 : consumer.runs.dispose(cursor, from, to, disposition);
     if (unsettled.size() == 0 || (done > 0 && done - 1 == to - from)) {
@@ -512,7 +625,10 @@ final class UnackedMessages {
 
   private boolean dispose(
       UnackedMessage unacked, ConsumerState consumer, ConsumerState.Disposition disposition) {
-    boolean own = unacked.consumer == consumer;
+    boolean own =
+        unacked.consumer == null
+            ? unacked.history != null && consumer.heldLast(unacked.history)
+            : unacked.consumer == consumer;
     if (!own || unacked.state != UnackedMessage.State.IN_FLIGHT) {
       return disposition instanceof ConsumerState.Disposition.Accept accept
           && (own || !accept.through())
@@ -539,8 +655,8 @@ final class UnackedMessages {
         bury(unacked, DeadLetters.Cause.REJECTED, reject.reason(), consumer);
       }
       case ConsumerState.Disposition.Start start -> {
-        if (start.endsExtension() && unacked.history != null) {
-          unacked.history.extendedToNanos = null;
+        if (start.endsExtension()) {
+          unacked.extendedToNanos = null;
         }
         unacked.started = true;
         unacked.sinceNanos = subscription.services().nanos();
@@ -550,8 +666,8 @@ final class UnackedMessages {
         long wanted =
             subscription.services().nanos()
                 + TimeUnit.MILLISECONDS.toNanos(Math.min(extend.millis(), MAX_WAIT_MILLIS));
-        Long before = unacked.attempts().extendedToNanos;
-        unacked.attempts().extendedToNanos = before == null ? wanted : Math.max(before, wanted);
+        Long before = unacked.extendedToNanos;
+        unacked.extendedToNanos = before == null ? wanted : Math.max(before, wanted);
         unacked.started = true;
         subscription.keptLeases().extended(unacked);
       }
@@ -560,16 +676,17 @@ final class UnackedMessages {
   }
 
   private void accept(UnackedMessage unacked) {
-    subscription.answered();
+    cursor.countAcknowledged(1);
     withdraw(unacked, true);
-    cursor.counters.acknowledged++;
     settle(unacked, Outcome.ACKNOWLEDGED);
   }
 
   /** Acknowledges a message whose deadline has passed, if no consumer has it; false otherwise. */
   boolean acceptLate(long offset) {
     UnackedMessage unacked = unsettled.get(offset);
-    return unacked != null && acceptLate(unacked, false);
+    return unacked == null
+        ? deferred != null && deferred.acceptLate(null, offset, offset, true) > 0
+        : acceptLate(unacked, false);
   }
 
   private boolean acceptLate(UnackedMessage unacked, boolean byLastConsumer) {
@@ -610,7 +727,7 @@ final class UnackedMessages {
           lanes.leave(unacked, false);
         }
       }
-      case DEAD, SETTLED -> {}
+      case DEAD, DEFERRED, SETTLED -> {}
     }
   }
 
@@ -623,7 +740,7 @@ final class UnackedMessages {
 
   private void waitOver(UnackedMessage unacked) {
     if (unacked.lane != null) {
-      lanes.waitOver(unacked);
+      lanes.waitOver(unacked.lane, unacked.offset);
     }
   }
 
@@ -633,17 +750,19 @@ final class UnackedMessages {
       return;
     }
     rewind(unacked);
+    giveBack(unacked);
+  }
+
+  private void giveBack(UnackedMessage unacked) {
     leaveFlight(unacked, false, false);
+    subscription.keptLeases().returned(unacked);
     makePending(unacked);
   }
 
   /** Takes back the later messages of this entry's key that are in flight. */
   private void rewind(UnackedMessage unacked) {
     if (unacked.lane != null) {
-      for (UnackedMessage behind : lanes.rewind(unacked)) {
-        leaveFlight(behind, false, false);
-        makePending(behind);
-      }
+      lanes.rewind(unacked).forEach(this::giveBack);
     }
   }
 
@@ -681,14 +800,25 @@ final class UnackedMessages {
       return;
     }
     long delay = delayNanos < 0 ? subscription.backoffNanos(attempts.failures) : delayNanos;
-    AttemptStore store = subscription.attempts();
-    if (store != null) {
-      store.store(unacked, delay);
+    if (cause == DeadLetters.Cause.FAILED && consumer.leaseOwner != null) {
+      attempts.returnedBy(consumer.leaseOwner.name);
     }
+    keepFailure(unacked, cause, detail);
+    unacked.storeWait(delay);
     if (delay > 0) {
       waitFor(unacked, delay);
     } else {
       backoffOver(unacked);
+    }
+  }
+
+  private void keepFailure(UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
+    var failure =
+        new Failure(cause.text(), cause.detail(detail, unacked), subscription.services().millis());
+    if (subscription.attempts() != null) {
+      cursor.requireAttempts().failed(unacked.attempts(), failure);
+    } else if (subscription.named()) {
+      memory.keepFailure(unacked, failure);
     }
   }
 
@@ -701,7 +831,14 @@ final class UnackedMessages {
   private void waitFor(UnackedMessage unacked, long delayNanos) {
     unacked.state = UnackedMessage.State.WAITING;
     unacked.ackDeadlineNanos = subscription.services().nanos() + delayNanos;
-    subscription.services().timers().schedule(unacked, unacked.ackDeadlineNanos);
+    boolean readable =
+        mayDefer(unacked.message) && !isAhead(unacked.offset) && !cursor.isSettled(unacked.offset);
+    if (readable && (delayNanos >= LONG_WAIT_NANOS || memory.isCrowded())) {
+      requireDeferred().schedule(unacked, unacked.ackDeadlineNanos);
+      resumeIfFull();
+    } else {
+      subscription.services().timers().schedule(unacked, unacked.ackDeadlineNanos);
+    }
   }
 
   /** Returns whether a purge covers the entry, so that it must not be redelivered. */
@@ -717,12 +854,25 @@ final class UnackedMessages {
     unacked.state = UnackedMessage.State.PENDING;
     if (isAhead(unacked.offset)) {
       unacked.lane = null;
-    } else if (unacked.lane != null) {
-      lanes.add(unacked, unacked.lane.key);
     } else {
-      returned.add(unacked);
+      queue(unacked);
     }
     subscription.look(cursor);
+  }
+
+  /** Queues a pending entry; behind a key that waits long, it becomes a position. */
+  private void queue(UnackedMessage unacked) {
+    String key = subscription.laneKey(unacked.message);
+    if (key == null) {
+      returned.add(unacked);
+      return;
+    }
+    lanes.add(unacked, key);
+    if (Objects.requireNonNull(unacked.lane).waitsLong()
+        && mayDefer(unacked.message)
+        && !cursor.isSettled(unacked.offset)) {
+      requireDeferred().park(unacked);
+    }
   }
 
   /** Makes an entry pending after its backoff, unless it has been settled meanwhile. */
@@ -733,15 +883,17 @@ final class UnackedMessages {
     }
   }
 
-  private void settle(UnackedMessage unacked, Outcome outcome) {
-    if (unacked.delivered) {
-      unsettled.remove(unacked.offset);
-    }
-    if (unacked.history != null && unacked.history.stored) {
-      Objects.requireNonNull(subscription.attempts()).settled(cursor, unacked.offset);
-    }
+  /** Removes an entry that is in no queue, and releases its memory. */
+  void forget(UnackedMessage unacked, UnackedMessage.State state) {
+    OffsetMap entries = unacked.delivered ? unsettled : undelivered;
+    assert entries.get(unacked.offset) == unacked : "entry removed twice: " + unacked.offset;
+    entries.remove(unacked.offset);
     memory.release(unacked);
-    unacked.state = UnackedMessage.State.SETTLED;
+    unacked.state = state;
+  }
+
+  private void settle(UnackedMessage unacked, Outcome outcome) {
+    forget(unacked, UnackedMessage.State.SETTLED);
     if (leaveAhead(unacked)) {
       cursor.settleAhead(unacked.offset, unacked.offset + 1, outcome);
     } else {
@@ -755,19 +907,25 @@ final class UnackedMessages {
 
   /** Checks the cursor again after a settlement, if {@link #isFull} may have stopped it. */
   private void resumeIfFull() {
-    if (memory.wasBeyondShare() || lanes.pending() > 0) {
+    if (memory.wasBeyondShare()
+        || lanes.pending() > 0
+        || (deferred != null && deferred.positions().size() > 0)) {
       subscription.look(cursor);
     }
   }
 
-  /** Makes all delivered entries pending at once, without counting a failed attempt. */
+  /** Makes all delivered messages pending at once, without counting a failed attempt. */
   void takeBack() {
     for (UnackedMessage unacked : delivered()) {
-      if (unacked.state == UnackedMessage.State.IN_FLIGHT
-          || unacked.state == UnackedMessage.State.WAITING) {
+      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
+        giveBack(unacked);
+      } else if (unacked.state == UnackedMessage.State.WAITING) {
         withdraw(unacked, false);
         makePending(unacked);
       }
+    }
+    if (deferred != null) {
+      deferred.advance(Long.MAX_VALUE);
     }
   }
 
@@ -787,15 +945,12 @@ final class UnackedMessages {
     while (!held.isEmpty() && held.getFirst().offset < offset) {
       settle(held.removeFirst(), outcome);
     }
-    List<UnackedMessage> parked = new ArrayList<>();
-    lanes.forEachPending(unacked -> {
-      if (unacked.offset < offset) {
-        parked.add(unacked);
-      }
-    });
-    for (UnackedMessage unacked : parked) {
+    for (UnackedMessage unacked : undelivered.between(Long.MIN_VALUE, offset - 1)) {
       lanes.leave(unacked, false);
       settle(unacked, outcome);
+    }
+    if (deferred != null) {
+      deferred.end(0, offset, outcome);
     }
   }
 
@@ -803,7 +958,7 @@ final class UnackedMessages {
    * Settles a range, whoever holds its entries; returns how many there were. The end is exclusive.
    */
   long discard(long from, long to, Outcome outcome) {
-    long count = 0;
+    long count = deferred == null ? 0 : deferred.end(from, to, outcome);
     List<UnackedMessage> found = new ArrayList<>();
     for (long offset = from; offset < Math.min(to, cursor.position()); offset++) {
       Optional.ofNullable(find(offset)).ifPresent(found::add);
@@ -824,13 +979,13 @@ final class UnackedMessages {
     return count;
   }
 
-  /** The first offset that is not settled; {@code Long.MAX_VALUE} if there is none. */
+  /** The first offset of an entry; {@code Long.MAX_VALUE} if there is none. */
   long firstOffset() {
-    long first = held.isEmpty() ? Long.MAX_VALUE : held.getFirst().offset;
-    for (UnackedMessage unacked : expanded().between(Long.MIN_VALUE, first)) {
-      first = Math.min(first, unacked.offset);
-    }
-    return Math.min(first, lanes.firstPending());
+    return all().mapToLong(unacked -> unacked.offset).min().orElse(Long.MAX_VALUE);
+  }
+
+  private Stream<UnackedMessage> all() {
+    return Stream.concat(expanded().stream(), undelivered.stream());
   }
 
   // ---- dead letters
@@ -891,12 +1046,13 @@ final class UnackedMessages {
       } else {
         subscription.services().timers().cancel(unacked);
       }
-      unacked.state = UnackedMessage.State.SETTLED;
-      unsettled.remove(unacked.offset);
-      memory.release(unacked);
+      forget(unacked, UnackedMessage.State.SETTLED);
     }
-    lanes.forEachPending(memory::release);
-    held.forEach(memory::release);
+    all().toList().forEach(unacked -> forget(unacked, UnackedMessage.State.SETTLED));
+    if (deferred != null) {
+      deferred.close();
+      deferred = null;
+    }
     lanes.clear();
     returned.clear();
     ahead = null;
@@ -916,20 +1072,25 @@ final class UnackedMessages {
         offsets.add(unacked.offset);
       }
     }
-    held.forEach(unacked -> offsets.add(unacked.offset));
-    lanes.forEachPending(unacked -> offsets.add(unacked.offset));
+    undelivered.stream().forEach(unacked -> offsets.add(unacked.offset));
     return offsets.subSet(from, to);
   }
 
   /** Returns the number of messages. */
   long count() {
-    return held.size() + unsettled.size() + inRuns + lanes.neverDelivered();
+    return (deferred == null ? 0 : deferred.positions().size())
+        + undelivered.size()
+        + unsettled.size()
+        + inRuns;
   }
 
   /** Returns the oldest message's creation time, in milliseconds since 1970; 0 if none. */
   long oldestCreatedMillis() {
-    List<UnackedMessage> all = new ArrayList<>(delivered());
-    all.addAll(held);
-    return all.stream().mapToLong(unacked -> unacked.message.createdMillis()).min().orElse(0);
+    long position = deferred == null ? 0 : deferred.oldestCreatedMillis();
+    return LongStream.concat(
+            all().mapToLong(one -> one.message.createdMillis()), LongStream.of(position))
+        .filter(created -> created != 0)
+        .min()
+        .orElse(0);
   }
 }

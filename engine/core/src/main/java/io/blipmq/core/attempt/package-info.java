@@ -1,0 +1,17 @@
+/**
+ * The attempts of unsettled messages, and their form in the journal.
+ *
+ * <pre>
+ *   AttemptStore (one a group) ──▶ AttemptTable (one a partition) ──▶ AttemptIndex ──▶ Attempts
+ *        │                              ├─ rows of numbers     messages that wait
+ *        │                              └─ DeliveryEntry       messages that a worker holds
+ *        └─ ErrorLog ──▶ Failure        the last error, read from the journal on demand
+ * </pre>
+ *
+ * <p>A subscription calls these classes under its lock. A message that succeeds at once appears
+ * nowhere here, unless its group records deliveries.
+ */
+@NullMarked
+package io.blipmq.core.attempt;
+
+import org.jspecify.annotations.NullMarked;
