@@ -2,10 +2,12 @@ package io.blipmq.api;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The id of a published message. It holds what is needed to find the message, so the broker keeps
@@ -13,7 +15,7 @@ import java.util.zip.CRC32C;
  *
  * <pre>
  *   0-17-TIME               partition 0, offset 17
- *   0-17-TIME-FINGERPRINT   the same, with a kept result
+ *   0-17-TIME-FINGERPRINT   the same, with a kept result or a generated deduplication id
  *   d-TIME-FINGERPRINT      a delayed message or a duplicate, which is confirmed without an offset
  *   0-17 or 0:17            a position as a person types it
  * </pre>
@@ -22,6 +24,18 @@ import java.util.zip.CRC32C;
  * one with the same offset, in a topic that was deleted and created again.
  */
 public final class JobId {
+  /** The header in which a resent job and its dead letters keep the job's first id. */
+  public static final String HEADER = "blip-job-id";
+
+  /**
+   * Begins a deduplication id that only makes a job's id unique; the broker does not remember it.
+   */
+  public static final String NONCE_PREFIX = Message.GENERATED_ID_PREFIX + "job-";
+
+  /** Only the broker can set this header, which marks a resent job. */
+  private static final String RESENT = "blip-only-for";
+
+  private static final String DEAD_LETTER = "blip-dead-topic";
   private static final int RADIX = 36;
   private static final Pattern FORM =
       Pattern.compile(
@@ -41,16 +55,39 @@ public final class JobId {
 
   /** Returns the id of a message that was confirmed or delivered with this position. */
   public static JobId of(Message message, int partition, long offset) {
+    Headers headers = message.headers();
+    String first = headers.getOrNull(HEADER);
+    if (first != null
+        && headers.getOrNull(RESENT) != null
+        && headers.getOrNull(DEAD_LETTER) == null) {
+      JobId id = parseOrNull(first);
+      if (id != null) {
+        return id;
+      }
+    }
     if (offset == Confirmation.UNKNOWN_OFFSET || message.isDelayed()) {
       return new JobId(
           0, Confirmation.UNKNOWN_OFFSET, message.createdMillis(), fingerprint(message));
     }
-    long fingerprint = KeptResults.isWanted(message) ? fingerprint(message) : 0;
+    // The priorities of a queue are topics, whose jobs can have the same offset and time.
+    String dedupId = headers.get(Message.DEDUP_ID).orElse("");
+    boolean generated = dedupId.startsWith(Message.GENERATED_ID_PREFIX);
+    long fingerprint = generated || KeptResults.isWanted(message) ? fingerprint(message) : 0;
     return new JobId(partition, offset, message.createdMillis(), fingerprint);
   }
 
   /** Parses an id; throws {@link BlipException.InvalidRequest} if it has no known form. */
   public static JobId parse(String text) {
+    JobId id = parseOrNull(text);
+    if (id == null) {
+      throw new BlipException.InvalidRequest(
+          "\"%.64s\" is not a message id; use the id that the publish returned, or PARTITION:OFFSET"
+              .formatted(text));
+    }
+    return id;
+  }
+
+  private static @Nullable JobId parseOrNull(String text) {
     Matcher parts = FORM.matcher(text.strip());
     try {
       if (parts.matches()) {
@@ -64,9 +101,7 @@ public final class JobId {
     } catch (NumberFormatException e) {
       // A number is too large, so no publish has returned this id.
     }
-    throw new BlipException.InvalidRequest(
-        "\"%.64s\" is not a message id; use the id that the publish returned, or PARTITION:OFFSET"
-            .formatted(text));
+    return null;
   }
 
   /** Returns a hash that a message shares with its duplicates, its resent copies and its result. */
@@ -76,6 +111,36 @@ public final class JobId {
     }
     String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
     return dedupId.isEmpty() ? hash(message.key().orElse(""), message.buffer()) : hash(dedupId);
+  }
+
+  /**
+   * Returns the fingerprint of a duplicate that differs from this message in whether it keeps its
+   * result; 0 if there can be no such duplicate.
+   */
+  public static long alias(Message message) {
+    String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
+    if (dedupId.isEmpty() || dedupId.startsWith(Message.GENERATED_ID_PREFIX)) {
+      return 0;
+    }
+    return hash(KeptResults.isWanted(message) ? dedupId : KeptResults.sharedToken(dedupId));
+  }
+
+  /** Removes the id of a job whose headers were passed on, and adds a nonce if the id needs one. */
+  static Message renewed(Message message) {
+    Headers headers = message.headers();
+    String dedupId = headers.get(Message.DEDUP_ID).orElse("");
+    boolean hasNonce = dedupId.startsWith(NONCE_PREFIX);
+    boolean needsNonce =
+        (hasNonce || dedupId.isEmpty()) && message.isDelayed() && !KeptResults.isWanted(message);
+    if (!hasNonce && !needsNonce && headers.getOrNull(HEADER) == null) {
+      return message;
+    }
+    headers = (hasNonce ? headers.without(Message.DEDUP_ID) : headers).without(HEADER);
+    if (needsNonce && headers.size() < Headers.MAX_COUNT) {
+      long nonce = UUID.randomUUID().getLeastSignificantBits();
+      headers = headers.with(Message.DEDUP_ID, NONCE_PREFIX + Long.toUnsignedString(nonce, RADIX));
+    }
+    return message.toBuilder().headers(headers).build();
   }
 
   static long hash(String text) {

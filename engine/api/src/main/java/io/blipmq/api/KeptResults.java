@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
@@ -30,8 +31,12 @@ public final class KeptResults {
     return message.headers().get(Message.KEEP_RESULT).filter("true"::equalsIgnoreCase).isPresent();
   }
 
-  /** Adds the headers for the reply to a message that asks for a kept result. */
-  public static Message addressed(String topic, Message message) {
+  /**
+   * Prepares a job for publishing. Adds the headers for the reply if it asks for a kept result, and
+   * makes the {@link JobId} of a delayed job unique.
+   */
+  public static Message addressed(String topic, Message job) {
+    Message message = JobId.renewed(job);
     if (!isWanted(message)) {
       return message;
     }
@@ -44,21 +49,37 @@ public final class KeptResults {
           "a message cannot have both %s and %s; a kept result is a reply to %s"
               .formatted(Message.KEEP_RESULT, Requester.RESPONSE_TOPIC, topic(topic)));
     }
-    // A repeated publish must lead to the result of the original.
     String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
-    UUID token =
-        dedupId.isEmpty()
-            ? UUID.randomUUID()
-            : UUID.nameUUIDFromBytes(dedupId.getBytes(StandardCharsets.UTF_8));
-    byte[] bytes =
-        ByteBuffer.allocate(2 * Long.BYTES)
-            .putLong(token.getMostSignificantBits())
-            .putLong(token.getLeastSignificantBits())
-            .array();
+    String token = dedupId.isEmpty() ? text(UUID.randomUUID()) : sharedToken(dedupId);
+    if (!dedupId.isEmpty() && !dedupId.startsWith(Message.GENERATED_ID_PREFIX)) {
+      token =
+          DatedToken.of(
+              JobId.hash(token),
+              message.createdMillis(),
+              UUID.randomUUID().getLeastSignificantBits());
+    }
     return message.toBuilder()
         .header(Requester.RESPONSE_TOPIC, topic(topic))
-        .header(Requester.CORRELATION_DATA, Base64.getEncoder().encodeToString(bytes))
+        .header(Requester.CORRELATION_DATA, token)
         .build();
+  }
+
+  /** Returns the token whose hash leads from a repeated publish to its original. */
+  static String sharedToken(String dedupId) {
+    return text(UUID.nameUUIDFromBytes(dedupId.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  private static String text(UUID token) {
+    ByteBuffer bytes =
+        ByteBuffer.allocate(2 * Long.BYTES)
+            .putLong(token.getMostSignificantBits())
+            .putLong(token.getLeastSignificantBits());
+    return Base64.getEncoder().encodeToString(bytes.array());
+  }
+
+  /** Returns the job's creation time, if the correlation data of a job or its result holds it. */
+  public static OptionalLong jobCreatedMillis(Message message) {
+    return DatedToken.createdMillis(message.headers().get(Requester.CORRELATION_DATA).orElse(""));
   }
 
   /** Returns the hash of the correlation data, which a job and its result share. */

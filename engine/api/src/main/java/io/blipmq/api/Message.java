@@ -31,7 +31,7 @@ public final class Message {
   public static final String KEEP_RESULT = "blip-keep-result";
 
   /** Marks the deduplication ids that the Python and Node packages generate for one publish. */
-  private static final String GENERATED_ID_PREFIX = "blip-auto-";
+  static final String GENERATED_ID_PREFIX = "blip-auto-";
 
   /** The memory overhead of a message without its payload, key and headers, in bytes. */
   private static final int OVERHEAD_BYTES = 96;

@@ -6,32 +6,29 @@ import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
+import io.blipmq.core.admin.JobSearch.Match;
 import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.explain.MessageFinder.Found;
 import io.blipmq.core.explain.MessageFinder.Kind;
-import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.registry.Registry;
-import io.blipmq.core.result.ResultTokens;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.MessageStatus;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.DelayedMessages;
 import io.blipmq.core.topic.Partition;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ObjLongConsumer;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Works out one job's status from what the broker stores anyway: the delayed messages, the groups'
- * positions, the dead letters and the replies. The answer therefore holds after a restart. For
+ * Reads one job's status from stored facts: the delayed messages, the groups' positions and
+ * outcomes, the dead letters and the replies. The answer therefore holds after a restart. For
  * threads that may wait for the log.
  *
  * @param located receives each position of the job before its state there is read
@@ -43,14 +40,6 @@ record JobLookup(
     String topic,
     JobId id,
     ObjLongConsumer<Partition> located) {
-  /** Clients set creation times, so a result can look this much older than its job. */
-  private static final long CLOCK_SKEW_MILLIS = 3_600_000;
-
-  /**
-   * Of two concurrent publishes with one deduplication id, the later one can become the original.
-   * This is the tolerance for that race.
-   */
-  private static final long RACE_MILLIS = 1_000;
 
   /** If groups are in different states, the job reports the one that comes first in this list. */
   private static final List<State> PRECEDENCE =
@@ -80,18 +69,18 @@ record JobLookup(
   private JobStatus atPosition(BrokerTopic jobs, String group) {
     if (id.partition() >= jobs.partitions().size()
         || id.offset() >= jobs.partitions().get(id.partition()).visible()) {
-      return unknown("the topic has no message at this position");
+      return missing(jobs, group, "the topic has no message at this position");
     }
     Partition partition = jobs.partitions().get(id.partition());
     Message message = MessageFinder.at(partition, id.offset()).map(Found::message).orElse(null);
-    if (message != null && id.createdMillis() != 0 && !hasTimeOfId(jobs, message)) {
-      return unknown("another message has taken this position");
+    if (message != null && !search().isAtPosition(jobs, message)) {
+      return missing(jobs, group, "another message has taken this position");
     }
     return stored(partition, id.offset(), message, group);
   }
 
-  private boolean hasTimeOfId(BrokerTopic jobs, Message message) {
-    return message.createdMillis() == id.createdMillis() || jobs.settings().brokerTimestamps();
+  private JobSearch search() {
+    return new JobSearch(registry, finder, id);
   }
 
   /**
@@ -99,49 +88,86 @@ record JobLookup(
    * removed from them only after it has become visible in the topic.
    */
   private JobStatus searched(BrokerTopic jobs, String group) {
-    long earliest = id.createdMillis() - registry.config().dedupWindow().toMillis() - RACE_MILLIS;
-    Predicate<Message> isOriginal =
-        message ->
-            !isResent(message)
-                && (hasTimeOfId(jobs, message)
-                    || (!message.headers().get(Message.DEDUP_ID).orElse("").isEmpty()
-                        && message.createdMillis() >= earliest
-                        && message.createdMillis() <= id.createdMillis() + RACE_MILLIS));
-    Optional<DelayedMessages.Waiting> delayed =
-        registry
-            .delayed()
-            .find(jobs, isOriginal.and(one -> JobId.fingerprint(one) == id.fingerprint()));
-    if (delayed.isPresent()) {
-      return JobStatus.of(State.SCHEDULED).withDue(Instant.ofEpochMilli(delayed.get().dueMillis()));
+    for (Kind kind : List.of(Kind.JOB, Kind.JOB_ALIAS)) {
+      for (Match match : Match.values()) {
+        if (match == Match.STAMPED && !jobs.settings().brokerTimestamps()) {
+          continue;
+        }
+        Optional<JobStatus> status =
+            registry
+                .delayed()
+                .find(jobs, one -> match != Match.STAMPED && search().isOriginal(one, match))
+                .map(one ->
+                    JobStatus.of(State.SCHEDULED).withDue(Instant.ofEpochMilli(one.dueMillis())))
+                .or(() ->
+                    search()
+                        .original(jobs, kind, match)
+                        .map(found ->
+                            stored(found.partition(), found.offset(), found.message(), group)));
+        if (status.isPresent()) {
+          return status.get();
+        }
+      }
     }
-    return newest(jobs, earliest, Kind.JOB, id.fingerprint(), isOriginal)
-        .map(found -> stored(found.partition(), found.offset(), found.message(), group))
-        .orElseGet(() -> withResult(unknown("it was cancelled, or is no longer stored"), null));
+    return missing(jobs, group, "it was cancelled, or is no longer stored");
+  }
+
+  /** Returns the status of a job whose original is gone. A resent copy or a result may be left. */
+  private JobStatus missing(BrokerTopic jobs, String group, String detail) {
+    Stream<JobStatus> copies =
+        search().groups(topic, group).stream()
+            .filter(one -> letters(one) != null)
+            .flatMap(one -> resent(one, jobs, id.text()).stream());
+    return withResult(slowest(copies).orElse(unknown(detail)), null);
+  }
+
+  private static Optional<JobStatus> slowest(Stream<JobStatus> statuses) {
+    return statuses.min(Comparator.comparingInt(one -> PRECEDENCE.indexOf(one.state())));
   }
 
   private JobStatus stored(
       Partition partition, long offset, @Nullable Message message, String group) {
     located.accept(partition, offset);
-    List<Subscription> groups =
-        registry.locked(() ->
-            registry.subscriptions().reading(topic).stream()
-                .filter(one -> one.named() && (group.isEmpty() || one.name().equals(group)))
-                .toList());
+    List<Subscription> groups = search().groups(topic, group);
     JobStatus status =
-        groups.stream()
-            .flatMap(one -> inGroup(one, partition, offset, message).stream())
-            .min(Comparator.comparingInt(one -> PRECEDENCE.indexOf(one.state())))
-            .orElseGet(() ->
-                message == null || partition.topic().isExpired(message)
-                    ? unknown("no group has received it, and it is no longer stored")
-                    : JobStatus.of(State.WAITING).withDetail("no group reads it yet"));
-    boolean wanted = message == null ? id.fingerprint() != 0 : KeptResults.isWanted(message);
-    return wanted ? withResult(status, message) : status;
+        slowest(
+                groups.stream()
+                    .flatMap(one -> inGroup(one, partition, offset, message, true).stream()))
+            .orElseGet(() -> withoutGroup(groups, partition, offset, message));
+    if (message == null) {
+      return withResult(status, null);
+    }
+    return KeptResults.isWanted(message)
+        ? withResult(status, new Found(partition, offset, message))
+        : status;
   }
 
-  /** Returns nothing if the message is not meant for the group. */
+  /** Returns the status of a job that none of the groups takes. */
+  private static JobStatus withoutGroup(
+      List<Subscription> groups, Partition partition, long offset, @Nullable Message message) {
+    // Without the message, a group reports only what it has recorded; its filter may still change.
+    List<MessageStatus> recorded =
+        groups.stream().flatMap(one -> one.status(partition, offset, null).stream()).toList();
+    if (recorded.contains(new MessageStatus.Passed(Outcome.FILTERED))
+        && recorded.stream().allMatch(MessageStatus.Passed.class::isInstance)) {
+      return JobStatus.of(State.DROPPED).withDetail("the group's filter has passed over it");
+    }
+    return message == null || partition.topic().isExpired(message)
+        ? unknown("no group has received it, and it is no longer stored")
+        : JobStatus.of(State.WAITING).withDetail("no group reads it yet");
+  }
+
+  /**
+   * Returns nothing if the message is not meant for the group.
+   *
+   * @param follow whether to look for a resent copy of a dead job
+   */
   private Optional<JobStatus> inGroup(
-      Subscription group, Partition partition, long offset, @Nullable Message message) {
+      Subscription group,
+      Partition partition,
+      long offset,
+      @Nullable Message message,
+      boolean follow) {
     return group
         .status(partition, offset, message)
         .filter(status ->
@@ -167,7 +193,7 @@ record JobLookup(
                   JobStatus.of(State.RUNNING).withAttempts(attempts);
               case MessageStatus.Acknowledged ignored -> JobStatus.of(State.DONE);
               case MessageStatus.Passed(Outcome reason) ->
-                  passed(group, partition, offset, message, reason);
+                  passed(group, partition, offset, message, reason, follow);
             });
   }
 
@@ -176,7 +202,8 @@ record JobLookup(
       Partition partition,
       long offset,
       @Nullable Message message,
-      Outcome why) {
+      Outcome why,
+      boolean follow) {
     JobStatus dropped = JobStatus.of(State.DROPPED);
     return switch (why) {
       case EXPIRED -> dropped.withDetail("its time to live ran out");
@@ -189,13 +216,13 @@ record JobLookup(
       case DISCARDED -> dropped.withDetail("a client deleted it");
       case ACKNOWLEDGED -> JobStatus.of(State.DONE);
       case REJECTED, RETRIES ->
-          dead(group, partition, offset)
+          dead(group, partition, offset, message, follow)
               .orElse(JobStatus.of(State.DEAD).withDetail("its dead letter is not stored"));
       case FORGOTTEN ->
-          dead(group, partition, offset)
+          dead(group, partition, offset, message, follow)
               .orElse(unknown("it has ended, but the broker no longer knows how"));
       case UNRECORDED ->
-          dead(group, partition, offset)
+          dead(group, partition, offset, message, follow)
               .orElseGet(() ->
                   message != null && !mayHaveFailed(group, partition, message)
                       ? JobStatus.of(State.DONE)
@@ -203,7 +230,7 @@ record JobLookup(
     };
   }
 
-  /** Returns whether a settled message can have failed without leaving a dead letter. */
+  /** Earlier releases recorded no outcomes. Returns whether a failure can have left no trace. */
   private boolean mayHaveFailed(Subscription group, Partition partition, Message message) {
     BrokerTopic letters = letters(group);
     return partition.topic().isExpired(message)
@@ -223,79 +250,90 @@ record JobLookup(
   }
 
   /** Derives the status from the message's dead letter, or from the copy if that was resent. */
-  private Optional<JobStatus> dead(Subscription group, Partition partition, long offset) {
-    BrokerTopic letters = letters(group);
-    if (letters == null) {
-      return Optional.empty();
+  private Optional<JobStatus> dead(
+      Subscription group,
+      Partition partition,
+      long offset,
+      @Nullable Message message,
+      boolean follow) {
+    BrokerTopic jobs = partition.topic();
+    // Dead letters outlast their topic, so an earlier topic's job can have had this position.
+    Found letter =
+        Optional.ofNullable(letters(group))
+            .flatMap(letters ->
+                finder.deadLetter(letters.partitions().getFirst(), partition.index(), offset))
+            .filter(found ->
+                message == null
+                    ? search().isAtPosition(jobs, found.message())
+                    : found.message().createdMillis() == message.createdMillis()
+                        || found.partition().topic().settings().brokerTimestamps())
+            .orElse(null);
+    if (letter == null) {
+      JobId own = message == null ? id : JobId.of(message, partition.index(), offset);
+      return follow ? resent(group, jobs, own.text()) : Optional.empty();
     }
-    return finder
-        .deadLetter(letters.partitions().getFirst(), partition.index(), offset)
-        .map(letter -> resent(group, partition, offset, letter).orElseGet(() -> dead(letter)));
+    if (!follow || DeadLetterQueue.isOpen(registry, letter.partition(), letter.offset())) {
+      return Optional.of(dead(group, letter));
+    }
+    return resent(group, jobs, DeadLetters.jobId(letter.message()))
+        .or(() ->
+            search()
+                .copyWithoutId(jobs, group.name(), letter.message())
+                .filter(
+                    copy -> copy.partition().index() != partition.index() || copy.offset() > offset)
+                .flatMap(copy -> ofCopy(group, copy, true)))
+        .or(() -> Optional.of(dead(group, letter)));
   }
 
-  private Optional<JobStatus> resent(
-      Subscription group, Partition origin, long offset, Found letter) {
-    if (DeadLetterQueue.isOpen(registry, letter.partition(), letter.offset())) {
-      return Optional.empty();
-    }
-    long died =
-        letter
-            .message()
-            .headers()
-            .get(DeadLetters.TIME)
-            .map(Instant::parse)
-            .map(Instant::toEpochMilli)
-            .orElse(0L);
-    Predicate<Message> isCopy =
-        copy ->
-            group.name().equals(copy.headers().getOrNull(LogRecord.Publish.ONLY_FOR))
-                && copy.createdMillis() >= died;
-    return newest(origin.topic(), died, Kind.JOB, JobId.fingerprint(letter.message()), isCopy)
-        .filter(copy -> copy.partition().index() != origin.index() || copy.offset() > offset)
-        .flatMap(copy -> {
-          located.accept(copy.partition(), copy.offset());
-          return inGroup(group, copy.partition(), copy.offset(), copy.message());
-        });
+  /** Returns the status of a job's last copy. All earlier copies are dead. */
+  private Optional<JobStatus> resent(Subscription group, BrokerTopic jobs, String jobId) {
+    return search().copies(jobs, group.name(), jobId).stream()
+        .sorted(Comparator.comparingLong(copy -> -copy.message().createdMillis()))
+        .flatMap(copy -> ofCopy(group, copy, false).stream())
+        .min(Comparator.comparing(status -> status.state() == State.DEAD));
+  }
+
+  private Optional<JobStatus> ofCopy(Subscription group, Found copy, boolean follow) {
+    located.accept(copy.partition(), copy.offset());
+    return inGroup(group, copy.partition(), copy.offset(), copy.message(), follow)
+        .or(() ->
+            Optional.of(
+                withoutGroup(List.of(group), copy.partition(), copy.offset(), copy.message())));
   }
 
   /**
-   * Returns a dead letter's status. The worker's error can quote the job, so it is shown only to
-   * callers who may read the job or its result.
+   * A worker's error can quote the job, so only callers who may read the job or its result see it.
    */
-  private JobStatus dead(Found letter) {
+  private boolean seesError(Subscription group) {
+    return caller.seesPayloads()
+        && Stream.of(
+                topic, DeadLetters.topic(topic, DeadLetters.owner(group)), KeptResults.topic(topic))
+            .anyMatch(caller::mayRead);
+  }
+
+  private JobStatus dead(Subscription group, Found letter) {
     Headers headers = letter.message().headers();
-    boolean seesError =
-        caller.seesPayloads()
-            && Stream.of(topic, letter.partition().topic().name(), KeptResults.topic(topic))
-                .anyMatch(caller::mayRead);
     return JobStatus.of(State.DEAD)
         .withAttempts(headers.get(DeadLetters.ATTEMPTS).map(Integer::parseInt).orElse(0))
         .withDetail(
             headers
                 .get(DeadLetters.DETAIL)
-                .filter(ignored -> seesError)
+                .filter(ignored -> seesError(group))
                 .or(() -> headers.get(DeadLetters.CAUSE))
                 .orElse(""));
   }
 
   /** A worker replies before it acknowledges, so a result also proves that a job is done. */
-  private JobStatus withResult(JobStatus status, @Nullable Message job) {
-    long fingerprint = job == null ? id.fingerprint() : JobId.fingerprint(job);
-    if (fingerprint == 0 || (status.state() != State.DONE && status.state() != State.UNKNOWN)) {
+  private JobStatus withResult(JobStatus status, @Nullable Found job) {
+    if ((job == null && id.fingerprint() == 0)
+        || (status.state() != State.DONE && status.state() != State.UNKNOWN)) {
       return status;
     }
     BrokerTopic results = registry.topics().find(KeptResults.topic(topic));
     if (results == null) {
       return status;
     }
-    long since = id.createdMillis() - CLOCK_SKEW_MILLIS;
-    Optional<Found> result =
-        newest(
-            results,
-            since,
-            Kind.RESULT,
-            fingerprint,
-            reply -> !results.isExpired(reply) && ResultTokens.answers(reply, job));
+    Optional<Found> result = search().result(results, job);
     if (result.isEmpty()) {
       return status;
     }
@@ -303,22 +341,6 @@ record JobLookup(
     return caller.mayRead(results.name()) && caller.seesPayloads()
         ? done.withResult(result.get().message())
         : done.withDetail("reading the result needs permission to subscribe to " + results.name());
-  }
-
-  private Optional<Found> newest(
-      BrokerTopic in, long sinceMillis, Kind kind, long hash, Predicate<Message> test) {
-    return in.partitions().stream()
-        .flatMap(partition -> {
-          long from = partition.placeAt(sinceMillis).offset();
-          // Times are indexed only within the history, but a backlog can be older.
-          from = from > partition.firstKept() ? from : 0;
-          return finder.newest(partition, from, kind, hash, test).stream();
-        })
-        .max(Comparator.comparingLong(found -> found.message().createdMillis()));
-  }
-
-  private static boolean isResent(Message message) {
-    return message.headers().getOrNull(LogRecord.Publish.ONLY_FOR) != null;
   }
 
   private static JobStatus unknown(String detail) {

@@ -8,6 +8,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.Publication;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,14 +20,21 @@ import org.jspecify.annotations.Nullable;
 public final class MessageFinder {
   /** What is hashed. */
   public enum Kind {
+    /** The fingerprint, or for a resent job the hash code of its id. */
     JOB,
+    JOB_ALIAS,
     RESULT,
     KEY,
     DEAD_LETTER;
 
     ToLongFunction<Message> hash() {
       return switch (this) {
-        case JOB -> JobId::fingerprint;
+        case JOB ->
+            job ->
+                resentId(job)
+                    .map(id -> (long) id.hashCode())
+                    .orElseGet(() -> JobId.fingerprint(job));
+        case JOB_ALIAS -> JobId::alias;
         case RESULT -> KeptResults::fingerprint;
         case KEY -> message -> Objects.hashCode(message.keyOrNull());
         case DEAD_LETTER ->
@@ -42,6 +50,13 @@ public final class MessageFinder {
 
   MessageFinder(EngineServices services) {
     this.index = new HashIndex(services.budget(), services::nanos);
+  }
+
+  /** Returns the id that a resent job has kept. */
+  public static Optional<String> resentId(Message job) {
+    return job.headers()
+        .get(Publication.ONLY_FOR)
+        .flatMap(group -> job.headers().get(JobId.HEADER));
   }
 
   /** Returns the message at an offset, if it is still stored. */
@@ -62,9 +77,15 @@ public final class MessageFinder {
   /** Returns the newest message from an offset on that has this hash and passes a test. */
   public Optional<Found> newest(
       Partition partition, long from, Kind kind, long hash, Predicate<Message> test) {
+    return newestFrom(partition, Math.max(from, partition.first()), kind, hash, test);
+  }
+
+  /** Like {@link #newest}, but also searches before the partition's history. */
+  public Optional<Found> newestFrom(
+      Partition partition, long from, Kind kind, long hash, Predicate<Message> test) {
     return index.search(
         partition,
-        Math.max(from, partition.first()),
+        from,
         kind,
         hash,
         offset ->

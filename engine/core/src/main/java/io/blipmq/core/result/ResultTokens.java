@@ -49,14 +49,24 @@ public final class ResultTokens {
         .build();
   }
 
-  /** A token is a name-based or a random UUID. */
+  /** Returns whether all jobs with the same deduplication id can have this message's token. */
+  public static boolean isShared(Message message) {
+    return uuidVersion(message) == 3;
+  }
+
+  /** A token is dated, or a name-based or random UUID. */
   private static boolean hasToken(Message message) {
+    int version = uuidVersion(message);
+    return version == 3 || version == 4 || KeptResults.jobCreatedMillis(message).isPresent();
+  }
+
+  private static int uuidVersion(Message message) {
     ByteBuffer bytes = correlation(message);
     if (bytes.remaining() != 2 * Long.BYTES) {
-      return false;
+      return 0;
     }
     UUID token = new UUID(bytes.getLong(), bytes.getLong());
-    return token.variant() == 2 && (token.version() == 3 || token.version() == 4);
+    return token.variant() == 2 ? token.version() : 0;
   }
 
   /** Returns the bytes that an MQTT worker receives and sends back. */

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Headers;
+import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Units;
@@ -125,7 +126,12 @@ public final class DeadLetters {
       UnackedMessage unacked, String group, Cause cause, String detail, Instant now) {
     Message message = unacked.message;
     Headers headers =
-        headers(message.headers(), REASON, cause.reason, TOPIC, unacked.cursor.topic());
+        headers(
+            message.headers().without(JobId.HEADER),
+            REASON,
+            cause.reason,
+            TOPIC,
+            unacked.cursor.topic());
     headers =
         headers(
             headers,
@@ -135,11 +141,16 @@ public final class DeadLetters {
             Long.toString(unacked.offset));
     headers = headers(headers, SUBSCRIPTION, group, ATTEMPTS, Integer.toString(unacked.attempt));
     headers = detail.isEmpty() ? headers : headers(headers, DETAIL, detail);
-    return message.toBuilder()
-        .headers(headers(headers, TIME, now.toString(), CAUSE, cause.text))
-        .ttlMillis(0)
-        .delayMillis(0)
-        .build();
+    headers = headers(headers, TIME, now.toString(), CAUSE, cause.text);
+    // Other ids follow from the letter's position headers.
+    if (message.isDelayed() || message.headers().getOrNull(Publication.ONLY_FOR) != null) {
+      headers =
+          headers(
+              headers,
+              JobId.HEADER,
+              JobId.of(message, unacked.cursor.partitionIndex(), unacked.offset).text());
+    }
+    return message.toBuilder().headers(headers).ttlMillis(0).delayMillis(0).build();
   }
 
   /**
@@ -154,9 +165,26 @@ public final class DeadLetters {
       }
     }
     return letter.toBuilder()
-        .headers(headers(headers, Publication.ONLY_FOR, group))
+        .headers(headers(headers, Publication.ONLY_FOR, group, JobId.HEADER, jobId(letter)))
         .createdMillis(nowMillis)
         .build();
+  }
+
+  /** Returns the id of a dead letter's job; empty if the letter lacks the headers for that. */
+  public static String jobId(Message letter) {
+    Headers headers = letter.headers();
+    try {
+      return headers
+          .get(JobId.HEADER)
+          .orElseGet(() ->
+              JobId.of(
+                      letter,
+                      Integer.parseInt(headers.get(PARTITION).orElse("")),
+                      Long.parseLong(headers.get(OFFSET).orElse("")))
+                  .text());
+    } catch (NumberFormatException e) {
+      return "";
+    }
   }
 
   private static Headers headers(Headers headers, String... pairs) {

@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import java.nio.ByteBuffer;
@@ -39,7 +40,12 @@ record DedupId(long high, long low) implements Comparable<DedupId> {
 
   private static @Nullable String text(Message message) {
     String text = message.headers().getOrNull(Message.DEDUP_ID);
-    return text == null || text.isEmpty() || message.qos() == QoS.AT_MOST_ONCE ? null : text;
+    return text == null
+            || text.isEmpty()
+            || text.startsWith(JobId.NONCE_PREFIX)
+            || message.qos() == QoS.AT_MOST_ONCE
+        ? null
+        : text;
   }
 
   private static DedupId hash(String text) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blipmq.api.Headers;
+import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.redis.resp.Arguments;
@@ -119,7 +120,10 @@ final class Fields {
 
   /** Writes a message as an array of names and values: its fields, its key and its headers. */
   static void write(Message message, RespWriter out) {
-    Headers headers = message.headers().without(Publication.ONLY_FOR);
+    Headers headers = message.headers().without(Publication.ONLY_FOR).without(JobId.HEADER);
+    if (headers.get(Message.DEDUP_ID).orElse("").startsWith(JobId.NONCE_PREFIX)) {
+      headers = headers.without(Message.DEDUP_ID);
+    }
     List<byte[]> fields =
         switch (String.valueOf(headers.getOrNull(FORMAT_HEADER))) {
           case JSON -> fromJson(message.payload());

@@ -1,0 +1,213 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.JobId;
+import io.blipmq.api.KeptResults;
+import io.blipmq.api.Message;
+import io.blipmq.core.explain.MessageFinder;
+import io.blipmq.core.explain.MessageFinder.Found;
+import io.blipmq.core.explain.MessageFinder.Kind;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.result.ResultTokens;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.timer.EngineClock;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.Publication;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the messages that belong to a job's id: its original, its resent copies and its result. For
+ * threads that may wait for the log.
+ *
+ * <p>Jobs that use one deduplication id, each after the window of the last, have the same
+ * fingerprint. Their creation times tell them apart.
+ */
+record JobSearch(Registry registry, MessageFinder finder, JobId id) {
+  /** Clients set creation times, so a result can look this much older than its job. */
+  private static final long CLOCK_SKEW_MILLIS = 3_600_000;
+
+  /** How a message's creation time relates to the id's, from the best match to the worst. */
+  enum Match {
+    SAME_TIME,
+    /** The id is that of a duplicate. */
+    EARLIER_IN_WINDOW,
+    /** The id is that of a duplicate which was overtaken, or whose publisher's clock is behind. */
+    LATER_IN_WINDOW,
+    /** The broker has replaced the message's creation time. */
+    STAMPED
+  }
+
+  /** Returns whether the message at the id's position is its job. */
+  boolean isAtPosition(BrokerTopic jobs, Message message) {
+    return (id.fingerprint() == 0 || id.fingerprint() == JobId.fingerprint(message))
+        && (id.createdMillis() == 0
+            || id.createdMillis() == message.createdMillis()
+            || jobs.settings().brokerTimestamps());
+  }
+
+  /** Returns whether a message is the job of an id without a position. */
+  boolean isOriginal(Message message, Match match) {
+    if (message.headers().getOrNull(Publication.ONLY_FOR) != null
+        || (JobId.fingerprint(message) != id.fingerprint()
+            && JobId.alias(message) != id.fingerprint())) {
+      return false;
+    }
+    OptionalLong dated =
+        KeptResults.isWanted(message)
+            ? KeptResults.jobCreatedMillis(message)
+            : OptionalLong.empty();
+    boolean deduplicated = !message.headers().get(Message.DEDUP_ID).orElse("").isEmpty();
+    return switch (match) {
+      case SAME_TIME ->
+          message.createdMillis() == id.createdMillis()
+              || matches(dated.orElse(message.createdMillis()), match);
+      case EARLIER_IN_WINDOW, LATER_IN_WINDOW ->
+          deduplicated && matches(dated.orElse(message.createdMillis()), match);
+      case STAMPED -> dated.isEmpty();
+    };
+  }
+
+  private boolean matches(long createdMillis, Match match) {
+    long window = registry.config().dedupWindow().toMillis();
+    long earlier = id.createdMillis() - createdMillis;
+    EngineClock clock = registry.services().clock();
+    return switch (match) {
+      case SAME_TIME -> earlier == 0;
+      case EARLIER_IN_WINDOW -> earlier > 0 && earlier < window;
+      case LATER_IN_WINDOW ->
+          Math.abs(earlier) < window
+              || (clock.hasJumped()
+                  && Math.abs(clock.ageMillis(createdMillis) - clock.ageMillis(id.createdMillis()))
+                      < window);
+      case STAMPED -> false;
+    };
+  }
+
+  Optional<Found> original(BrokerTopic jobs, Kind kind, Match match) {
+    return newest(jobs, kind, id.fingerprint(), message -> isOriginal(message, match));
+  }
+
+  /** Returns each partition's newest copy of a job that was resent to a group. */
+  List<Found> copies(BrokerTopic jobs, String group, String jobId) {
+    return newestOfEach(
+        jobs,
+        Kind.JOB,
+        jobId.hashCode(),
+        copy -> isFor(copy, group) && jobId.equals(copy.headers().getOrNull(JobId.HEADER)));
+  }
+
+  /** Finds a copy that an earlier release has resent, without the job's id. */
+  Optional<Found> copyWithoutId(BrokerTopic jobs, String group, Message letter) {
+    long died =
+        letter
+            .headers()
+            .get(DeadLetters.TIME)
+            .map(time -> Instant.parse(time).toEpochMilli())
+            .orElse(0L);
+    return newest(
+        jobs,
+        Kind.JOB,
+        JobId.fingerprint(letter),
+        copy -> isFor(copy, group) && copy.createdMillis() >= died);
+  }
+
+  private static boolean isFor(Message copy, String group) {
+    return group.equals(copy.headers().getOrNull(Publication.ONLY_FOR));
+  }
+
+  /** Returns the result of a job, which is null if it is no longer stored. */
+  Optional<Found> result(BrokerTopic results, @Nullable Found job) {
+    if (job != null) {
+      Message message = job.message();
+      Predicate<Message> inTime =
+          ResultTokens.isShared(message) && JobId.alias(message) != 0
+              ? betweenNamesakes(job)
+              : reply -> true;
+      return reply(
+          results,
+          JobId.fingerprint(message),
+          inTime.and(reply -> ResultTokens.answers(reply, message)));
+    }
+    for (Match match : id.hasPosition() ? List.of(Match.SAME_TIME) : List.of(Match.values())) {
+      Optional<Found> found = reply(results, id.fingerprint(), reply -> answersId(reply, match));
+      if (found.isPresent()) {
+        return found;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private boolean answersId(Message reply, Match match) {
+    OptionalLong dated = KeptResults.jobCreatedMillis(reply);
+    if (dated.isPresent()) {
+      return matches(dated.getAsLong(), match);
+    }
+    return ResultTokens.answers(reply, null)
+        && (!ResultTokens.isShared(reply)
+            || reply.createdMillis() >= id.createdMillis() - CLOCK_SKEW_MILLIS
+            || registry.services().clock().hasJumped());
+  }
+
+  /**
+   * Earlier clients give all jobs with one deduplication id the same token. If there are several, a
+   * reply counts for the job that was created last before it.
+   */
+  private Predicate<Message> betweenNamesakes(Found job) {
+    long created = job.message().createdMillis();
+    long[] next = {Long.MAX_VALUE};
+    Predicate<Message> isEarlier =
+        other -> {
+          boolean namesake =
+              ResultTokens.isShared(other)
+                  && other.headers().getOrNull(Publication.ONLY_FOR) == null;
+          if (namesake && other.createdMillis() > created) {
+            next[0] = Math.min(next[0], other.createdMillis());
+          }
+          return namesake && other.createdMillis() < created;
+        };
+    boolean first =
+        newest(job.partition().topic(), Kind.JOB, JobId.fingerprint(job.message()), isEarlier)
+            .isEmpty();
+    return reply -> (first || reply.createdMillis() >= created) && reply.createdMillis() < next[0];
+  }
+
+  private Optional<Found> reply(BrokerTopic results, long fingerprint, Predicate<Message> test) {
+    return newest(results, Kind.RESULT, fingerprint, test.and(reply -> !results.isExpired(reply)));
+  }
+
+  private Optional<Found> newest(BrokerTopic in, Kind kind, long hash, Predicate<Message> test) {
+    return newestOfEach(in, kind, hash, test).stream()
+        .max(Comparator.comparingLong(found -> found.message().createdMillis()));
+  }
+
+  private List<Found> newestOfEach(BrokerTopic in, Kind kind, long hash, Predicate<Message> test) {
+    List<Subscription> groups = groups(in.name(), "");
+    return in.partitions().stream()
+        .flatMap(partition ->
+            finder.newestFrom(partition, firstStored(partition, groups), kind, hash, test).stream())
+        .toList();
+  }
+
+  /** The log keeps unsettled messages even before the topic's history. */
+  private static long firstStored(Partition partition, List<Subscription> groups) {
+    return groups.stream()
+        .filter(group -> group.position(partition) >= 0)
+        .mapToLong(group -> group.committed(partition))
+        .reduce(partition.first(), Math::min);
+  }
+
+  /** Returns the groups of a topic that have this name, or all of them if it is empty. */
+  List<Subscription> groups(String topic, String name) {
+    return registry.locked(() ->
+        registry.subscriptions().reading(topic).stream()
+            .filter(one -> one.named() && (name.isEmpty() || one.name().equals(name)))
+            .toList());
+  }
+}

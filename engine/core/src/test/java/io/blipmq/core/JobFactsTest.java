@@ -1,0 +1,250 @@
+package io.blipmq.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.blipmq.api.Confirmation;
+import io.blipmq.api.JobId;
+import io.blipmq.api.JobStatus;
+import io.blipmq.api.JobStatus.State;
+import io.blipmq.api.KeptResults;
+import io.blipmq.api.Message;
+import io.blipmq.api.Requester;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.Engine.Got;
+import io.blipmq.core.port.LogRecord;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A job's id names one job, and its status says what happened to that job. */
+class JobFactsTest {
+  private static final SubscribeOptions GROUP = SubscribeOptions.group("g");
+
+  private Engine engine = Engine.journaled();
+  private Engine.Reader worker = engine.reader("t", GROUP);
+
+  private Message.Builder job(String text) {
+    return Message.builder(text).createdMillis(engine.broker.clock().millis());
+  }
+
+  private String enqueue(Message.Builder job) {
+    return publish(KeptResults.addressed("t", job.build()));
+  }
+
+  private String publish(Message job) {
+    Confirmation confirmed = engine.publish("t", job).confirmed();
+    return JobId.of(job, confirmed.partition(), confirmed.offset()).text();
+  }
+
+  private JobStatus status(String id) {
+    return engine.broker.admin().jobStatus("t", id, "");
+  }
+
+  private Stream<State> states(String... ids) {
+    return Stream.of(ids).map(id -> status(id).state());
+  }
+
+  private Stream<String> results(String... ids) {
+    return Stream.of(ids).map(id -> status(id).result().map(Message::text).orElse("none"));
+  }
+
+  private Got take() {
+    return worker.poll(1).getFirst();
+  }
+
+  private static String id(Got got) {
+    return JobId.of(got.message(), got.partition(), got.offset()).text();
+  }
+
+  private void finish(Got got) {
+    String token = got.message().headers().get(Requester.CORRELATION_DATA).orElseThrow();
+    engine.publish("results/t", job(got.text()).header(Requester.CORRELATION_DATA, token).build());
+    worker.ack(got);
+  }
+
+  private void reject(Got got) {
+    worker.consumer.reject(got.cursor(), got.offset(), got.offset());
+    engine.settle();
+  }
+
+  /** Runs a call that waits for the log, while this thread answers for the log. */
+  private void run(Runnable call) {
+    var done = CompletableFuture.runAsync(call);
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> {
+          engine.settle();
+          return done.isDone();
+        });
+    done.join();
+    engine.settle();
+  }
+
+  private void purge() {
+    run(() -> engine.broker.admin().purge("t", List.of()));
+  }
+
+  private void seek(StartPosition to) {
+    worker.consumer.seek(to);
+    engine.settle();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyAcknowledgedJobsAreDone(boolean journaled) {
+    engine = journaled ? Engine.journaled() : Engine.inMemory();
+    worker = engine.reader("t", GROUP);
+    String running = enqueue(job("running"));
+    String purged = enqueue(job("purged"));
+    Got held = take();
+    purge();
+    worker.ack(held);
+    String done = enqueue(job("done"));
+    worker.ack(take());
+    String dead = enqueue(job("dead"));
+    reject(take());
+    run(() -> engine.broker.admin().delete("$dlq/t/g"));
+    String abandoned = enqueue(job("abandoned"));
+    take();
+    String skipped = enqueue(job("skipped"));
+    seek(new StartPosition.Latest());
+    String waiting = enqueue(job("waiting"));
+    String removed = enqueue(job("removed"));
+    worker
+        .consumer
+        .subscription()
+        .discardWaiting(engine.broker.topic("t").partitions().getFirst(), 7, 8);
+    engine.settle();
+    for (int run = 0; run < 2; run++) {
+      assertThat(states(running, done, dead, waiting))
+          .containsExactly(State.DONE, State.DONE, State.DEAD, State.WAITING);
+      assertThat(states(purged, abandoned, skipped, removed)).containsOnly(State.DROPPED);
+      engine = journaled ? engine.restart() : engine;
+    }
+  }
+
+  @Test
+  void aFilteredJobIsDroppedUntilASeekBringsItBack() {
+    worker.close();
+    worker = engine.reader("t", GROUP.withFilter("key == 'eu'"));
+    String us = enqueue(job("us").key("us"));
+    String eu = enqueue(job("eu").key("eu"));
+    worker.ack(take());
+    engine = engine.restart();
+    worker = engine.reader("t", GROUP.withFilter("key == 'us'"));
+    assertThat(states(us, eu)).containsExactly(State.DROPPED, State.DONE);
+    seek(new StartPosition.Earliest());
+    worker.ack(take());
+    engine = engine.restart();
+    assertThat(states(us)).containsExactly(State.DONE);
+  }
+
+  @Test
+  void jobsThatEndedUnderAnEarlierReleaseKeepTheirStatus() {
+    String done = enqueue(job("done"));
+    String dead = enqueue(job("dead"));
+    worker.ack(take());
+    reject(take());
+    engine =
+        Engine.on(
+            new MemoryLog(
+                Objects.requireNonNull(engine.log).records().stream()
+                    .map(record ->
+                        record instanceof LogRecord.Settle settle ? settle.with(null) : record)
+                    .toList()));
+    assertThat(states(done, dead)).containsExactly(State.DONE, State.DEAD);
+  }
+
+  @Test
+  void jobsWithOneDeduplicationIdKeepTheirOwnResults() {
+    String first = enqueue(job("first").dedupId("report").keepResult());
+    engine.advance(Duration.ofSeconds(1));
+    String duplicate = enqueue(job("duplicate").dedupId("report").keepResult());
+    String withoutResult = enqueue(job("duplicate").dedupId("report"));
+    engine.advance(engine.config.dedupWindow().multipliedBy(2));
+    String second = enqueue(job("second").dedupId("report").keepResult());
+    worker.poll().reversed().forEach(this::finish);
+    assertThat(results(first, duplicate, withoutResult, second))
+        .containsExactly("first", "first", "first", "second");
+    purge();
+    assertThat(results(first, duplicate, second)).containsExactly("first", "first", "second");
+  }
+
+  /** Returns a job as the Java client of 1.0.0 addresses it. */
+  private Message released(String text, String dedupId) {
+    UUID token = UUID.nameUUIDFromBytes(dedupId.getBytes(StandardCharsets.UTF_8));
+    ByteBuffer bytes =
+        ByteBuffer.allocate(16)
+            .putLong(token.getMostSignificantBits())
+            .putLong(token.getLeastSignificantBits());
+    return job(text)
+        .dedupId(dedupId)
+        .keepResult()
+        .header(Requester.CORRELATION_DATA, Base64.getEncoder().encodeToString(bytes.array()))
+        .build();
+  }
+
+  @Test
+  void releasedClientsComputeTheSameIdsAndGetTheirResults() {
+    for (int i = 0; i < 200; i++) {
+      Message old = released("a", "id " + i);
+      assertThat(JobId.fingerprint(KeptResults.addressed("t", old)))
+          .isEqualTo(JobId.fingerprint(old));
+    }
+    String first = publish(released("first", "report"));
+    finish(take());
+    engine.advance(engine.config.dedupWindow().multipliedBy(2));
+    String second = publish(released("second", "report"));
+    finish(take());
+    assertThat(results(first, second)).containsExactly("first", "second");
+  }
+
+  @Test
+  void equalDelayedJobsKeepTheirOwnIdsThroughResends() {
+    String soon = enqueue(job("same").delay(Duration.ofSeconds(1)));
+    String later = enqueue(job("same").delay(Duration.ofDays(1)));
+    engine.advance(Duration.ofSeconds(2));
+    for (int i = 0; i < 3; i++) {
+      Got got = take();
+      assertThat(id(got)).isEqualTo(soon);
+      assertThat(states(soon, later)).containsExactly(State.RUNNING, State.SCHEDULED);
+      reject(got);
+      assertThat(states(soon)).containsExactly(State.DEAD);
+      run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
+    }
+    Got last = take();
+    worker.ack(last);
+    String child = enqueue(job("child").headers(last.message().headers()));
+    assertThat(states(soon, child)).containsExactly(State.DONE, State.WAITING);
+  }
+
+  @Test
+  void aResultIsFoundIfItLooksOlderThanItsJob() {
+    String id =
+        enqueue(
+            job("a")
+                .createdMillis(engine.broker.clock().millis() + Duration.ofDays(2).toMillis())
+                .keepResult());
+    finish(take());
+    assertThat(results(id)).containsExactly("a");
+  }
+
+  @Test
+  void anIdDoesNotNameTheJobOfAnotherPriority() {
+    enqueue(job("normal").dedupId("blip-auto-1"));
+    assertThat(states(JobId.of(job("urgent").dedupId("blip-auto-2").build(), 0, 0).text()))
+        .containsExactly(State.UNKNOWN);
+  }
+}
