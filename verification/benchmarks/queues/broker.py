@@ -1,0 +1,128 @@
+"""A broker process on the loopback for the benchmarks in this folder, with a small HTTP client. Requires Linux."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Any
+from urllib.parse import quote
+from urllib.request import urlopen
+
+REPOSITORY = Path(__file__).resolve().parents[3]
+KEEP_RESULT = {"blip-keep-result": "true"}
+Json = dict[str, Any]
+
+
+class Refused(Exception):
+    """The broker has answered with an error."""
+
+
+def check(condition: object, fault: str) -> None:
+    if not condition:
+        sys.exit(f"WRONG: {fault}")
+
+
+class Broker:
+    """Runs while its `with` block does. An empty `heap` means the default."""
+
+    def __init__(self, heap: str = "", config: str = "", checkout: Path = REPOSITORY) -> None:
+        self.launcher = checkout / "blipmq"
+        self.folder = Path(tempfile.mkdtemp(prefix="blipmq-bench-"))
+        (self.folder / "blipmq.toml").write_text(config)
+        with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
+            self.port, self.metrics_port = first.getsockname()[1], second.getsockname()[1]
+        self.address = f"127.0.0.1:{self.port}"
+        self.environment = {
+            **os.environ,
+            "BIND_ADDR": "127.0.0.1",
+            "METRICS_ADDR": "127.0.0.1",
+            "BLIPMQ_PORT": str(self.port),
+            "BLIPMQ_METRICS_PORT": str(self.metrics_port),
+            "BLIPMQ_WAL_DIRECTORY": str(self.folder / "wal"),
+            **({"BLIPMQ_HEAP": heap} if heap else {}),
+        }
+
+    def __enter__(self) -> Broker:  # noqa: PYI034 (Self needs Python 3.11)
+        self.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop(kill=True)
+        shutil.rmtree(self.folder)
+
+    def start(self) -> float:
+        """Returns how many seconds the start took."""
+        began, log = time.monotonic(), self.folder / "log"
+        command = [self.launcher, "start", "--config", "blipmq.toml"]
+        with log.open("w") as out:
+            self.process = subprocess.Popen(command, cwd=self.folder, env=self.environment, stdout=out, stderr=out)
+        while "event=started" not in log.read_text():
+            check(self.process.poll() is None, f"the broker did not start: {log.read_text()[-500:]}")
+            time.sleep(0.02)
+        self.connection = http.client.HTTPConnection(self.address, timeout=120)
+        self.used = time.monotonic()
+        return self.used - began
+
+    def stop(self, kill: bool) -> None:
+        if kill:
+            self.process.kill()
+        else:
+            self.process.terminate()
+        self.process.wait()
+
+    def cpu_seconds(self) -> float:
+        fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
+        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+    def java(self) -> Path:
+        return Path(f"/proc/{self.process.pid}/exe").resolve()
+
+    def live_heap_bytes(self) -> int:
+        command = [self.java().with_name("jcmd"), str(self.process.pid), "GC.class_histogram"]
+        return int(subprocess.check_output(command).split()[-1])
+
+    def metric(self, name: str) -> int:
+        with urlopen(f"http://127.0.0.1:{self.metrics_port}/metrics") as response:
+            return int(float(re.findall(rf"^{name} (\S+)", response.read().decode(), re.MULTILINE)[0]))
+
+    def request(self, method: str, path: str, body: Json | list[Json] | None = None) -> Json:
+        """Sends a list as a batch of lines."""
+        if time.monotonic() - self.used > 20:
+            self.connection.close()
+        lines = body if isinstance(body, list) else [body] if body else []
+        headers = {"Content-Type": "application/x-ndjson"} if isinstance(body, list) else {}
+        self.connection.request(method, "/api/v1" + path, "\n".join(map(json.dumps, lines)).encode(), headers)
+        response = self.connection.getresponse()
+        text = response.read()
+        self.used = time.monotonic()
+        if response.status not in (200, 204):
+            raise Refused(f"{response.status} {text.decode()[-600:]}")
+        return json.loads(text or "{}")
+
+    def create_queue(self, topic: str) -> None:
+        self.request("PUT", f"/topics/{topic}/groups/workers", {"preset": "jobs"})
+
+    def publish(self, topic: str, messages: list[Json]) -> list[str]:
+        """Returns the ids."""
+        answer = self.request("POST", f"/topics/{quote(topic, safe='')}/messages?ids=true", messages)
+        return [job_id for run in answer["results"] for job_id in run["ids"]]
+
+    def receive(self, topic: str) -> list[Json]:
+        jobs = self.request("POST", f"/topics/{topic}/receive?group=workers&max=1000&wait=60s")["messages"]
+        check(jobs, f"no job of {topic} arrived within a minute")
+        return jobs
+
+    def settle(self, topic: str, verb: str, jobs: list[Json], **more: object) -> None:
+        self.request("POST", f"/topics/{topic}/{verb}", {"receipts": [job["receipt"] for job in jobs], **more})
+
+    def lag(self, topic: str) -> int:
+        return self.request("GET", f"/topics/{topic}/subscriptions")["subscriptions"][0]["lag"]
