@@ -9,6 +9,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.JobStatus;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
@@ -41,7 +42,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -92,6 +95,31 @@ final class JobsIT {
             : embedded;
     consumers.add(blip.subscribe("t", options));
     return consumers.getLast();
+  }
+
+  private Future<JobStatus> awaiting(BlipMQ client, int offset) {
+    return threads.submit(() -> client.job("t", "0:" + offset).await(Duration.ofHours(1)));
+  }
+
+  @Test
+  void manyCallersWaitForTheirJobsOnOneConnection() throws Exception {
+    BlipMQ client = connect("127.0.0.1:" + gateway.port(), ClientConfig.defaults());
+    Consumer worker = worker(false, GROUP);
+    publish(200);
+    var waits = IntStream.range(0, 200).mapToObj(offset -> awaiting(client, offset)).toList();
+    await().until(() -> broker.explainer().waiters().count() == 200);
+    assertThat(client.job("t", "0:0").status().state()).isEqualTo(JobStatus.State.WAITING);
+    for (int i = 0; i < 199; i++) {
+      worker.ack(worker.receive());
+    }
+    await().until(() -> broker.explainer().waiters().count() == 1);
+    for (var wait : waits.subList(0, 199)) {
+      assertThat(wait.get().state()).isEqualTo(JobStatus.State.DONE);
+    }
+    threads.shutdownNow();
+    assertThatThrownBy(waits.getLast()::get).hasCauseInstanceOf(InterruptedException.class);
+    client.close();
+    await().until(() -> broker.explainer().waiters().bytes() == 0);
   }
 
   private void publish(int count) throws InterruptedException {

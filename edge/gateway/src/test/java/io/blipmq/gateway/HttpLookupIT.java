@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Message;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -118,6 +119,40 @@ final class HttpLookupIT {
           return server.broker().explainer().waiters().bytes() == 0;
         });
     assertThat(lookup("{`watch`:`w`}").get("new").asBoolean()).isTrue();
+  }
+
+  @Test
+  void reportsEveryEndOfAJob() {
+    http.send("PUT", T + "/groups/g", "").expect(204);
+    List<String> items = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      publish("k" + i, "job");
+      items.add("{`topic`:`t`,`id`:`0:" + i + "`}");
+    }
+    List<String> receipts = http.post(T + "/receive?group=g&max=2", "").receipts();
+    assertThat(ready(lookup("{`watch`:`w`,`wait_ms`:0,`items`:" + items + "}"))).isEmpty();
+    assertThat(http.get(T + "/messages/0:0?wait_ms=1").body()).contains("running");
+    var single = http.later("GET", T + "/messages/0:0?wait=60s", "");
+    awaitWaiters(4);
+    String poll = "{`watch`:`w`,`wait_ms`:10000}";
+    http.settle(T + "/ack", receipts.subList(0, 1), "").expect(200);
+    assertThat(ready(lookup(poll))).containsExactly("0=done");
+    await().until(single::isDone);
+    assertThat(single.join().body()).contains("done");
+    http.settle(T + "/nack", receipts.subList(1, 2), json(",`dead_letter`:true")).expect(200);
+    assertThat(ready(lookup(poll))).containsExactly("1=dead");
+    http.post(T + "/purge", "").expect(200);
+    assertThat(ready(lookup(poll))).containsExactly("2=dropped");
+  }
+
+  @Test
+  void noticesThatAJobsTopicWasDeleted() {
+    publish("k", "job");
+    assertThat(ready(lookup("{`watch`:`w`,`wait_ms`:0,`items`:[{`topic`:`t`,`id`:`0:0`}]}")))
+        .isEmpty();
+    http.send("DELETE", T, "").expect(204);
+    server.advance(Duration.ofSeconds(2));
+    assertThat(ready(lookup("{`watch`:`w`,`wait_ms`:0}"))).containsExactly("0=unknown");
   }
 
   @Test

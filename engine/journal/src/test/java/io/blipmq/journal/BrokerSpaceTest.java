@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.Requester;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.BrokerConfig;
@@ -123,6 +124,27 @@ final class BrokerSpaceTest {
     assertThat(at.publish("t", "next")).isNull();
     assertThat(at.journal().stats().historyBytes()).isLessThanOrEqualTo(LIMIT / 10);
     assertThat(at.journal().stats().storedBytes()).isLessThan(LIMIT / 2);
+  }
+
+  @Test
+  void resultsUseALimitedMarginOfAFullJournalAndAreNotEvictedAtOnce() {
+    at.subscribe("t", GROUP);
+    while (at.publish("t", TEXT) == null) {
+      at.advance(Duration.ofMillis(10));
+    }
+    Message.Builder result = Message.builder(TEXT).header(Requester.CORRELATION_DATA, "job");
+    for (int i = 0; i < 20; i++) {
+      assertThat(at.publish("results/t", result)).isNull();
+    }
+    assertThat(at.publish("results/no-queue", result)).startsWith("STORAGE_FULL");
+    at.seconds(30);
+    assertThat(at.broker().stats().drops().unread()).isZero();
+    at.seconds(60);
+    assertThat(at.broker().stats().drops().unread()).isPositive();
+
+    long accepted =
+        IntStream.range(0, 200).filter(_ -> at.publish("results/t", result) == null).count();
+    assertThat(accepted).isBetween(1L, LIMIT / 4L / TEXT.length());
   }
 
   @Test

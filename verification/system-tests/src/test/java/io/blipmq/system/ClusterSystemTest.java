@@ -8,6 +8,8 @@ import io.blipmq.api.Confirmation;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Durability;
+import io.blipmq.api.Job;
+import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
@@ -145,9 +147,17 @@ class ClusterSystemTest {
       traffic.goesOn();
       Message once = Message.builder("once").dedupId("id").build();
       assertThat(traffic.publisher.topic("ids").publishAsync(once).get().count()).isOne();
+      Job job = traffic.publisher.enqueue("awaited", Message.builder("job").keepResult().build());
+      Future<JobStatus> awaited = traffic.threads.submit(() -> job.await(LONG.multipliedBy(3)));
       String killed = cluster.leader();
       cluster.node(killed).kill();
       traffic.goesOn();
+      try (Consumer worker = traffic.publisher.subscribe("awaited", SubscribeOptions.group("g"))) {
+        Delivery taken = worker.receive();
+        traffic.publisher.reply(taken, Message.of("result")).join();
+        worker.ack(taken);
+        assertThat(awaited.get().result().map(Message::text)).hasValue("result");
+      }
       assertThat(cluster.leader()).isNotEqualTo(killed);
       assertThat(traffic.publisher.topic("ids").publishAsync(once).get().offset())
           .as("the next leader knows the id")

@@ -1,0 +1,106 @@
+package io.blipmq.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.core.explain.MessageFinder;
+import io.blipmq.core.lookup.Lookup;
+import io.blipmq.core.lookup.Watch;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.MemoryPressure;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+/** The index behind lookups, and the memory that it and the waiters take. */
+final class LookupTest {
+  private static final int LIMIT_BYTES = 8 << 20;
+
+  private final Engine engine = Engine.on(BrokerConfig.defaults(LIMIT_BYTES), new MemoryLog());
+  private final MessageFinder finder = engine.broker.explainer().finder();
+  private final BrokerTopic topic = engine.broker.topic("t");
+  private final Map<String, Long> newest = new HashMap<>();
+  private final Random random = new Random(1);
+
+  private String anyKey() {
+    return "k" + random.nextInt(100_000);
+  }
+
+  private void publish(int count) {
+    List<Message> batch = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      String key = anyKey();
+      newest.put(key, topic.endOffset(0) + i);
+      batch.add(Message.builder("").key(key).build());
+    }
+    engine.publish("t", batch.toArray(Message[]::new)).confirmed();
+  }
+
+  private void check(String key) {
+    assertThat(finder.withKey(topic, 0, key, message -> true).map(MessageFinder.Found::offset))
+        .isEqualTo(Optional.ofNullable(newest.get(key)));
+  }
+
+  @Test
+  void findsTheNewestMessageWithinAndBeyondItsMemory() {
+    for (int round = 0; round < 100; round++) {
+      publish(1 + random.nextInt(4_000));
+      check(anyKey());
+      assertThat(finder.indexBytes()).isLessThanOrEqualTo(LIMIT_BYTES / 8);
+    }
+    assertThat(topic.endOffset(0) * 7).isGreaterThan(LIMIT_BYTES / 8);
+    check("missing");
+  }
+
+  @Test
+  void anIndexedLookupReadsOnlyItsMessage() {
+    engine.publish("t", Message.builder("").key("oldest").build());
+    newest.put("oldest", 0L);
+    for (int i = 0; i < 70; i++) {
+      publish(1_000);
+    }
+    check("missing");
+    int before = engine.log.reads();
+    check("missing");
+    check("oldest");
+    assertThat(engine.log.reads() - before).isOne();
+  }
+
+  @Test
+  void givesItsMemoryUpForAMessage() {
+    publish(10_000);
+    check("missing");
+    topic.tend(MemoryPressure.OUT);
+    engine.advance(Duration.ofSeconds(1));
+    assertThat(finder.indexBytes()).isPositive();
+    engine.broker.budget().take(LIMIT_BYTES - engine.broker.budget().usedBytes());
+    publish(1);
+    assertThat(topic.endOffset(0)).isEqualTo(10_001);
+    assertThat(finder.indexBytes()).isZero();
+    check(newest.keySet().iterator().next());
+  }
+
+  @Test
+  void waitersAreCountedAndLimited() {
+    long before = engine.broker.budget().usedBytes();
+    Watch watch = engine.broker.admin().lookups().watch();
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 10_000; i++) {
+                watch.change(List.of(), Map.of("ref " + i, new Lookup.OfKey("t", anyKey(), "", 0)));
+              }
+            })
+        .isInstanceOf(BlipException.QueueFull.class);
+    assertThat(engine.broker.budget().usedBytes() - before)
+        .isBetween(LIMIT_BYTES / 5L, LIMIT_BYTES / 4L);
+    watch.release(() -> {});
+    assertThat(engine.broker.budget().usedBytes()).isEqualTo(before);
+  }
+}
