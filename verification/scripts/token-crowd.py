@@ -7,17 +7,20 @@ The key must be allowed to add keys. Exits with 0 if each of the 5,000 streams g
 retained and live message, no token reads its neighbor's topics, and a revocation ends all streams.
 """
 
+from __future__ import annotations
+
 import http.client
 import json
 import os
 import resource
+import signal
 import socket
 import sys
 import uuid
-from typing import Any, BinaryIO
+from typing import BinaryIO
 
 
-def call(api: http.client.HTTPConnection, key: str, request: str, status: int, body: str = "") -> Any:
+def call(api: http.client.HTTPConnection, key: str, request: str, status: int, body: str = "") -> dict[str, str]:
     method, path = request.split()
     headers = {"Authorization": f"Bearer {key}"}
     if body.startswith("retained"):
@@ -27,7 +30,7 @@ def call(api: http.client.HTTPConnection, key: str, request: str, status: int, b
     text = response.read()
     if response.status != status:
         sys.exit(f"{request}: expected {status}, got {response.status} {text!r}")
-    return json.loads(text or "null")
+    return json.loads(text or "{}")
 
 
 def follow(port: int, path: str, token: str) -> BinaryIO:
@@ -39,8 +42,10 @@ def follow(port: int, path: str, token: str) -> BinaryIO:
 
 def expect(stream: BinaryIO, payload: str | None) -> None:
     """Checks the next event; None stands for the end of the stream."""
+    signal.alarm(60)  # Heartbeats keep the socket from timing out.
     events = (json.loads(line[6:])["payload"] for line in stream if line.startswith(b"data: "))
     got = next(events, None)
+    signal.alarm(0)
     if got != payload:
         sys.exit(f"expected {payload}, got {got}")
 
@@ -58,6 +63,8 @@ def main(port: int, count: int = 5_000) -> None:
         call(api, token, f"GET topics/{name}%2F{user + 1}/messages", 403)
         call(api, admin, f"POST topics/{name}%2F{user}/messages", 200, f"retained {user}")
         streams.append(follow(port, f"topics/{name}%2F{user}%2F%23/messages", token))
+        if len(streams) % 1_000 == 0:
+            print(f"token-crowd: {len(streams):,} streams are open", flush=True)
     for user, stream in enumerate(streams):
         expect(stream, f"retained {user}")
         call(api, admin, f"POST topics/{name}%2F{user}/messages", 200, f"live {user}")

@@ -3,6 +3,7 @@ package io.blipmq.core.keyspace;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.GroupAccess;
+import io.blipmq.core.access.LeaseHolders;
 import io.blipmq.core.keyspace.Consumers.Consumer;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
 import io.blipmq.core.subscription.Lease;
@@ -75,7 +76,7 @@ public final class Group {
     this.reader = reader;
     this.engine = engine;
     this.ackDeadline = streams.keys.ackDeadline;
-    this.leases = engine.leases(new Leases.Terms("Redis clients", ackDeadline, lease -> {}));
+    this.leases = engine.leases(new Leases.Terms(LeaseHolders.REDIS, ackDeadline, lease -> {}));
     this.pending = new PendingList(broker, engine, leases, reader);
     this.consumers = new Consumers(broker.budget(), streams.consumerBytes, pending::hasEntries);
     this.delivered = new DeliveredMark(broker, engine, reader.end());

@@ -6,7 +6,9 @@ enum Effect {
   CREATES,
   /** Adds a message to a topic, or changes its retained message. */
   ADDS,
-  /** Subscribes, or creates, configures or moves a group, or takes or settles its messages. */
+  /** Subscribes without a group. */
+  FOLLOWS,
+  /** Creates, configures or moves a group, or takes or settles its messages. */
   CONSUMES,
   /** Removes the topic, a group, stored or delayed messages, or dead letters. */
   DESTROYS,

@@ -40,12 +40,12 @@ enum Key {
 
   boolean permits(Effect effect, Target target, Dialect dialect) {
     if (this == TOKEN) {
-      return effect == Effect.SHOWS || effect == Effect.NAMES;
+      return effect == Effect.FOLLOWS || effect == Effect.SHOWS || effect == Effect.NAMES;
     }
     return switch (effect) {
       case CREATES -> publish || subscribe || manage;
       case ADDS, RETYPES -> publish || manage;
-      case CONSUMES, IDENTIFIES -> subscribe || manage;
+      case FOLLOWS, CONSUMES, IDENTIFIES -> subscribe || manage;
       case DESTROYS -> manage || (publish && subscribe && target.belongsToRedis());
       case ADMINISTERS -> manage;
       case STAMPS -> manage || ((publish || subscribe) && dialect instanceof RedisDialect);

@@ -88,7 +88,7 @@ record State(
     Group before = groups.get(name);
     if (before == null) {
       if (!name.equals(LIST_GROUP) || now.inFlight > 0 || added == 0) {
-        effects.add(Effect.CONSUMES);
+        effects.add(name.isEmpty() ? Effect.FOLLOWS : Effect.CONSUMES);
       }
       return;
     }
