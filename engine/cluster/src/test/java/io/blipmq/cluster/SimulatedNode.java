@@ -57,6 +57,8 @@ final class SimulatedNode {
     journalConfig =
         JournalConfig.of(unused, new io.blipmq.api.FsyncPolicy.None())
             .withSegmentBytes(8_192)
+            .withMaxBytes(1 << 20)
+            .withHistoryPercent(100)
             .withNanos(time::nanos);
     brokerConfig =
         Configs.with(BrokerConfig.defaults(4 << 20), "historyMessages", 50)

@@ -3,6 +3,7 @@ package io.blipmq.journal;
 import io.blipmq.journal.workload.JobWorkload;
 import io.blipmq.journal.workload.ListWorkload;
 import io.blipmq.journal.workload.ScheduleWorkload;
+import io.blipmq.journal.workload.SparseWorkload;
 import io.blipmq.journal.workload.StreamWorkload;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +33,9 @@ public final class SimulationClients {
     }
     if (random.nextInt(6) == 0) {
       add(new ScheduleWorkload(world, random));
+    }
+    if (random.nextInt(4) == 0) {
+      add(new SparseWorkload(world, random));
     }
   }
 
